@@ -5,8 +5,12 @@ from __future__ import annotations
 from holdfast.base.expect import expect
 from holdfast.checks import load_ramp
 from holdfast.checks.autoscaler import load_peak, sizes
+from holdfast.checks.completeness import WEBSITE
+from holdfast.faults import means
+from holdfast.faults.guards import LONGEST_S
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.hits import calls_to
 from holdfast.scenario.world import BehaveContext
 
 
@@ -17,16 +21,16 @@ def application_has_smallest_size(context: BehaveContext) -> None:
     load_peak.prepare(context.world)
 
 
-@when("a rush of customers comes for {span:Duration}", disruptive=True)
+@when("a rush of customers comes for {span:Duration}", hits=lambda _, span: [calls_to(WEBSITE, span, means.LOAD)])
 def customers_rush(context: BehaveContext, span: Duration) -> None:
     """Many more customers than the smallest size can serve; each comes when he comes, whatever the others get."""
     context.world.things.put(load_peak.begin_peak(context.world, span))
 
 
-@when("the number of customers grows to {number:Count}", disruptive=True)
+@when("the number of customers grows to {number:Count}", hits=[calls_to(WEBSITE, LONGEST_S, means.LOAD)])
 def number_of_customers_grows(context: BehaveContext, number: int) -> None:
     """Each comes when he comes, whatever the others get, and none stays away because it is slow."""
-    context.world.things.put(load_ramp.come(context.world, number))
+    context.world.things.put(load_ramp.ramp_up(context.world, number))
 
 
 @then("the number of instances is as agreed again within {limit:Duration}")

@@ -168,7 +168,7 @@ def it_is_refused_because_few_are_left(context: BehaveContext, pieces: int) -> N
     expect(context.world.things.get(orders.Orders), matcher, "An order for too much was not refused as promised")
 
 
-@given("the report worker is busy with a stock report", disruptive=True)
+@given("the report worker is busy with a stock report", hits=[reports.HELD_UP])
 def worker_is_busy(context: BehaveContext) -> None:
     """It has begun, and waits for the figures of the stock service."""
     context.world.things.put(reports.keep_busy(context.world))

@@ -6,18 +6,24 @@ from collections.abc import Callable
 
 from holdfast.base.expect import expect
 from holdfast.checks.workloads import hung_instance, replacement, rollout
+from holdfast.faults import means
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
+from holdfast.scenario.hits import Hit, Whom
+from holdfast.scenario.victim import hits_of_words
 from holdfast.scenario.world import BehaveContext, World
 
 
-@when("{release:Release} is released", disruptive=True)
+@when("{release:Release} is released", hits=hits_of_words)
 def version_is_released(context: BehaveContext, release: Callable[[World], rollout.Release]) -> None:
     """It begins to take the place of the old version, whether it can work or not."""
     context.world.things.put(release(context.world))
 
 
-@when("maintenance tries to stop two instances of each part at once", disruptive=True)
+@when(
+    "maintenance tries to stop two instances of each part at once",
+    hits=[Hit(means.EVICT, Whom.TWO, replacement.maintained)],
+)
 def maintenance_tries(context: BehaveContext) -> None:
     """Part after part: the second instance is asked for before the first can be replaced."""
     context.world.things.put(replacement.ask_for_two_of_each(context.world))

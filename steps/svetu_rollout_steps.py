@@ -9,14 +9,14 @@ from holdfast.scenario.world import BehaveContext
 from holdfast_examples.svetu.binding import rollout
 
 
-@given("the roll-out is {stage:Stage}", disruptive=True)
-@when("the roll-out is {stage:Stage}", disruptive=True)
+@given("the roll-out is {stage:Stage}", hits=rollout.NEW_STAGE)
+@when("the roll-out is {stage:Stage}", hits=rollout.NEW_STAGE)
 def roll_out_is_set(context: BehaveContext, stage: tuple[str, str]) -> None:
     """Its main switch, and the share of customers whom the listings service is to serve."""
     rollout.set_stage(context.world, stage)
 
 
-@given("the monolith is set to leave a failing listings service alone for {pause:Duration}", disruptive=True)
+@given("the monolith is set to leave a failing listings service alone for {pause:Duration}", hits=rollout.NEW_SETTINGS)
 def pause_is_set(context: BehaveContext, pause: Duration) -> None:
     """Its circuit breaker stays open for so long before it lets a trial through."""
     rollout.set_pause(context.world, pause)
@@ -25,7 +25,7 @@ def pause_is_set(context: BehaveContext, pause: Duration) -> None:
 @when(
     "{number:Count} {people:People} use the marketplace after each of these roll-out changes:",
     formerly="{number:Count} {people:People} come after each of these changes of the roll-out:",
-    disruptive=True,
+    hits=rollout.NEW_SETTINGS,
 )
 def customers_come_after_changes(context: BehaveContext, number: int, people: str) -> None:
     """The same ones each time, with a restart of the monolith before they come."""

@@ -10,8 +10,11 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.checks import served
 from holdfast.checks.web.visitors import Visitors
+from holdfast.faults import means
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector, unexplained_restarts
+from holdfast.scenario.hits import Hit, Whom
 from holdfast.scenario.incident import Incident, Judged, incident_of
+from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import OUTSIDE, Traffic
 from holdfast.scenario.world import World
 from holdfast.stores import failover, failures
@@ -29,9 +32,9 @@ class Dependency:
     writer: Traffic
 
 
-def used_store(world: World, name: str, noun: str) -> str:
+def used_store(system: Installation, name: str, noun: str) -> str:
     """The store of this name, or the only one. Raises Unknown unless the scenario's website uses it."""
-    profile = world.installation.profile
+    profile = system.profile
     uses = profile.site.uses
     name = name or (uses[0] if len(uses) == 1 else "")
     if name not in uses or noun not in ("", profile.stores[name].noun):
@@ -39,11 +42,22 @@ def used_store(world: World, name: str, noun: str) -> str:
     return name
 
 
+def crash_of(name: str = "", noun: str = "") -> Hit:
+    """The record of `crash`. Once it is located, later sentences mean this store by its noun."""
+
+    def select(system: Installation) -> list[str]:
+        used = used_store(system, name, noun)
+        system.stores_meant[system.profile.stores[used].noun] = used
+        return [used]
+
+    return Hit(means.CRASH, Whom.PRIMARY, select)
+
+
 def crash(world: World, name: str = "", noun: str = "") -> None:
     """The primary of a store that the scenario's website uses is killed; without a name, of the only one."""
-    system, name = world.installation, used_store(world, name, noun)
+    system = world.installation
+    (name,) = crash_of(name, noun).workloads(system)
     noun = system.profile.stores[name].noun
-    system.stores_meant[noun] = name
     injector(world)  # nothing is written where nothing may be broken
     writer = store_of(system, noun).begin_writing()
     world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))

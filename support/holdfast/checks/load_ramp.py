@@ -21,7 +21,7 @@ from holdfast.scenario.world import World
 _STARTING_S = 60.0  # seconds for the generator to start and to end beside the load itself
 
 
-def come(world: World, number: int) -> Served:
+def ramp_up(world: World, number: int) -> Served:
     """Ramps the load up to `number` clients and returns when it has ended.
 
     Raises Unknown when the generator did not keep its schedule.

@@ -11,25 +11,27 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, briskly
 from holdfast.checks import budgets, places
 from holdfast.checks.workloads.replacement import begin_to_count
+from holdfast.faults import means
 from holdfast.faults.drain import NodeDrained, why_no_drain
-from holdfast.faults.node_agent.fault import Hands
+from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube import ApiError
+from holdfast.profiles.stores import member_of
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import disturbances
+from holdfast.scenario.hits import Hit, Select, Whom, store, website
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.victim import Victim, strike
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.victim import Action, Victim, strike
 from holdfast.scenario.world import World
-from holdfast.stores.failover import MEMBERS, begin
-from holdfast.stores.store import store_of
+from holdfast.stores.failover import begin
+from holdfast.stores.store import Store
 
 EMPTIED = "is emptied for maintenance"
 LONGEST_S = 480.0  # of the cordon: the five minutes that are promised for the drain, and time to judge it
 _EMPTY_S = 300.0  # for which terminating pods are waited for before anything is judged
 _REFUSED_S = 60.0  # and refused evictions: an operator first moves its primary away
 _BUDGET = "DisruptionBudget"
-_OF_WEBSITE = "a machine with an instance of the website"
-_OF_PRIMARY = {noun: f"the machine of the leading {member}" for noun, member in MEMBERS.items()}
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,17 +60,21 @@ class Drain:
         return found
 
 
-def observe_from_elsewhere(world: World, sentences: Iterable[str]) -> None:
+def observe_from_elsewhere(world: World, hits: Iterable[Hit]) -> None:
     """Before a scenario: its traffic will not come from a node that it drains, where there is another observer."""
-    drains, system = [one for one in sentences if EMPTIED in one], world.installation
+    system = world.installation
     if observer := world.suite.observer.made:
         observer.avoided = ()
     with contextlib.suppress(Exception):  # the scenario's steps meet the same trouble, and report it
+        drains = [hit for hit in hits if hit.means is means.DRAIN]
         if drains and not why_no_drain(system.cluster, system.profile):
-            nouns = [noun for noun, words in _OF_PRIMARY.items() if any(words in one for one in drains)]
-            nodes = [store_of(system, noun).leading_pod().node for noun in nouns]
-            nodes += [places.node_with_website(system)[0] for one in drains if _OF_WEBSITE in one]
-            system.observer.avoided = nodes
+            system.observer.avoided = [_node_of(system, hit) for hit in drains]
+
+
+def _node_of(system: Installation, drain: Hit) -> str:
+    if drain.whom is Whom.NODE_OF_WEBSITE:
+        return places.node_with_website(system)[0]
+    return system.the(Store, *drain.workloads(system)).leading_pod().node  # type: ignore[type-abstract]
 
 
 def demand_node(world: World, *, red: bool) -> None:
@@ -114,9 +120,9 @@ def _demand_allowed(world: World) -> None:
 def _empty(incident: Incident, node: str) -> Incident:
     """Returns when the node is empty or the drain is held up: an eviction may come late, and its outage with it."""
     world, system = incident.world, incident.system
-    pods, hands = disturbances.system_on(world, [node]), Hands(system.run, system.profile.observer)
+    pods, settings = disturbances.system_on(world, [node]), JobSettings(system.run, system.profile.observer)
     names, everybody = [pod.name for pod in pods], bool(system.profile.allow.drain)
-    fault = NodeDrained(hands, node, system.namespace, names, LONGEST_S, everybody)
+    fault = NodeDrained(settings, node, system.namespace, names, LONGEST_S, everybody)
     if not everybody:
         disturbances.tell_spared(system, [node], pods)
     incident.strike(fault, hit=pods).ends_early = True
@@ -155,7 +161,23 @@ def demand_empty(world: World, limit: float) -> None:
         attach_caveat(f"Pods of other teams could not be evicted from {fault.machine}: {', '.join(held)}.")
 
 
-VICTIMS = [
-    Victim(_OF_WEBSITE, {EMPTIED: strike(empty_websites_node)}),
-    *(Victim(words, {EMPTIED: strike(empty_leaders_node, noun)}) for noun, words in _OF_PRIMARY.items()),
-]
+def victims(nouns: Iterable[str]) -> list[Victim]:
+    """The nodes that can be drained: one of the website, and that of the primary of a store with each noun."""
+
+    def drained(name: str, action: Action, whom: Whom, of: Select) -> Victim:
+        return Victim(name, {EMPTIED: action.hitting(Hit(means.DRAIN, whom, of, LONGEST_S))})
+
+    return [
+        drained(
+            "a machine with an instance of the website", strike(empty_websites_node), Whom.NODE_OF_WEBSITE, website
+        ),
+        *(
+            drained(
+                f"the machine of the leading {member_of(noun)}",
+                strike(empty_leaders_node, noun),
+                Whom.NODE_OF_PRIMARY,
+                store(noun),
+            )
+            for noun in nouns
+        ),
+    ]

@@ -10,16 +10,19 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.checks import places
 from holdfast.checks.workloads.replacement import await_full_number
+from holdfast.faults import means
 from holdfast.kube import Json, control_plane
 from holdfast.kube.workloads import claims_of
 from holdfast.profiles.stores import DATABASE, Server
 from holdfast.report.attach import attach_figures
 from holdfast.scenario.fault_injection import affected_by_loss_of, injector, warm_up
+from holdfast.scenario.hits import Hit, Hits, Select, Whom, everything, store, website
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.lost_nodes import node_lost
 from holdfast.scenario.measured_way import MeasuredWay
 from holdfast.scenario.traffic import THROUGH
+from holdfast.scenario.victim import Action
 from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.stores import failures
@@ -124,11 +127,50 @@ def _carry_website(world: World) -> None:
     world.things.put(_filled(world, found[0]))
 
 
+@dataclass(frozen=True, slots=True)
+class _Choice:
+    """The node that an earlier step has made "this machine", as far as that is known before it runs."""
+
+    whom: Whom = Whom.NODE
+    of: Select = everything
+
+
+def _switchover(only: str) -> Hit:
+    return Hit(means.SWITCHOVER, Whom.PRIMARY, store(DATABASE), only=only)
+
+
+def _moves(of: Select) -> Hit:
+    return Hit(means.DELETE, Whom.IN_TURN, of, only="the chosen node has none")
+
+
+def _hits_of_primary(world: World) -> Hits:
+    """Nothing is moved for a node whose pods are only cut off."""
+    return [_switchover("it is on a control plane node")] if world.suite.platform.node_faults else []
+
+
+def _hits_of_every_part(world: World) -> Hits:
+    world.things.put(_Choice())
+    return [_switchover("it is on the chosen node"), _moves(spread)]
+
+
+def _hits_of_website(world: World) -> Hits:
+    """Nothing is moved for a node whose pods are only cut off: one is chosen that has a pod of the website."""
+    can_fail = world.suite.platform.node_faults
+    world.things.put(_Choice() if can_fail else _Choice(Whom.NODE_OF_WEBSITE, website))
+    return [_moves(website)] if can_fail else []
+
+
+def hits_of_power_cut(world: World) -> Hits:
+    """The record of `cut_power`."""
+    choice = world.things.find(_Choice) or _Choice()
+    return [Hit(means.POWER, choice.whom, choice.of, NODE_BACK_S)]
+
+
 # What a node that may fail can be made to carry, by the words of the features.
 LOADS: Mapping[str, Callable[[World], None]] = {
-    "the leading database": failures.leader_off_control_plane,
-    "an instance of every part": _carry_every_part,
-    "an instance of the website": _carry_website,
+    "the leading database": Action(failures.leader_off_control_plane, hits=_hits_of_primary),
+    "an instance of every part": Action(_carry_every_part, hits=_hits_of_every_part),
+    "an instance of the website": Action(_carry_website, hits=_hits_of_website),
 }
 
 

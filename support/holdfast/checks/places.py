@@ -92,7 +92,7 @@ def lose_zone(world: World, seconds: float) -> LostPlace:
     system, traffic = world.installation, world.traffic
     if why := why_no_zones(nodes := system.cluster.list("nodes")):
         raise Skipped(why)
-    disturbances.hands(system)
+    disturbances.job_settings(system)
     warm_up(world)
     zones = zones_of(nodes)
     zone, only_there = choose(system, zones)

@@ -11,15 +11,18 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.checks.dependencies import used_store
 from holdfast.checks.web.visitors import PATIENT, Visitors
+from holdfast.faults import means
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import disturbances
 from holdfast.scenario.disturbances import NAME_SERVICE
+from holdfast.scenario.hits import Hit, Whom, website
 from holdfast.scenario.incident import incident_of, let_happen
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 
+SILENCE = Hit(means.DROP, Whom.ALL, website)  # what is silent runs on: the packets are dropped in the website's pods
 _NEEDED = 30  # requests that began during the fault
 _NOTICED_S = 1.0  # an answer that takes longer has met the fault
 
@@ -46,7 +49,7 @@ class Waiting:
 
 def silence_store(world: World, seconds: float, name: str = "", noun: str = "") -> None:
     """One that the website `uses`; without a name, the only one."""
-    name = used_store(world, name, noun)
+    name = used_store(world.installation, name, noun)
     _silence(world, name, world.installation.profile.stores[name].noun, seconds)
 
 
@@ -57,7 +60,7 @@ def silence_names(world: World, seconds: float) -> None:
 def _silence(world: World, whom: str, noun: str, seconds: float) -> None:
     """For the pods of every workload that serves the website, and for nobody else."""
     system = world.installation
-    pods = [pod for name in system.serving for pod in system.parts.ready_pods(name)]
+    pods = [pod for name in SILENCE.workloads(system) for pod in system.parts.ready_pods(name)]
     if not pods:
         raise Unknown("the website has no ready pod")
     world.things.put(Silent(noun))

@@ -2,132 +2,148 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
-from typing import Any
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import replace
 
 from holdfast.base.waiting import Unknown
 from holdfast.checks import cold_start, dependencies, maintenance, nodes, places, silence
 from holdfast.checks.autoscaler import sizes
+from holdfast.checks.autoscaler.autoscaler import growing
 from holdfast.checks.completeness import WEBSITE
 from holdfast.checks.workloads import hung_instance, replacement, rollout
+from holdfast.faults import means
+from holdfast.faults.means import Means
+from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.scenario import disturbances
-from holdfast.scenario.disturbances import Aim, Maker
+from holdfast.scenario.disturbances import Maker
 from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.hits import Hit, Select, Whom, application, everything, website
 from holdfast.scenario.incident import let_happen
-from holdfast.scenario.victim import CRASHES, LOSSES, REMOVED, SHUT_DOWN, Trouble, Victim, keep, strike
+from holdfast.scenario.victim import CRASHES, LOSS_BY, REMOVED, SHUT_DOWN, Action, Victim, remember, run, strike
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 
 _STOPPED, _SILENT = "is stopped", "stops answering"
 
 
-def general(parts: Iterable[str]) -> list[Victim]:
-    """`parts` are the names of the profile's workloads."""
+def general(parts: Iterable[str], nouns: Iterable[str] = (DATABASE, CACHE)) -> list[Victim]:
+    """The victims of any system. `parts` are the names of the profile's workloads, `nouns` those of its stores."""
     named = list(parts)
-    victims = [*_APPLICATION, *_MACHINES, *map(_instance_of, named), *map(_all_of, named)]
-    victims += [*map(_disk_of, named), *maintenance.VICTIMS]
+    instances = (_instance_of(part, part, part, {_STOPPED: _action(means.STOP_ONE, Whom.ONE, part)}) for part in named)
+    victims = [*_APPLICATION, *_MACHINES, *instances, *(_all_of(part, part, part) for part in named)]
+    victims += [*map(_disk_of, named), *maintenance.victims(nouns)]
     return [*victims, *_WEBSITE]  # last: it wins over a workload that a profile calls so, too
 
 
-def _instance_of(part: str) -> Victim:
-    """It can go, and another one takes its place; one that crashes would come back itself."""
-    losses = {word: keep(replacement.lose_instance, part, LOSSES[word]) for word in (REMOVED, SHUT_DOWN)}
+def _instance_of(name: str, each: str | Select, last: str | Select, troubles: Mapping[str, Action]) -> Victim:
+    """A pod can go, and another one takes its place; one that crashes would come back itself.
 
-    def stop(world: World, seconds: float) -> None:
-        replacement.stop_one(world, part, seconds)
+    Where several workloads have one name, `each` of them loses a pod, and the other faults hit only the `last`.
+    """
+    hang = Hit(means.FREEZE, Whom.ONE, last, hung_instance.HANGS_S)
+    losses = {REMOVED: _action(means.KILL, Whom.ONE, each), SHUT_DOWN: _action(means.DELETE, Whom.ONE, each)}
+    return Victim(
+        f"an instance of the {name}",
+        {**losses, "hangs": remember(hang_pod, hang).hitting(hang)},
+        {**troubles, _SILENT: _action(means.FREEZE, Whom.ONE, last)},
+        _action(means.DROP, Whom.ONE, last),
+    )
 
-    aim = _aim(part, every=False)
-    troubles = {_STOPPED: stop, _SILENT: _frozen(aim)}
-    return Victim(f"an instance of the {part}", {**losses, "hangs": keep(hung_instance.hang_one, part)}, troubles, aim)
+
+def _all_of(name: str, each: str | Select, last: str | Select) -> Victim:
+    troubles = {_SILENT: _action(means.FREEZE, Whom.ALL, each), _STOPPED: _action(means.SCALE_DOWN, Whom.ALL, each)}
+    return Victim(f"every instance of the {name}", {}, troubles, _action(means.DROP, Whom.ALL, last))
 
 
-def _aim(part: str, *, every: bool) -> Aim:
-    """At all ready pods of a workload, or at the first by name. Without a name: of what serves the website last."""
+def _disk_of(part: str) -> Victim:
+    return Victim(f"the disk of an instance of the {part}", troubles={"is full": _action(means.FILL, Whom.ONE, part)})
 
-    def hit(world: World, make: Maker) -> None:
-        workload = world.the(Workload, part or world.installation.application)
-        pods = sorted(workload.ready_pods(), key=lambda pod: pod.name)[: None if every else 1]
+
+def _action(by: Means, whom: Whom, of: str | Select) -> Action:
+    """The action that injects what this record says."""
+    hit = Hit(by, whom, of)
+    return run(_INJECTIONS[by], hit).hitting(hit)
+
+
+def lose_pod(world: World, hit: Hit) -> None:
+    """Takes one pod of each workload away, one after the other."""
+    for name in hit.workloads(world.installation):
+        world.things.put(replacement.lose_instance(world, name, LOSS_BY[hit.means]))
+
+
+def hang_pod(world: World, hit: Hit) -> hung_instance.Hanging:
+    """Freezes one pod until it is restarted."""
+    return hung_instance.hang_one(world, *hit.workloads(world.installation))
+
+
+def stop_pods(world: World, hit: Hit, seconds: float) -> None:
+    """Takes one pod or all pods of each workload away for `seconds`."""
+    for name in hit.workloads(world.installation):
+        (replacement.stop_all if hit.whom is Whom.ALL else replacement.stop_one)(world, name, seconds)
+
+
+def freeze_pods(world: World, hit: Hit, seconds: float) -> None:
+    """Stops the processes of the pods for `seconds`."""
+    disturb_pods(world, hit, lambda workload, pods: workload.frozen(pods, seconds))
+
+
+def fill_volume(world: World, hit: Hit, seconds: float) -> None:
+    """Leaves no space on the volume of a pod for `seconds`."""
+    disturb_pods(world, hit, disturbances.full(seconds))
+
+
+def disturb_pods(world: World, hit: Hit, make: Maker) -> None:
+    """Injects a fault in all ready pods of each workload, or in the first by name."""
+    for name in hit.workloads(world.installation):
+        workload = world.the(Workload, name)
+        pods = sorted(workload.ready_pods(), key=lambda pod: pod.name)[: None if hit.whom is Whom.ALL else 1]
         if not pods:
             raise Unknown(f"the {workload.name} has no ready pod")
         let_happen(world, make(workload, pods), pods)
 
-    return hit
 
-
-def _frozen(aim: Aim) -> Trouble:
-    return lambda world, seconds: aim(world, lambda workload, pods: workload.frozen(pods, seconds))
-
-
-def _disk_of(part: str) -> Victim:
-    def fill(world: World, seconds: float) -> None:
-        _aim(part, every=False)(world, disturbances.full(seconds))
-
-    return Victim(f"the disk of an instance of the {part}", troubles={"is full": fill})
-
-
-def _all_of(part: str) -> Victim:
-    def freeze(world: World, seconds: float) -> None:
-        hung_instance.silence(world, part, seconds)
-
-    def stop(world: World, seconds: float) -> None:
-        replacement.stop_all(world, part, seconds)
-
-    return Victim(f"every instance of the {part}", {}, {_SILENT: freeze, _STOPPED: stop}, _aim(part, every=True))
-
-
-def _of_website(hit: Callable[..., None], *words: Any) -> Callable[..., None]:
-    """Each workload that serves the website is hit, one after the other, from the Ingress inwards."""
-
-    def hit_all(world: World, *seconds: float) -> None:
-        for part in world.installation.serving:
-            hit(world, part, *words, *seconds)
-
-    return hit_all
-
-
-def _lose_instance(world: World, part: str, kind: str) -> None:
-    world.things.put(replacement.lose_instance(world, part, kind))
-
-
-def _hang_instance(world: World) -> None:
-    world.things.put(hung_instance.hang_one(world, world.installation.application))
-
-
-def _power_back(world: World) -> None:
+def power_back(world: World) -> None:
+    """Ends the power cut, and every other fault of the scenario."""
     injector(world).end_all()
 
 
+_INJECTIONS: Mapping[Means, Callable[..., None]] = {
+    **dict.fromkeys((means.KILL, means.DELETE), lose_pod),
+    **dict.fromkeys((means.SCALE_DOWN, means.STOP_ONE), stop_pods),
+    means.FREEZE: freeze_pods,
+    means.FILL: fill_volume,
+    means.DROP: disturb_pods,
+}
+_RESIZED = Hit(means.RESIZE, Whom.WORKLOAD, lambda system: [growing(system.profile)])
 _APPLICATION = [
     Victim(
         "the application",
-        {f"is set to one instance too {side}": keep(sizes.set_by_hand, side) for side in sizes.SIDES},
-        aim=_aim("", every=True),
+        {f"is set to one instance too {to}": remember(sizes.set_by_hand, to).hitting(_RESIZED) for to in sizes.SIDES},
+        aim=_action(means.DROP, Whom.ALL, application),
     ),
-    Victim("the release", {"is withdrawn": rollout.take_back}),
+    Victim("the release", {"is withdrawn": run(rollout.take_back).hitting()}),
 ]
+_ZONE_LOST = strike(places.lose_zone).hitting(Hit(means.DROP, Whom.ZONE_OF_WEBSITE, website))
 _WEBSITE = [
-    Victim("the database or cache that it uses", {CRASHES: dependencies.crash}, {"is silent": silence.silence_store}),
-    Victim("the name service", troubles={"is silent": silence.silence_names}),
     Victim(
-        "a zone with an instance of the website", troubles={"is cut off from the network": strike(places.lose_zone)}
+        "the database or cache that it uses",
+        {CRASHES: run(dependencies.crash).hitting(dependencies.crash_of())},
+        {"is silent": run(silence.silence_store).hitting(silence.SILENCE)},
     ),
-    Victim(
-        f"an instance of the {WEBSITE}",
-        {word: _of_website(_lose_instance, LOSSES[word]) for word in (REMOVED, SHUT_DOWN)} | {"hangs": _hang_instance},
-        {_SILENT: _frozen(_aim("", every=False))},
-        _aim("", every=False),
-    ),
-    Victim(
-        f"every instance of the {WEBSITE}",
-        troubles={
-            "stops answering": _of_website(hung_instance.silence),
-            "is stopped": _of_website(replacement.stop_all),
-        },
-        aim=_aim("", every=True),
-    ),
+    Victim("the name service", troubles={"is silent": run(silence.silence_names).hitting(silence.SILENCE)}),
+    Victim("a zone with an instance of the website", troubles={"is cut off from the network": _ZONE_LOST}),
+    _instance_of(WEBSITE, website, application, {}),
+    _all_of(WEBSITE, website, application),
 ]
+_BLACKOUT = strike(cold_start.cut_all_power).hitting(
+    Hit(means.POWER, Whom.ALL_NODES, everything, cold_start.POWER_BACK_S)
+)
+_POWER_CUT = replace(strike(nodes.cut_power), hits=nodes.hits_of_power_cut)
 _MACHINES = [
-    Victim("this machine", {"loses its power": strike(nodes.cut_power), "gets its power back": _power_back}),
-    Victim("every machine", troubles={"is without power": strike(cold_start.cut_all_power)}),
-    Victim("every part of the system", {REMOVED: strike(cold_start.delete_everything)}),
+    Victim("this machine", {"loses its power": _POWER_CUT, "gets its power back": run(power_back).hitting()}),
+    Victim("every machine", troubles={"is without power": _BLACKOUT}),
+    Victim(
+        "every part of the system",
+        {REMOVED: strike(cold_start.delete_everything).hitting(Hit(means.KILL, Whom.ALL, everything))},
+    ),
 ]

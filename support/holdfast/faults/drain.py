@@ -15,7 +15,7 @@ from holdfast.base.errors import Skipped, unsafe_target
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.consent import why_not_allowed
 from holdfast.faults.intents import Remedy
-from holdfast.faults.node_agent.fault import Hands
+from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.faults.node_agent.job import ArmedJob
 from holdfast.faults.node_agent.program.uncordon import cordoning, lifting
 from holdfast.faults.proof import FaultFailed, seen
@@ -84,7 +84,7 @@ def to_evict(cluster: Cluster, node: str, namespace: str, own: Collection[str], 
 class NodeDrained:
     """For at most `seconds`. `pods` are the system's own on the node; `everybody`: other teams' pods go, too."""
 
-    hands: Hands
+    settings: JobSettings
     machine: str
     namespace: str
     pods: Sequence[str]
@@ -101,7 +101,7 @@ class NodeDrained:
     _job: ArmedJob = field(init=False)
 
     def __post_init__(self) -> None:
-        self._job = ArmedJob("uncordon", self.hands.run, self.hands.source)
+        self._job = ArmedJob("uncordon", self.settings.run, self.settings.source)
 
     @property
     def target(self) -> str:
@@ -150,7 +150,7 @@ class NodeDrained:
         preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": elsewhere}]}
         pod = {
             "serviceAccountName": _ACCOUNT,
-            "securityContext": self.hands.source.security(),
+            "securityContext": self.settings.source.security(),
             "nodeSelector": {"kubernetes.io/os": "linux"},
             "affinity": {"nodeAffinity": preferred},
         }

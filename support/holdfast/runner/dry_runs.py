@@ -88,7 +88,7 @@ class DryRuns:
 
     def drain(self, node: str, pod: str) -> None:
         def ask() -> None:
-            fault = drain.NodeDrained(agent.Hands(_RUN, self.source), node, self._home, [pod], 1.0)
+            fault = drain.NodeDrained(agent.JobSettings(_RUN, self.source), node, self._home, [pod], 1.0)
             with admitting("a drain"):
                 fault.rehearse(self._dry)
             self._job("the Job that lifts a cordon", fault.job())

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from typing import Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 import behave
 from behave.matchers import ParseMatcher
+
+if TYPE_CHECKING:  # slow to import
+    from holdfast.scenario.hits import Description
 
 Step = TypeVar("Step", bound=Callable[..., None])
 
@@ -18,23 +21,29 @@ class Decorator(Protocol):
         """The function itself."""
 
 
-def given(sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = ()) -> Decorator:
+def given(
+    sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: Description | None = None
+) -> Decorator:
     """A state, in the present tense. The options are those of `when`."""
-    return _declared(behave.given, sentence, formerly, disruptive=disruptive)
+    return _declared(behave.given, sentence, formerly, hits, disruptive=disruptive or hits is not None)
 
 
-def when(sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = ()) -> Decorator:
+def when(
+    sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: Description | None = None
+) -> Decorator:
     """One actor does one thing; the step records the outcome and asserts nothing.
 
     `disruptive`: it injects a fault, changes or overloads the system, so its scenario needs @disruptive.
+    `hits`: the records of its faults, or a function of the world and the step's arguments that returns them. The step
+    is disruptive then, `holdfast profile check` lists its faults, and one that reaches further is refused.
     `formerly`: earlier wordings, which still match and are not listed.
     """
-    return _declared(behave.when, sentence, formerly, disruptive=disruptive)
+    return _declared(behave.when, sentence, formerly, hits, disruptive=disruptive or hits is not None)
 
 
 def then(sentence: str, *, formerly: str | Sequence[str] = ()) -> Decorator:
     """An assertion on what can be observed from outside."""
-    return _declared(behave.then, sentence, formerly, disruptive=False)
+    return _declared(behave.then, sentence, formerly, None, disruptive=False)
 
 
 def is_disruptive(step: Callable[..., object]) -> bool:
@@ -48,7 +57,12 @@ def successor(definition: Any) -> str:
 
 
 def _declared(
-    keyword: Callable[[str], Decorator], sentence: str, formerly: str | Sequence[str], *, disruptive: bool
+    keyword: Callable[[str], Decorator],
+    sentence: str,
+    formerly: str | Sequence[str],
+    hits: Description | None,
+    *,
+    disruptive: bool,
 ) -> Decorator:
     former = [formerly] if isinstance(formerly, str) else formerly
 
@@ -60,6 +74,8 @@ def _declared(
     def declare(step: Step) -> Step:
         if disruptive:
             vars(step)["disruptive"] = True
+        if hits is not None:
+            vars(step)["hits"] = hits
         vars(step).setdefault("formerly", {}).update(dict.fromkeys(former, sentence))
         for pattern in (sentence, *former):
             keyword(pattern)(step)

@@ -53,7 +53,7 @@ def before_scenario(context: Any, scenario: Any) -> None:
         scenario.skip(reason)
     else:
         context.world = lifecycle.begin(context.suite, tags, subject.entry)
-        maintenance.observe_from_elsewhere(context.world, (step.name for step in scenario.all_steps))
+        maintenance.observe_from_elsewhere(context.world, sentences.named_in(scenario.all_steps, context.world))
 
 
 def before_step(context: Any, step: Any) -> None:

@@ -14,7 +14,7 @@ from behave.step_registry import StepRegistry, registry
 from holdfast.checks.web.journeys import doing, rehearsal
 from holdfast.profiles import GENERAL, Profile, known_profiles, profile_names
 from holdfast.profiles.promised import whole_words
-from holdfast.profiles.stores import CACHE, DATABASE, KINDS
+from holdfast.profiles.stores import KINDS
 from holdfast.profiles.subject import about
 from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
@@ -23,13 +23,13 @@ from holdfast.runner.subjects import runs_for
 from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import Scope
 from holdfast.scenario.disturbances import out_of_range
-from holdfast.scenario.victim import IN_THE_NETWORK, Victim
+from holdfast.scenario.victim import Victim, fate_in
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 
 
 def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
-    """A line with the reason and the remedy for each such step of these scenarios."""
+    """A line with the reason and the remedy for each such step of these scenarios, and for each undescribed fault."""
     subjects = cache(partial(_subjects, vocabulary.readable(profile_names())))
     running = [(one, [of for of in subjects(str(one.feature.filename)) if not of.skips(one)]) for one in scenarios]
     steps = [(step, of) for one, of in running for step in one.all_steps]
@@ -70,7 +70,7 @@ class _Subject:
 
     def __init__(self, title: str, systems: Sequence[str] | None, profile: Profile | None) -> None:
         self.title, self.systems, self.profile = title, systems, profile
-        nouns = [noun for noun in (DATABASE, CACHE) if profile and len(profile.section(noun)) == 1]
+        nouns = [noun for noun in profile.nouns if len(profile.section(noun)) == 1] if profile else []
         scope = Scope([profile], (), nouns) if profile else replace(vocabulary.registered(), systems=())
         self.words = vocabulary.words_by_owner(scope)[""]
 
@@ -84,7 +84,7 @@ class _Subject:
         if not (profile := self.profile):
             return ""
         has: dict[str, object]
-        has = {noun: profile.section(noun) or noun in profile.entries for noun in (DATABASE, CACHE)}
+        has = {noun: profile.section(noun) or noun in profile.entries for noun in profile.nouns}
         has |= dict.fromkeys(("website", "application", "customers"), profile.web or profile.workloads)
         named = [noun for noun in has if whole_words([noun]).search(sentence)]
         missing = [noun for noun in named if not has[noun]]
@@ -96,7 +96,9 @@ class _Subject:
 def _subjects(chosen: Mapping[str, Profile], file: str) -> list[_Subject]:
     folder = system_of(file)
     profiles = {name: profile for name, profile in chosen.items() if runs_for(file, profile)}
-    if folder not in GENERAL:  # as the run does: those that name a team's folder, if any does
+    if not any(
+        one.promises_of_each(folder) for one in profiles.values()
+    ):  # as the run does: those that name a team's folder, if any does
         profiles = {name: one for name, one in profiles.items() if folder in one.promises} or profiles
     if folder in SYSTEMS and folder not in (one.name for one in vocabulary.registered().systems):
         return []  # no profile of the run promises it, so it is skipped
@@ -105,7 +107,7 @@ def _subjects(chosen: Mapping[str, Profile], file: str) -> list[_Subject]:
     found = []
     for name, profile in profiles.items():
         title = f"the profile {Path(name).name}"
-        if folder in GENERAL:
+        if profile.promises_of_each(folder):
             found += [_Subject(f"{entry} of {title}", (), about(profile, entry)) for entry in profile.section(folder)]
         else:
             found.append(_Subject(title, [one.name for one in systems_in(profile.promises)], profile))
@@ -150,18 +152,16 @@ class _Check:
                 home = " and ".join(possible) if subject.systems is None else subject.title
                 return f'has "{word}", which are words of {" and ".join(having)}, not of {home}. {remedy}'
         told = {one.name: one.value for one in arguments}
-        if isinstance(told.get("victim"), Victim) and (
-            why := _impossible(told, packets="packets" in definition.pattern)
-        ):
+        if isinstance(told.get("victim"), Victim) and (why := _impossible(told)):
             return f"cannot be done: {why}."
         if is_general and (noun := subject.lacks(step.name)):
             return f"speaks of the {noun}, which {subject.title} does not have. {_parts(subject)}"
         return ""
 
 
-def _impossible(told: Mapping[str, Any], *, packets: bool) -> str:
-    """By the arguments of a step with a victim. `packets`: it loses or delays them."""
-    why: str = told["victim"].impossible(told.get("loss", ""), IN_THE_NETWORK if packets else told.get("trouble", ""))
+def _impossible(told: Mapping[str, Any]) -> str:
+    """Why a step with a victim cannot be done with these arguments; empty when it can."""
+    why: str = told["victim"].impossible(*fate_in(told))
     return why or out_of_range(float(told.get("share", 100)), told.get("late", 0.0), told.get("span", 0.0))
 
 

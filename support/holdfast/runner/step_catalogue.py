@@ -1,10 +1,11 @@
-"""`holdfast steps`: each step's pattern, docstring and an example, then the words of its parameter types."""
+"""`holdfast steps`: each step's pattern, docstring, function and an example, then the words of its parameter types."""
 
 from __future__ import annotations
 
 import inspect
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
 from itertools import filterfalse
 from pathlib import Path
 from typing import Any
@@ -16,9 +17,11 @@ from holdfast.base.paths import shipped_dir
 from holdfast.checks.web.journeys import doing
 from holdfast.runner.grammar import successor
 from holdfast.runner.vocabulary import all_victims, closed_lists, registered
+from holdfast.scenario.victim import Action
 
 _ORDER = ("given", "when", "then")
 _TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # listed per victim: not every fault applies to each
+_RUNS = re.compile(r"runs [\w.]+:.*")  # no word is looked for in the names of functions
 
 
 class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
@@ -43,7 +46,7 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
                 used = self.step_usage_database.get(definition, [])
                 there = [step for step in used if f"features/{about}/" in step.location.filename]
                 entry, own = _entry(kind, definition, there or used), re.findall(r":(\w+)\}", definition.pattern)
-                if there or about in "\n".join([entry, *fitting(own)]).lower():
+                if there or about in _RUNS.sub("", "\n".join([entry, *fitting(own)])).lower():
                     self.stream.write(entry)
                     types.update(own)
         self.stream.write("\n".join(fitting(sorted(types))) if types else f'No sentence is about "{about}".\n')
@@ -53,7 +56,22 @@ def _entry(kind: str, definition: Any, used: Sequence[Any]) -> str:
     example = f"e.g. {kind.title()} {used[0].name}  ({_where(used[0])})" if used else _unused(kind, definition)
     about = inspect.getdoc(definition.func) or ""
     lines = [f"{kind.title()} {definition.pattern}", *(f"    {line}" for line in about.splitlines() if line)]
-    return "\n".join([*lines, f"    {example}", "", ""])
+    return "\n".join([*lines, f"    {_runs(definition.func)}", f"    {example}", "", ""])
+
+
+def _runs(function: Any) -> str:
+    """Names the function behind a step or a word as module:function, with the consent that its faults need."""
+    described = getattr(function, "hits", None)
+    hits = described if isinstance(described, Sequence) else ()
+    needed = {hit.means.consent.key for hit in hits if hit.means.consent and not hit.means.otherwise}
+    while isinstance(function, Action | partial):
+        function = function.function if isinstance(function, Action) else function.func
+    if not (code := getattr(function, "__code__", None)):  # an object that can be called
+        function = type(function)
+    # behave executes a step file without importing it, so its functions have no module.
+    file = Path(code.co_filename) if code and function.__module__ in (None, "builtins") else None
+    module = f"{file.resolve().parent.name}.{file.stem}" if file else function.__module__
+    return f"runs {module}:{function.__qualname__}" + "".join(f", if {key} is set" for key in sorted(needed))
 
 
 def _unused(kind: str, definition: Any) -> str:
@@ -75,9 +93,16 @@ def _where(step: Any) -> str:
 
 def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
     """Gives a paragraph for each parameter type: its words, or the docstring of an open type."""
-    lists: dict[str, Iterable[str]] = {**closed_lists(system)}
-    lists["SiteAction"] = doing.names(registered().profiles) or ["(the profile names no `actions` of a website)"]
-    lists["Victim"] = [f"{victim.name}: {', or '.join(victim.fates())}" for victim in all_victims(system)]
+    lists = {
+        kind: [f"{word}, {_runs(meaning)}" if callable(meaning) else word for word, meaning in words.items()]
+        for kind, words in closed_lists(system).items()
+    }
+    lists["SiteAction"] = [*doing.names(registered().profiles)] or ["(the profile names no `actions` of a website)"]
+    lists["Victim"] = [
+        line
+        for victim in all_victims(system)
+        for line in (victim.name, *(f"    {fate}, {_runs(action)}" for fate, action in victim.actions().items()))
+    ]
 
     def paragraphs(types: Iterable[str]) -> Iterator[str]:
         for name in (one for one in types if one not in _TOLD_WITH_VICTIMS):

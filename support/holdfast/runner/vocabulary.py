@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from pathlib import Path
 
@@ -28,7 +28,7 @@ from holdfast.checks.web.journeys import doing
 from holdfast.checks.workloads import rollout
 from holdfast.clients import jwt
 from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, profile_names
-from holdfast.profiles.stores import CACHE, DATABASE
+from holdfast.profiles.stores import nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.report.labels import system_of
 from holdfast.scenario import disturbances, incident, refusals
@@ -93,6 +93,11 @@ class Scope:
         """The kinds of stores in play."""
         return [key for key in KINDS if key in self.folders or any(one.section(key) for one in self.profiles)]
 
+    @property
+    def nouns(self) -> Sequence[str]:
+        """What sentences call the stores in play."""
+        return list(nouns_of(self.kinds))
+
 
 @dataclass(slots=True)
 class _State:
@@ -122,7 +127,12 @@ def scope_of(folders: Iterable[str], chosen: Iterable[str] = ()) -> Scope:
     profiles, folders = readable(chosen).values(), list(folders)
     systems = systems_in([*(folder for profile in profiles for folder in profile.promises), *folders])
     shipped = readable(one.name for one in systems if one.name in known_profiles())
-    return Scope([*shipped.values(), *profiles], systems, (DATABASE, CACHE), folders)
+    return with_nouns(Scope([*shipped.values(), *profiles], systems, folders=folders))
+
+
+def with_nouns(scope: Scope) -> Scope:
+    """The scope in which each store in play may be called by its noun, too."""
+    return replace(scope, stores=scope.nouns)
 
 
 def _named(system: str = "") -> Scope:
@@ -136,8 +146,8 @@ def _listed(system: str) -> Scope:
 
 def _of_all(scope: Scope) -> Words:
     """The words that belong to no system."""
-    named, victims = _parts(scope), _general_victims(scope)
-    of_stores = [*map(store_words.words, (DATABASE, CACHE)), *(KINDS[key].words for key in scope.kinds)]
+    named, victims = _parts(scope), _general_victims(scope, scope.kinds)
+    of_stores = [*map(store_words.words, scope.nouns), *(KINDS[key].words for key in scope.kinds)]
     others: Words = {
         "Part": named,
         "Complete": [*named, WHOLE_SYSTEM, WEBSITE],
@@ -153,7 +163,7 @@ def _of_all(scope: Scope) -> Words:
         "Targets": network_policies.TARGETS,
         "Load": nodes.LOADS,
         **_of_victims(victims),
-        "Trouble": [*_of_victims(victims)["Trouble"], *disturbances.troubles(named)],
+        "Trouble": [*_of_victims(victims)["Trouble"], *disturbances.troubles([*scope.nouns, *named])],
         "Moment": list(dependencies.MOMENTS),
         "Times": call_counts.TIMES,
         "Reason": list(refusals.OF_THE_PLATFORM),
@@ -228,14 +238,20 @@ def all_victims(system: str = "") -> list[Victim]:
 
 
 def _victims(scope: Scope) -> list[Victim]:
-    return [*_general_victims(scope), *(victim for one in scope.systems for victim in resolved(one.victims))]
+    return [
+        *_general_victims(scope, scope.kinds),
+        *(victim for one in scope.systems for victim in resolved(one.victims)),
+    ]
 
 
-def _general_victims(scope: Scope) -> list[Victim]:
+def _general_victims(scope: Scope, kinds: Iterable[str]) -> list[Victim]:
     called = {name for one in scope.profiles if one.fault_proxy for name in one.fault_proxy.routes}
-    of_nouns = [one for noun in (DATABASE, CACHE) for one in store_words.victims(noun)]
-    of_kinds = [one for key in scope.kinds for one in KINDS[key].victims]
-    return [*merged([*of_nouns, *general(_parts(scope)), *of_kinds]), *proxy_faults.victims(sorted(called))]
+    of_nouns = [one for noun in scope.nouns for one in store_words.victims(noun)]
+    of_kinds = [one for key in kinds for one in KINDS[key].victims]
+    return [
+        *merged([*of_nouns, *general(_parts(scope), scope.nouns), *of_kinds]),
+        *proxy_faults.victims(sorted(called)),
+    ]
 
 
 def prefer(systems: Iterable[System]) -> None:
@@ -282,6 +298,25 @@ def registered() -> Scope:
 def owners_of(file: str) -> list[str] | None:
     """The systems whose step file this is: none for a general one, None for one that `load` has not loaded."""
     return _STATE.files.get(Path(file).resolve())
+
+
+def is_shipped(file: str) -> bool:
+    """Whether `load` has loaded this step file from the shipped `steps/`."""
+    return owners_of(file) is not None and Path(file).resolve().parent == (shipped_dir() / "steps").resolve()
+
+
+def is_example(system: System) -> bool:
+    """Whether a system is one of the shipped examples."""
+    return system.name in SYSTEMS and SYSTEMS.package_of(system.name).startswith(f"{examples_dir().name}.")
+
+
+def shipped_actions() -> Iterator[tuple[str, object]]:
+    """Each shipped word of the registered scope that may inject a fault, with its meaning."""
+    scope = registered()
+    victims = _general_victims(scope, [key for key in scope.kinds if KINDS.package_of(key).startswith("holdfast.")])
+    victims += [victim for system in filter(is_example, scope.systems) for victim in resolved(system.victims)]
+    yield from ((f"{victim.name} {fate}", action) for victim in victims for fate, action in victim.actions().items())
+    yield from {**nodes.LOADS, **rollout.releases(_parts(scope))}.items()
 
 
 def _step_files(scope: Scope) -> dict[Path, list[str]]:

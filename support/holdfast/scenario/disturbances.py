@@ -18,13 +18,12 @@ from holdfast.faults.node_agent.effects import (
     addresses_of,
     both_ways,
 )
-from holdfast.faults.node_agent.fault import Hands, why_no_agent
+from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
 from holdfast.faults.node_agent.program.network import API, DNS
 from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Json
 from holdfast.kube.workloads import claims_of, is_ready
 from holdfast.observer.install import NAMESPACE
-from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Parts, Pod, Target, Workload, read_pod
@@ -41,11 +40,11 @@ _LATEST_S = 5.0  # of a delay: the proof of a longer one would keep the agent fr
 _SERVICE = "kubernetes.io/service-name"
 
 
-def hands(system: Target) -> Hands:
-    """Raises Skipped where the node agent may not run."""
+def job_settings(system: Target) -> JobSettings:
+    """The settings for the Jobs of the node agent. Raises Skipped where that may not run."""
     if why := why_no_agent(system.cluster, system.profile):
         raise Skipped(why)
-    return Hands(system.run, system.profile.observer)
+    return JobSettings(system.run, system.profile.observer)
 
 
 def cut_off(whom: str, seconds: float) -> Maker:
@@ -63,7 +62,16 @@ def cut_off(whom: str, seconds: float) -> Maker:
             other = workload if whom == OTHERS else cast(Installation, system).the(Workload, whom)
             rules, witnesses = both_ways(1, addresses=_addresses(other, pods)), _ports(other, pods)
         what = f"cut off from the {whom}"
-        return PodsCutOff(hands(system), system.namespace, _names(pods), seconds, what, rules, witnesses)
+        return PodsCutOff(
+            job_settings(system),
+            system.namespace,
+            _names(pods),
+            seconds,
+            what,
+            rules,
+            witnesses,
+            isolating=whom == OTHERS,
+        )
 
     return make
 
@@ -72,7 +80,17 @@ def isolated(system: Target, pods: Sequence[Pod], seconds: float, spared: Collec
     """From everything, the kubelet's probes too, but from the `spared` addresses."""
     rules = [*both_ways(0, addresses=sorted(spared)), *both_ways(1)]
     what = f"cut off from the {NETWORK}"
-    return PodsCutOff(hands(system), system.namespace, _names(pods), seconds, what, rules, ANYWHERE, probed=False)
+    return PodsCutOff(
+        job_settings(system),
+        system.namespace,
+        _names(pods),
+        seconds,
+        what,
+        rules,
+        ANYWHERE,
+        probed=False,
+        isolating=True,
+    )
 
 
 def out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float = 0.0) -> str:
@@ -91,7 +109,7 @@ def losing(percent: float, seconds: float) -> Maker:
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system, rules = workload.system, [{"way": "in", "share": percent / 100}]
-        return PodsCutOff(hands(system), system.namespace, _names(pods), seconds, f"{percent:g} % lost", rules)
+        return PodsCutOff(job_settings(system), system.namespace, _names(pods), seconds, f"{percent:g} % lost", rules)
 
     return make
 
@@ -101,7 +119,7 @@ def delayed(late: float, seconds: float) -> Maker:
         raise Unknown(why)
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
-        return PacketsDelayed(hands(workload.system), workload.system.namespace, _names(pods), seconds, late)
+        return PacketsDelayed(job_settings(workload.system), workload.system.namespace, _names(pods), seconds, late)
 
     return make
 
@@ -113,7 +131,7 @@ def full(seconds: float) -> Maker:
         system, place, folder = workload.system, workload.place(pods[0]), _folder(workload, pods[0])
         if why_no_agent(system.cluster, system.profile):
             return VolumeFull(place, folder, seconds)
-        return VolumesFilled(hands(system), system.namespace, [place.pod], seconds, place.container, folder)
+        return VolumesFilled(job_settings(system), system.namespace, [place.pod], seconds, place.container, folder)
 
     return make
 
@@ -213,5 +231,5 @@ def _names(pods: Sequence[Pod]) -> list[str]:
 
 
 def troubles(parts: Collection[str]) -> list[str]:
-    """Every way to be cut off, as the features say it. `parts`: the names of the profile's workloads."""
-    return [CUT_OFF + whom for whom in dict.fromkeys((OTHERS, NETWORK, NAME_SERVICE, DATABASE, CACHE, *parts))]
+    """Every way to be cut off, as the features say it. `parts`: the nouns of stores and the names of workloads."""
+    return [CUT_OFF + whom for whom in dict.fromkeys((OTHERS, NETWORK, NAME_SERVICE, *parts))]

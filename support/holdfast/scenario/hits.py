@@ -1,110 +1,145 @@
-"""What a step is announced to hit, and the refusal of a fault that reaches further."""
+"""The record of a fault, and the refusal of a fault that reaches further than the record of its step."""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
-from enum import Enum, auto
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+from enum import Enum
+from typing import Any, TypeVar
 
 from holdfast.base.errors import unsafe_target
+from holdfast.base.waiting import Unknown
+from holdfast.faults import means
 from holdfast.faults.base import Fault, reach_of
 from holdfast.faults.drain import NodeDrained
-from holdfast.faults.guards import RUSH, Reach
+from holdfast.faults.guards import Reach
+from holdfast.faults.means import Means
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.faults.releases import Released
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.kube.workloads import ZONE
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Workload
+from holdfast.scenario.world import World
 
-
-class Means(Enum):
-    """What is done. By which mechanism depends on the profile, the account and the image."""
-
-    CRASH = auto()
-    KILL = auto()  # a crash of every container, then the deletion of the pod
-    DELETE = auto()
-    EVICT = auto()
-    FREEZE = auto()
-    FREEZE_MANAGER = auto()
-    FILL = auto()
-    WRITE = auto()
-    DROP = auto()  # packets
-    DELAY = auto()
-    PARTITION = auto()  # as DROP, or by NetworkPolicies where there is no node agent
-    SCALE_DOWN = auto()
-    STOP_ONE = auto()  # a scale-down by one, or a freeze where that is not possible
-    RESIZE = auto()
-    RELEASE = auto()
-    SWITCHOVER = auto()
-    DRAIN = auto()
-    POWER = auto()
-    CUT_NODE = auto()
-    PROXY = auto()
-    LOAD = auto()
+Select = Callable[[Installation], Sequence[str]]  # chooses workloads, and returns the profile's names for them
+Function = TypeVar("Function", bound=Callable[..., object])
 
 
 class Whom(Enum):
-    """Which of the pods of some workloads, or what else."""
+    """Which pods of the chosen workloads a fault hits, or what else. The value is its wording in lists."""
 
-    ONE = auto()
-    TWO = auto()
-    IN_TURN = auto()  # one after the other
-    ALL = auto()
-    PRIMARY = auto()
-    SUCCESSOR = auto()
-    FORMER = auto()
-    REPLICA = auto()
-    REPLICAS = auto()
-    NODE = auto()  # any, but the platform spares the control plane
-    NODE_OF_PRIMARY = auto()
-    NODE_OF_WEBSITE = auto()
-    ZONE_OF_WEBSITE = auto()
-    ALL_NODES = auto()
-    CALLS = auto()
+    ONE = "one pod"
+    TWO = "two pods"
+    IN_TURN = "one at a time, the pods"
+    ALL = "all pods"
+    WORKLOAD = "the workload"  # its object is patched
+    PRIMARY = "the primary"
+    SUCCESSOR = "the replica that has taken over"
+    FORMER = "the former primary"
+    REPLICA = "one replica"
+    REPLICAS = "all replicas"
+    NODE = "one node"  # any, but the platform spares the control plane
+    NODE_OF_PRIMARY = "the node of the primary"
+    NODE_OF_WEBSITE = "a node of the website"
+    ZONE_OF_WEBSITE = "a zone of the website"
+    ALL_NODES = "all nodes"
+    OTHER = "no pod"  # `Hit.target` says what
 
 
 PLACES = (Whom.NODE, Whom.NODE_OF_PRIMARY, Whom.NODE_OF_WEBSITE, Whom.ZONE_OF_WEBSITE, Whom.ALL_NODES)
-_MOST_PODS = {Whom.TWO: 2, Whom.ALL: math.inf, Whom.REPLICAS: math.inf}  # in one fault; of the others 1
-# By the kind of a fault, what it may be announced as. A store plugin may have further kinds.
-_MEANS: Mapping[str, Collection[Means]] = {
-    "processes-killed": {Means.CRASH},
-    "pods-killed": {Means.KILL},
-    "pod-deleted": {Means.DELETE},
-    "pods-deleted": {Means.DELETE},
-    "pods-evicted": {Means.EVICT},
-    "processes-frozen": {Means.FREEZE, Means.FREEZE_MANAGER, Means.STOP_ONE},
-    "containers-frozen": {Means.FREEZE, Means.STOP_ONE},
-    "clients-held": {Means.FREEZE},
-    "volume-full": {Means.FILL},
-    "database-diverged": {Means.WRITE},
-    "packets-dropped": {Means.DROP, Means.PARTITION},
-    "packets-delayed": {Means.DELAY},
-    "parts-cut-off": {Means.PARTITION},
-    "instances-stopped": {Means.SCALE_DOWN, Means.STOP_ONE},
-    "size-set": {Means.RESIZE},
-    "released": {Means.RELEASE},
-    "database-switchover": {Means.SWITCHOVER},
-    "cache-master-move": {Means.SWITCHOVER},
-    "node-drained": {Means.DRAIN},
-    "machine-power-off": {Means.POWER},
-    "cluster-power-off": {Means.POWER},
-    "machine-cut-off": {Means.CUT_NODE},
-    "calls-disturbed": {Means.PROXY},
-    RUSH: {Means.LOAD},
-}
+_EVERY_POD = dict.fromkeys((Whom.ALL, Whom.WORKLOAD, Whom.REPLICAS), math.inf)
+_MOST_PODS = {Whom.TWO: 2, **_EVERY_POD}  # in one fault; of the others 1
 
 
 @dataclass(frozen=True, slots=True)
 class Hit:
-    """One kind of fault that a step may inject, once or several times."""
+    """The record of a fault that a step may inject, once or several times: by what means, whom, and for how long."""
 
     means: Means
     whom: Whom
-    entries: tuple[str, ...]  # the profile's names of the workloads; of a node or zone, those that it is chosen by
+    of: str | Select = field(default="", compare=False)  # the workloads; of a node or zone, those it is chosen by
     seconds: float = 0.0  # the longest that one fault lasts; 0: it is over at once
     only: str = ""  # the condition, if the step does not always inject it
     defect: str = ""  # of a release, in the features' wording
+    target: str = ""  # in words, for `Whom.OTHER`
+    entries: tuple[str, ...] = ()  # the profile's names for `of`, filled in by `located`
+
+    def workloads(self, system: Installation) -> Sequence[str]:
+        """The profile's names of the workloads. Raises Unknown when it lacks them."""
+        if isinstance(self.of, str):
+            return [system.the(Workload, self.of).name] if self.of else []
+        try:
+            return self.of(system)
+        except ValueError as lacking:  # as a profile says that it has no website or autoscaler
+            raise Unknown(str(lacking)) from lacking
+
+    def located(self, world: World) -> Hit:
+        """The hit on this platform: where that cannot make a node fail, the pods on the node are cut off instead."""
+        by_agent = self.means in means.BY_PLATFORM and self.whom is not Whom.ALL_NODES
+        used = means.DROP if by_agent and not world.suite.platform.node_faults else self.means
+        return replace(self, means=used, entries=tuple(self.workloads(world.installation)))
+
+
+Hits = Sequence[Hit] | None  # None: they are not described
+Description = Sequence[Hit] | Callable[..., Hits]  # a function gets the world, and the step's arguments by name
+
+
+def describes(description: Description) -> Callable[[Function], Function]:
+    """A decorator that says which faults a function may inject."""
+
+    def describe(function: Function) -> Function:
+        vars(function)["hits"] = description
+        return function
+
+    return describe
+
+
+def is_described(function: object) -> bool:
+    """Whether a step or a word says which faults it may inject."""
+    return getattr(function, "hits", None) is not None
+
+
+def hits_of(function: object, world: World, /, **arguments: Any) -> Hits:
+    """The faults that a step or a word says it may inject."""
+    description: Description | None = getattr(function, "hits", None)
+    return description(world, **arguments) if callable(description) else description
+
+
+def store(noun: str) -> Select:
+    """Chooses the store that sentences call by this noun."""
+    return lambda system: [system.store(noun).name]
+
+
+def store_with_companions(noun: str) -> Select:
+    """Chooses a store and the workloads that belong to it, such as its Sentinels."""
+
+    def select(system: Installation) -> Sequence[str]:
+        chosen = system.store(noun)
+        return [chosen.name, *chosen.entry.companions(chosen.name)]
+
+    return select
+
+
+def website(system: Installation) -> Sequence[str]:
+    """Chooses the workloads that serve the website, from the Ingress inwards."""
+    return system.serving
+
+
+def application(system: Installation) -> Sequence[str]:
+    """Chooses the workload that serves the website last."""
+    return [system.application]
+
+
+def everything(system: Installation) -> Sequence[str]:
+    """Chooses all workloads and stores of the profile."""
+    return list(system.profile.entries)
+
+
+def calls_to(service: str, seconds: float = 0.0, by: Means = means.PROXY) -> Hit:
+    """The record of a fault in the calls to a service."""
+    return Hit(by, Whom.OTHER, seconds=seconds, target=f"calls to the {service}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,7 +147,7 @@ class Announced:
     """The hits of the step that is running. None where they are not known: then only the guards set limits."""
 
     sentence: str = ""
-    hits: Sequence[Hit] | None = None
+    hits: Hits = None
 
     def demand(self, fault: Fault, system: Installation) -> None:
         """Raises Refusal unless one of the hits covers the fault. It only reads."""
@@ -133,7 +168,7 @@ class Announced:
 def _beyond(hit: Hit, fault: Fault, system: Installation) -> str:
     """In what a fault exceeds a hit; empty when it does not. Roles are not checked: they may change at any moment."""
     reach = reach_of(fault)
-    if hit.means not in _MEANS.get(fault.kind, Means):
+    if fault.kind in means.KNOWN_KINDS and fault.kind not in hit.means.kinds:
         return "it is another kind of fault"
     if reach.seconds > math.ceil(hit.seconds):
         return f"it lasts {reach.seconds:g} s, not {hit.seconds:g} s"
@@ -171,7 +206,7 @@ def _beyond_place(hit: Hit, reach: Reach, system: Installation) -> str:
 
 def _beyond_unnamed(hit: Hit, fault: Fault, system: Installation) -> str:
     """For a fault that names neither pods nor nodes."""
-    if fault.kind not in _MEANS and hit.means is not Means.SWITCHOVER:
+    if fault.kind not in hit.means.kinds and hit.means is not means.SWITCHOVER:
         return "it names no pod"
     changed = [fault.deployment, *fault.others] if isinstance(fault, Released) else []
     changed += [fault.name] if isinstance(fault, ReplicasSet) else []

@@ -51,7 +51,7 @@ class LeftData:
             remove()
             share.stays(0)
 
-        self.world.register(name, clean_up)
+        self.world.register(name, clean_up, keepable=True)
 
     def swept(self, what: str, older_s: float, runs: Collection[str] = ()) -> None:
         """Ends the notices of data that has just been removed: of that age, or of these runs."""

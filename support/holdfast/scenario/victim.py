@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from holdfast.base.waiting import Unknown
+from holdfast.faults import means
 from holdfast.scenario import disturbances
 from holdfast.scenario.disturbances import CUT_OFF, Aim, Maker
+from holdfast.scenario.hits import Description, Hit, Hits, hits_of
 from holdfast.scenario.world import World
 
 Loss = Callable[[World], None]
@@ -21,6 +23,45 @@ IN_THE_NETWORK = "loses or delays packets"  # stands for the steps that say by h
 _OF_PODS = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
 
 LOSSES = {CRASHES: "killed", REMOVED: "deleted", SHUT_DOWN: "deleted gently"}
+LOSS_BY = {means.CRASH: LOSSES[CRASHES], means.KILL: LOSSES[REMOVED], means.DELETE: LOSSES[SHUT_DOWN]}
+
+
+@dataclass(frozen=True, slots=True)
+class Action:
+    """What a word does: it calls `function` with the world, these arguments and those of the sentence."""
+
+    function: Callable[..., Any]
+    arguments: tuple[Any, ...] = ()
+    record: Callable[[World, Any], None] | None = None  # where the scenario holds the result
+    hits: Description | None = None
+
+    def __call__(self, world: World, *more: Any) -> Any:
+        result = self.function(world, *self.arguments, *more)
+        if self.record:
+            self.record(world, result)
+        return result
+
+    def hitting(self, *hits: Hit) -> Action:
+        """The action with the records of its faults; none if it only mends. 0 seconds: as the sentence says."""
+        return replace(self, hits=hits)
+
+
+def run(function: Callable[..., Any], *arguments: Any) -> Action:
+    """An action whose result is not needed later."""
+    return Action(function, arguments)
+
+
+def strike(make: Callable[..., Any], *words: Any) -> Action:
+    """An action whose result becomes the scenario's incident."""
+    return Action(make, words, lambda world, incident: setattr(world, "incident", incident))
+
+
+def remember(make: Callable[..., Any], *words: Any) -> Action:
+    """An action whose result later steps find in `world.things`."""
+    return Action(make, words, lambda world, result: world.things.put(result))
+
+
+keep = remember
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,7 +92,7 @@ class Victim:
         """By the node agent. Raises Skipped where that may not run, and Unknown unless this is some pods."""
         if self.aim is None:
             raise Unknown(self.impossible(trouble=IN_THE_NETWORK))
-        disturbances.hands(world.installation)
+        disturbances.job_settings(world.installation)
         self.aim(world, make)
 
     def impossible(self, loss: str = "", trouble: str = "") -> str:
@@ -64,29 +105,40 @@ class Victim:
 
     def fates(self) -> list[str]:
         """Everything that can happen to it."""
-        troubles = [*self.troubles, *(_OF_PODS if self.aim else [])]
-        return [*self.losses, *(f"{trouble} for ... seconds" for trouble in troubles)]
+        return list(self.actions())
+
+    def actions(self) -> dict[str, Callable[..., None]]:
+        """Everything that can happen to it, each with the function that does it."""
+        troubles: dict[str, Callable[..., None]] = dict(self.troubles)
+        troubles |= dict.fromkeys(_OF_PODS, self.aim) if self.aim else {}
+        return {**self.losses, **{f"{trouble} for ... seconds": action for trouble, action in troubles.items()}}
 
     def _possible(self, refused: str) -> str:
         return f"no step can make sure that {self.name} {refused}; possible is that it {' or '.join(self.fates())}"
 
 
-def strike(make: Callable[..., Any], *words: Any) -> Callable[..., None]:
-    """What is broken becomes the scenario's incident."""
+def hits_of_words(world: World, /, **arguments: Any) -> Hits:
+    """Describes a step that does what its words mean: a victim with what happens to it, or an action.
 
-    def hit(world: World, *seconds: float) -> None:
-        world.incident = make(world, *words, *seconds)
+    Raises Unknown when that cannot happen to the victim.
+    """
+    if not isinstance(victim := arguments.get("victim"), Victim):
+        return next((hits_of(word, world) for word in arguments.values() if isinstance(word, Action)), None)
+    loss, trouble = fate_in(arguments)
+    if why := victim.impossible(loss, trouble):
+        raise Unknown(why)
+    if loss:
+        return hits_of(victim.losses[loss], world)
+    hits = hits_of(victim.troubles.get(trouble, victim.aim), world)
+    if hits and "late" in arguments:
+        hits = [replace(hit, means=means.DELAY) for hit in hits]
+    return hits and [replace(hit, seconds=hit.seconds or float(arguments.get("span", 0.0))) for hit in hits]
 
-    return hit
 
-
-def keep(make: Callable[..., Any], *words: Any) -> Callable[..., None]:
-    """What is known of it is kept beside the incident, if there is one."""
-
-    def hit(world: World, *seconds: float) -> None:
-        world.things.put(make(world, *words, *seconds))
-
-    return hit
+def fate_in(arguments: Mapping[str, Any]) -> tuple[str, str]:
+    """The loss and the trouble that the arguments of a step name; one of them is empty."""
+    of_packets = {"share", "late"} & arguments.keys()
+    return arguments.get("loss", ""), arguments.get("trouble", IN_THE_NETWORK if of_packets else "")
 
 
 def merged(victims: Iterable[Victim]) -> list[Victim]:

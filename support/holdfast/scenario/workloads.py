@@ -14,7 +14,7 @@ from holdfast.faults import history
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.node_agent.effects import ContainersFrozen
-from holdfast.faults.node_agent.fault import Hands, why_no_agent
+from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen, unstoppable
 from holdfast.faults.scripts import Processes
@@ -363,8 +363,8 @@ class Workload:
         if not why_no_agent(system.cluster, system.profile) and (
             system.profile.lacks.exec or any(unstoppable(system.cluster, one, self.processes) for one in places)
         ):
-            hands, names = Hands(system.run, system.profile.observer), [pod.name for pod in pods]
-            return ContainersFrozen(hands, system.namespace, names, seconds, self.entry.container)
+            settings, names = JobSettings(system.run, system.profile.observer), [pod.name for pod in pods]
+            return ContainersFrozen(settings, system.namespace, names, seconds, self.entry.container)
         return ProcessesFrozen(places, self.processes, seconds)
 
 

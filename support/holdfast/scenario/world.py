@@ -166,9 +166,12 @@ class World:
             attach_text("What was seen, and when", "\n".join(map(_line, broken.timeline.sights)))
             raise
 
-    def register(self, name: str, action: Callable[[], None]) -> None:
-        """Registers what a component has to undo; what removes something may be left out (KEEP)."""
-        self.clean_ups.add(name, action, keepable=name.startswith("remove"))
+    def register(self, name: str, action: Callable[[], None], *, keepable: bool | None = None) -> None:
+        """Registers a clean-up for the end of the scenario. `keepable`: it only removes test data, so KEEP skips it.
+
+        Without that argument, KEEP skips it if its name starts with "remove", as released steps expect.
+        """
+        self.clean_ups.add(name, action, keepable=name.startswith("remove") if keepable is None else keepable)
 
 
 class BehaveContext(Protocol):

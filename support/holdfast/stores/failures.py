@@ -13,13 +13,14 @@ from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
 from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
-from holdfast.profiles.stores import DATABASE
+from holdfast.profiles.stores import DATABASE, member_of
 from holdfast.scenario import disturbances
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, affected_by_loss_of, injector
+from holdfast.scenario.hits import Whom
 from holdfast.scenario.incident import let_happen
 from holdfast.scenario.lost_nodes import node_lost
 from holdfast.scenario.world import World
-from holdfast.stores.failover import MEMBERS, Failover, SecondFailure, begin
+from holdfast.stores.failover import Failover, SecondFailure, begin
 from holdfast.stores.leaders import demand_one_leader
 from holdfast.stores.store import store_of
 from holdfast.verdicts import recovery_budget
@@ -50,15 +51,15 @@ def crash(world: World, noun: str) -> None:
     let_happen(world, store.lost(members[0], "killed"), members)
 
 
-def freeze(world: World, noun: str, whom: Literal["primary", "replicas", "all"], seconds: float) -> Failover:
+def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
     """These members are stopped, and go on later as if nothing had happened."""
     incident = begin(world, noun)
     store = incident.store
-    pods = {"primary": lambda: [incident.leader], "replicas": store.followers, "all": store.ready_pods}[whom]()
+    pods = {Whom.PRIMARY: lambda: [incident.leader], Whom.REPLICAS: store.followers, Whom.ALL: store.ready_pods}[whom]()
     if not pods:
         raise Unknown(f"the {noun} has no replica: {incident.before}")
     fault = store.frozen(pods, seconds)
-    if whom == "primary" and isinstance(fault, ProcessesFrozen | ContainersFrozen):
+    if whom is Whom.PRIMARY and isinstance(fault, ProcessesFrozen | ContainersFrozen):
         fault.timing = store.await_worst_moment
     return incident.strike(fault, incident.budget("takeover"), pods)
 
@@ -87,7 +88,7 @@ def disturb_leader(world: World, noun: str, make: disturbances.Maker) -> Failove
     incident = begin(world, noun)
     incident.missing = "missing after the network was whole again"
     fault = make(incident.store, [incident.leader])
-    alone = isinstance(fault, PodsCutOff) and fault.what.endswith((disturbances.OTHERS, disturbances.NETWORK))
+    alone = isinstance(fault, PodsCutOff) and fault.isolating
     return incident.strike(fault, incident.budget("takeover") if alone else recovery_budget.NOT_DERIVED)
 
 
@@ -145,7 +146,7 @@ def await_successor(incident: Failover) -> str:
         SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))
 
     matcher: ComplaintMatcher[list[str]] = without_complaints("another member that confirms", complaints)
-    reason = f"No other {MEMBERS[incident.noun]} took over"
+    reason = f"No other {member_of(incident.noun)} took over"
     return incident.world.eventually(look, matcher, _TAKEOVER_S, reason, pause=pause)[-1]
 
 

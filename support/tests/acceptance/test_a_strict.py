@@ -19,7 +19,7 @@ from holdfast.faults.crashes import PodsKilled, ephemeral
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.guards import Guards
 from holdfast.faults.load import Rush
-from holdfast.faults.node_agent.fault import Hands
+from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.faults.node_agent.job import ArmedJob, placed_on
 from holdfast.faults.pods import PodDeleted, PodsEvicted
 from holdfast.faults.processes import Place
@@ -42,7 +42,7 @@ pytestmark = pytest.mark.acceptance
 
 HOME, NODES, IMAGE = "site", ("one", "two"), "approved.invalid/site:latest"
 SOURCE = Source(image="holdfast/observer:1")
-HANDS = Hands("run", SOURCE)
+HANDS = JobSettings("run", SOURCE)
 POLICIES = yaml.safe_load((Path(__file__).parent / "strict/policies.yaml").read_text())
 PROFILE = {
     "promises": ["web"],

@@ -17,7 +17,7 @@ import pytest
 from holdfast.base.paths import examples_dir
 from holdfast.faults import intents
 from holdfast.faults.drain import NodeDrained
-from holdfast.faults.node_agent.fault import Hands
+from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles.observer import OWN_IMAGE, Source
 from support.tests.acceptance import accounts
@@ -136,7 +136,7 @@ def test_a_cordon_is_lifted_by_its_job_alone():
     cluster = accounts.administrator()
     assert within(120, lambda: not intents.read_all(cluster) and not cluster.list("leases", "holdfast"))
     pod = cluster.list("pods", HOME, "app=notes")[0]
-    fault = NodeDrained(Hands("nobody", Source()), pod["spec"]["nodeName"], HOME, [pod["metadata"]["name"]], 8)
+    fault = NodeDrained(JobSettings("nobody", Source()), pod["spec"]["nodeName"], HOME, [pod["metadata"]["name"]], 8)
     fault.precheck(cluster)
     fault.arm(cluster, OWN_IMAGE)
     fault.inject(cluster)

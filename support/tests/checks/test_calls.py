@@ -40,7 +40,7 @@ class Scene:
         self.aftermath: Callable[[float], Sequence[str]] = lambda _: ()
         self.runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run"), "run")
 
-    def register(self, _: str, action: Callable[[], None]) -> None:
+    def register(self, _: str, action: Callable[[], None], **__: bool) -> None:
         self.clean_ups.append(action)
 
     def eventually(self, observe: Any, matcher: Any, _: float, reason: str, **__: Any) -> Any:

@@ -11,7 +11,7 @@ import pytest
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.checks import budgets, maintenance, places
-from holdfast.faults import drain, intents
+from holdfast.faults import drain, intents, means
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.faults.node_agent.effects import ContainersFrozen, VolumesFilled
@@ -21,6 +21,7 @@ from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Json
 from holdfast.scenario import disturbances, lost_nodes, workloads
 from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.hits import Hit, Whom, website
 from holdfast.scenario.suite import Lazy
 from holdfast.scenario.traffic import MINORITY
 from holdfast.scenario.workloads import Workload
@@ -290,9 +291,10 @@ def test_the_traffic_of_a_drain_comes_from_another_node(scenario: Any, cloud: Cl
     cloud.move("two", "notes-1")
     world = drainable(scenario)
     world.suite.observer = Lazy(lambda: world.installation.observer)
-    maintenance.observe_from_elsewhere(world, [f"a machine with an instance of the website {maintenance.EMPTIED}"])
+    (machine,) = maintenance.victims([])
+    maintenance.observe_from_elsewhere(world, machine.losses[maintenance.EMPTIED].hits)
     assert world.suite.observer().avoided == ["two"]
-    maintenance.observe_from_elsewhere(world, ["an instance of the website is shut down"])
+    maintenance.observe_from_elsewhere(world, [Hit(means.DELETE, Whom.ONE, website)])
     assert not world.suite.observer().avoided
 
 

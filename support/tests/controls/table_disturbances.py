@@ -8,7 +8,7 @@ from dataclasses import replace
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.maintenance import Drain
 from holdfast.faults.drain import NodeDrained
-from holdfast.faults.node_agent.fault import Hands
+from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube import ApiError
 from holdfast.profiles.observer import Source
 from holdfast.scenario.incident import Incident
@@ -27,7 +27,7 @@ BESIDE = Beside(MINORITY, POD.name, ["no synchronous replica"])
 
 def drain(staying: dict[tuple[str, str], ApiError | None], ago: float = 20.0, took: float = 10.0) -> Drain:
     """Of shop/site-0, begun so long ago. `staying`: the pods still on the node, each with its refusal."""
-    fault, at = NodeDrained(Hands("run", Source()), "two", "shop", ["site-0"], 480), SYSTEM_CLOCK.now() - ago
+    fault, at = NodeDrained(JobSettings("run", Source()), "two", "shop", ["site-0"], 480), SYSTEM_CLOCK.now() - ago
     fault._left = dict.fromkeys(staying, "uid")
     fault.refused = {pod: error for pod, error in staying.items() if error}
     fault.emptied = 0.0 if any(map(fault.is_own, staying)) else at + took

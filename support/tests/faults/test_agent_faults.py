@@ -17,7 +17,7 @@ from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByJob
 from holdfast.faults.node_agent import job
 from holdfast.faults.node_agent.effects import PodsCutOff, VolumesFilled, both_ways, probed_ports
-from holdfast.faults.node_agent.fault import Hands
+from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube import ApiError
 from holdfast.profiles.observer import Source
@@ -27,7 +27,7 @@ from support.tests.fakes.jobs_fake import WithJobs, plan_of
 from support.tests.faults.test_janitor import FakeApi, World
 
 NODES = {"db-0": "two", "db-1": "three", "db-2": "two"}
-HANDS = Hands("run", Source(image="mirror.example/python:3.12", pull_secret="mirror"))
+HANDS = JobSettings("run", Source(image="mirror.example/python:3.12", pull_secret="mirror"))
 AWAY = ApiError(503, "ServiceUnavailable", "no route to the node")
 
 

@@ -16,11 +16,12 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import shipped_dir
 from holdfast.base.settings import settings_from
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.effects import PodsCutOff
-from holdfast.faults.nodes import ClusterPowerOff, NodePowerOff
+from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
@@ -30,12 +31,15 @@ from holdfast.profiles.systems import SYSTEMS
 from holdfast.runner import hooks, vocabulary
 from holdfast.runner.fault_plan import sentences
 from holdfast.runner.fault_plan.listing import scope_of
-from holdfast.runner.grammar import is_disruptive
+from holdfast.runner.grammar import is_disruptive, when
 from holdfast.runner.installations import installation_for
+from holdfast.runner.misfits import misfits
 from holdfast.runner.subjects import Subject, worded_for
 from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.hits import Hit, Hits, Whom
 from holdfast.scenario.suite import Suite
 from holdfast.scenario.world import World
+from holdfast.stores.postgres import failures as postgres
 from holdfast.stores.store import Store
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
@@ -66,7 +70,7 @@ def world_of(api: FakeApi, profile: Profile, subject: str, *, powered: bool = Tr
     return world
 
 
-def disruptive_steps(folder: str, profile: Profile, subject: str) -> Iterator[tuple[str, sentences.Hits]]:
+def disruptive_steps(folder: str, profile: Profile, subject: str) -> Iterator[tuple[str, Hits]]:
     """Each with its hits. Raises Unknown for one of which every fault would be refused."""
     with vocabulary.only(scope_of(profile)):
         world = world_of(FakeApi(), profile, subject)
@@ -76,23 +80,57 @@ def disruptive_steps(folder: str, profile: Profile, subject: str) -> Iterator[tu
                 match = registry.find_match(SimpleNamespace(step_type=step.step_type, name=name))
                 assert match, f"{step.location}: no such step"
                 if is_disruptive(match.func):
-                    yield name, sentences.hits_of(match, world)
+                    yield name, sentences.located(match, world)
 
 
 @pytest.mark.parametrize("folder", FOLDERS)
 def test_every_disruptive_step_of_the_general_features_is_described(folder: str) -> None:
     found = dict(disruptive_steps(folder, PROFILE, SUBJECTS[folder]))
-    assert [name for name, hits in found.items() if hits is None] == [], "describe them in runner/fault_plan/"
+    assert [name for name, hits in found.items() if hits is None] == []
     assert {name for name, hits in found.items() if not hits} <= {"this machine gets its power back"}
     assert found
 
 
 @pytest.mark.parametrize("name", SYSTEMS)
-def test_no_fault_of_an_example_system_is_announced_as_none(name: str) -> None:
+def test_every_disruptive_step_of_an_example_system_is_described(name: str) -> None:
     found = dict(disruptive_steps(name, load_profile(name), ""))
-    mending = {"the release is withdrawn", "this machine gets its power back"}
-    assert {sentence for sentence, hits in found.items() if hits == []} <= mending
+    mending = {"the release is withdrawn", "this machine gets its power back", "the DNS server is as before"}
+    mending |= {"the cluster lets the platform in again"}
+    assert {sentence for sentence, hits in found.items() if not hits} <= mending
+    assert None not in found.values()
     assert any(found.values())
+
+
+def test_every_shipped_step_and_word_is_described_and_one_that_is_not_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+    with vocabulary.everything():
+        assert sentences.undescribed(registry) == []
+        monkeypatch.setitem(postgres.VICTIMS[0].troubles, "melts", lambda *_: None)
+        release = registry.find_match(SimpleNamespace(step_type="when", name=RELEASE)).func
+        monkeypatch.delattr(release, "hits")
+        lines = misfits([], registry)
+    named = ["{release:Release} is released", "the watchdog of the leading database melts for ... seconds"]
+    assert [line.split('"')[1] for line in lines] == named
+
+
+def test_the_steps_of_an_earlier_release_are_not_refused_and_are_held_to_their_words() -> None:
+    with vocabulary.only(scope_of(PROFILE)):
+        for definition in (one for kind in registry.steps.values() for one in kind):
+            vars(definition.func).pop("hits", None)
+        world = world_of(FakeApi(), PROFILE, "orders")
+        frozen, rush = (
+            sentences.announced(SimpleNamespace(step_type="when", name=name), world).hits
+            for name in (FREEZES, "a rush of customers comes for 5 seconds")
+        )
+        assert sentences.undescribed(registry) == []
+    assert frozen == [Hit(means.FREEZE, Whom.PRIMARY, seconds=60, entries=("database",))]
+    assert rush is None
+
+
+def test_the_node_that_a_scenario_drains_is_known_before_its_first_step() -> None:
+    steps = [SimpleNamespace(step_type="when", name=name) for name in ("the price list is torn up", DRAINED)]
+    with vocabulary.only(scope_of(PROFILE)):
+        (hit,) = sentences.named_in(steps, world_of(FakeApi(), PROFILE, "orders"))
+    assert (hit.means, hit.whom) == (means.DRAIN, Whom.NODE_OF_PRIMARY)
 
 
 def place(pod: str) -> Place:
@@ -113,6 +151,9 @@ def attempt(
             world_of(api, PROFILE, subject, powered=powered),
             mock.Mock(**{"inject.return_value.proof": "seen"}),
         )
+        when('the team deletes a pod of "{name}"', hits=lambda _, name: [Hit(means.DELETE, Whom.ONE, name)])(
+            lambda *_, **__: None
+        )
         context, step = mock.MagicMock(world=world), SimpleNamespace(step_type=kind, name=sentence, exception=None)
         context.__contains__.return_value = True
         hooks.before_step(context, step)
@@ -132,6 +173,7 @@ def attempt(
 
 
 FREEZES, KILLED = "the leading database freezes for 60 seconds", "an instance of the website is killed without warning"
+OWN = 'the team deletes a pod of "mailer"'
 POWERLESS, RELEASE = "the machine of the leading database loses its power", "a new version is released"
 
 
@@ -142,9 +184,10 @@ POWERLESS, RELEASE = "the machine of the leading database loses its power", "a n
         ("notes", KILLED, PodsKilled(NS, ["site-1"])),
         ("notes", 'the database "orders" that it uses crashes', ProcessesKilled(place("orders-db-0"), [])),
         ("orders", "every database is killed without warning", PodsKilled(NS, ["orders-db-0", "orders-db-1"])),
-        ("orders", POWERLESS, NodePowerOff(POWER, "machine-1", 300)),
+        ("orders", POWERLESS, NodeFault(POWER, "machine-1", 300, "power-off")),
         ("notes", RELEASE, Released(NS, "site", {}, "the same version", 400)),
         ("", "the price list is torn up", PodDeleted(NS, "mailer-0")),  # a team's own step
+        ("", OWN, PodDeleted(NS, "mailer-0")),  # and one that describes its fault
     ],
 )
 def test_what_is_announced_is_injected(subject: str, sentence: str, fault: Fault) -> None:
@@ -160,7 +203,8 @@ def test_what_is_announced_is_injected(subject: str, sentence: str, fault: Fault
         ("orders", FREEZES, ProcessesFrozen([place("orders-db-0"), place("orders-db-1")], [], 60), "2 pods, not 1"),
         ("orders", FREEZES, PodsKilled(NS, ["orders-db-0"]), "another kind of fault"),
         ("notes", KILLED, PodsKilled(NS, ["mailer-0"]), "mailer-0 is no pod of site"),
-        ("orders", POWERLESS, NodePowerOff(POWER, "machine-7", 300), "no pod of database is on machine-7"),
+        ("", OWN, PodDeleted(NS, "site-0"), "site-0 is no pod of mailer"),
+        ("orders", POWERLESS, NodeFault(POWER, "machine-7", 300, "power-off"), "no pod of database is on machine-7"),
         ("orders", POWERLESS, ClusterPowerOff(POWER, 120), "it hits every node"),
         ("notes", RELEASE, Released(NS, "site", {}, "the same", 400, others=["mailer"]), "mailer is not of site"),
     ],
@@ -186,7 +230,7 @@ def cut_off(*pods: str) -> Fault:
     [
         ("orders", POWERLESS, cut_off("orders-db-1", "site-1"), ""),
         ("orders", POWERLESS, cut_off("orders-db-1", "site-0"), "it hits 2 nodes, not 1"),
-        ("orders", POWERLESS, NodePowerOff(POWER, "machine-1", 300), "another kind of fault"),
+        ("orders", POWERLESS, NodeFault(POWER, "machine-1", 300, "power-off"), "another kind of fault"),
         ("notes", ZONE_LOST, cut_off("site-0", "orders-db-1"), ""),
         ("notes", ZONE_LOST, cut_off("site-0", "orders-db-2"), "it hits 2 zones, not 1"),
         ("notes", ZONE_LOST, cut_off("orders-db-2"), "no pod of site is on machine-2"),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 
@@ -24,17 +25,19 @@ def test_every_sentence_has_an_explanation_and_an_example() -> None:
     for sentence, *about in entries:
         word = sentence.partition(" ")[0]
         assert word in ("Given", "When", "Then"), sentence
-        assert len(about) >= 2, f"{sentence}: an explanation and an example"
+        assert len(about) >= 3, f"{sentence}: an explanation, its function and an example"
         assert about[-1].startswith(f"    e.g. {word} "), sentence
         of_a_team = ":SiteAction}" in sentence or "that it uses" in sentence  # it names what a team's profile has
         assert of_a_team or ".feature:" in about[-1]
         assert "<" not in about[-1].partition("(")[0], "an example has values, not names of columns"
     words = {entry[0].removesuffix(" is one of"): entry[1:] for entry in paragraphs if entry not in entries}
-    assert words["Readable"] == ["    logs", "    settings"]
-    assert (
-        "    every database: is restarted, or is killed without warning, or freezes for ... seconds" in words["Victim"]
-    )
-    assert "    a background worker: hangs" in words["Victim"], "what only one system has"
+    assert [word.partition(",")[0] for word in words["Readable"]] == ["    logs", "    settings"]
+    victims = "\n".join(words["Victim"])
+    assert "    the leading database\n        crashes, runs holdfast.stores.failures:lose_leader\n" in victims
+    assert "for maintenance, runs holdfast.checks.maintenance:empty_leaders_node, if allow.cordon is set" in victims
+    assert "    a background worker\n        hangs, runs " in victims, "what only one system has"
+    assert "    runs steps.failure_steps:victim_is_lost" in [entry[-2] for entry in entries]
+    assert all(re.fullmatch(r"    runs steps\.\w+:\w+.*", entry[-2]) for entry in entries)
 
 
 def test_only_what_is_about_a_word_is_told() -> None:

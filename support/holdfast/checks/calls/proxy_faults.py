@@ -10,7 +10,8 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.checks.calls.proxy import proxy_of
 from holdfast.scenario import incident
 from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.victim import Loss, Trouble, Victim
+from holdfast.scenario.hits import calls_to
+from holdfast.scenario.victim import Loss, Trouble, Victim, run
 from holdfast.scenario.world import World
 
 NEXT_S = 60.0  # to wait for the next call
@@ -56,11 +57,11 @@ def victims(services: Iterable[str]) -> list[Victim]:
 
 def lasting(service: str, plan: str) -> Trouble:
     """The proxy does this with every call to a service for some time."""
-    return lambda world, seconds: disturb(world, service, plan, seconds)
+    return run(disturb, service, plan).hitting(calls_to(service))
 
 
 def _next(service: str, number: int, plan: str) -> Loss:
-    return lambda world: disturb(world, service, f"{plan},count={number}", NEXT_S)
+    return run(disturb, service, f"{plan},count={number}", NEXT_S).hitting(calls_to(service, NEXT_S))
 
 
 def delay(world: World, service: str, late: float, seconds: float) -> None:
@@ -89,4 +90,4 @@ def disturb(world: World, service: str, plan: str, seconds: float) -> None:
     for earlier in [one for one in ready.open if one.fault.target == fault.target]:  # one plan per route
         ready.end(earlier)
     incident.let_happen(world, fault, aftermath=still_left_alone)
-    world.register(f"see that calls to the {service} were disturbed", demand_met)
+    world.register(f"see that calls to the {service} were disturbed", demand_met, keepable=False)

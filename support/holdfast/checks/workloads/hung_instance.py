@@ -13,7 +13,6 @@ from holdfast.report.attach import attach_table
 from holdfast.scenario import grpc_health
 from holdfast.scenario.fault_injection import injector, warm_up
 from holdfast.scenario.grpc_health import SERVING
-from holdfast.scenario.incident import let_happen
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
@@ -55,15 +54,6 @@ def hang_one(world: World, part: str) -> Hanging:
     injection = ready.inject(application.frozen([pods[0]], HANGS_S), [traffic.run], [pods[0]])
     in_effect = traffic.run.to_suite_time(traffic.run.marks[injection.after])
     return Hanging(system, pods[0], injection, before, in_effect, blind=blind)
-
-
-def silence(world: World, part: str, seconds: float) -> None:
-    """Freezes all pods of a workload for `seconds`."""
-    workload = world.installation.the(Workload, part)
-    pods = workload.ready_pods()
-    if not pods:
-        raise Unknown(f"the {part} has no ready pod to freeze")
-    let_happen(world, workload.frozen(pods, seconds), pods)
 
 
 def in_service(system: Installation, part: str = "") -> set[str]:

@@ -16,7 +16,7 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 
-_HANGS_S = 150.0  # until the process resumes by itself: the promised time plus a minute
+HANGS_S = 150.0  # until the process resumes by itself: the promised time plus a minute
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +40,7 @@ def hang(world: World, part: str) -> HungProcess:
     before, events = restarts_of(system, part, pod), frozenset(_liveness_events(system, pod))
     at = SYSTEM_CLOCK.now()
     # Child processes keep running.
-    fault = ProcessesFrozen([_place(system, part, pod)], [Processes.MAIN], _HANGS_S)
+    fault = ProcessesFrozen([_place(system, part, pod)], [Processes.MAIN], HANGS_S)
     ready.inject(fault, [world.traffic.run], [pod])
     return HungProcess(part, pod, before, events, at)
 

@@ -13,6 +13,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, steadily
 from holdfast.checks.workloads.hung_instance import in_service
 from holdfast.checks.workloads.replacement import begin_to_count
 from holdfast.clients.answers import cause_of
+from holdfast.faults import means
 from holdfast.faults.base import Injection
 from holdfast.faults.releases import Released, rolled_out
 from holdfast.kube import Json
@@ -20,8 +21,10 @@ from holdfast.kube.rollouts import gap_in_rollout, why_not_released
 from holdfast.kube.workloads import desired_of, objects_of
 from holdfast.report.attach import attach_table
 from holdfast.scenario.fault_injection import Injector, injector, nothing_stopped
+from holdfast.scenario.hits import Hit, Whom, application
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import demand_harmless
+from holdfast.scenario.victim import Action, run
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.store import KINDS
@@ -110,7 +113,8 @@ def released_by(system: Installation, part: str = "") -> list[str]:
     return [part] if part and not system.subject else list(reversed(system.serving))
 
 
-def release_defect(defect: str, world: World) -> Release:
+def release_defect(world: World, defect: str) -> Release:
+    """Rolls out a version of the application that cannot work."""
     return _roll_out(world, f"a version with {defect}", patch_for(world.installation, defect), works=False)
 
 
@@ -132,10 +136,19 @@ def missing_image(image: str) -> str:
 
 def releases(parts: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
     """The releases, keyed by the features' wording; `parts` are workload names."""
+
+    def working(part: str) -> Action:
+        hit = Hit(means.RELEASE, Whom.WORKLOAD, partial(released_by, part=part), ROLLBACK_S)
+        return run(release, part).hitting(hit)
+
+    def defective(defect: str) -> Action:
+        hit = Hit(means.RELEASE, Whom.WORKLOAD, application, ROLLBACK_S, defect=defect)
+        return run(release_defect, defect).hitting(hit)
+
     return {
-        "a new version": release,
-        **{f"a new version of the {part}": partial(release, part=part) for part in parts},
-        **{f"a version with {defect}": partial(release_defect, defect) for defect in _DEFECTS},
+        "a new version": working(""),
+        **{f"a new version of the {part}": working(part) for part in parts},
+        **{f"a version with {defect}": defective(defect) for defect in _DEFECTS},
     }
 
 

@@ -56,6 +56,7 @@ class PodsCutOff(AgentFault):
     rules: Sequence[Json]
     witnesses: Sequence[Witness] = ANYWHERE
     probed: bool = True  # whether the kubelet's probes still arrive
+    isolating: bool = False  # whether they lose all their peers, so that a store has to fail over
     kind: str = field(default="packets-dropped", init=False)
     effect: ClassVar[str] = "drop"
 

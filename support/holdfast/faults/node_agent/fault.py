@@ -50,8 +50,8 @@ def why_no_agent(cluster: Cluster, profile: Profile) -> str:
 
 
 @dataclass(frozen=True, slots=True)
-class Hands:
-    """Whose Jobs they are, and where their image comes from."""
+class JobSettings:
+    """The run that owns the Jobs of a fault, and the source of their image."""
 
     run: str
     source: Source
@@ -61,7 +61,7 @@ class Hands:
 class AgentFault(ABC):
     """One effect in these pods for `seconds`. A subclass says what the agent must know of each pod."""
 
-    hands: Hands
+    settings: JobSettings
     namespace: str
     pods: Sequence[str]
     seconds: float
@@ -94,7 +94,7 @@ class AgentFault(ABC):
             if _SANDBOXED.search(runtime := pod["spec"].get("runtimeClassName", "")):
                 raise Skipped(f"{name} runs in a sandbox ({runtime}), into which the node agent cannot reach")
             self._plans.setdefault(pod["spec"]["nodeName"], {})[name] = self.plan_of(cluster, pod)
-        self._jobs = {node: ArmedJob("agent", self.hands.run, self.hands.source) for node in self._plans}
+        self._jobs = {node: ArmedJob("agent", self.settings.run, self.settings.source) for node in self._plans}
         return f"running on {', '.join(self._plans)}"
 
     def remedies(self) -> Sequence[Remedy]:

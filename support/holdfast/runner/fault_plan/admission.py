@@ -6,6 +6,7 @@ import contextlib
 
 from holdfast.base.waiting import Unknown
 from holdfast.checks.workloads import rollout
+from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import AgentFault
@@ -13,7 +14,7 @@ from holdfast.faults.processes import Place
 from holdfast.faults.sizes import ScaledDown
 from holdfast.kube import ApiError
 from holdfast.runner.dry_runs import DryRuns
-from holdfast.scenario.hits import Hit, Means
+from holdfast.scenario.hits import Hit
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 
@@ -29,7 +30,7 @@ class Admission:
         if (dry := self._dry) is None:
             return
         with contextlib.suppress(ApiError, Unknown):  # the run will meet that, too
-            if hit.means is Means.LOAD:
+            if hit.means is means.LOAD:
                 dry.load()
             elif pod := self._pod(*([name] if name else hit.entries)):
                 if by_agent:
@@ -38,19 +39,19 @@ class Admission:
                     self._by_api(dry, hit, name, pod)
 
     def _by_api(self, dry: DryRuns, hit: Hit, name: str, pod: Pod) -> None:
-        if hit.means in (Means.DELETE, Means.KILL):
+        if hit.means in (means.DELETE, means.KILL):
             dry.deletion(pod.name)
-        elif hit.means is Means.EVICT:
+        elif hit.means is means.EVICT:
             dry.eviction(pod.name)
-        elif hit.means is Means.DRAIN and not why_no_drain(self._system.cluster, self._system.profile):
+        elif hit.means is means.DRAIN and not why_no_drain(self._system.cluster, self._system.profile):
             dry.drain(pod.node, pod.name)
-        elif hit.means is Means.PARTITION:
+        elif hit.means is means.PARTITION:
             dry.policies()
-        elif hit.means is Means.RELEASE:
+        elif hit.means is means.RELEASE:
             dry.release(*self._object(name), rollout.patch_for(self._system, hit.defect))
-        elif hit.means is Means.SCALE_DOWN:
+        elif hit.means is means.SCALE_DOWN:
             dry.size(*self._object(name), lambda _: 0)
-        elif hit.means is Means.RESIZE:
+        elif hit.means is means.RESIZE:
             dry.size(*self._object(name), lambda now: now + 1, "scale")
 
     def of_fault(self, fault: Fault, name: str) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import textwrap
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from types import SimpleNamespace
@@ -16,17 +16,17 @@ from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Unknown
 from holdfast.clusters.base import ClusterProvider
 from holdfast.discovery.namespace import at_once
+from holdfast.faults import means
 from holdfast.faults.guards import LONGEST_S
 from holdfast.kube import ApiError
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
-from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.fault_plan import sentences
 from holdfast.runner.fault_plan.mechanisms import Mechanisms
-from holdfast.runner.fault_plan.places import Places
+from holdfast.runner.fault_plan.places import NodeTargets
 from holdfast.runner.fault_plan.targets import Targets
 from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.installations import installation_for
@@ -35,7 +35,7 @@ from holdfast.runner.profile_check import Checked
 from holdfast.runner.reading.spelling import respelt
 from holdfast.runner.subjects import Subject, worded_for
 from holdfast.runner.tags import promise_ids
-from holdfast.scenario.hits import PLACES, Hit, Means, Whom
+from holdfast.scenario.hits import PLACES, Hit, Whom
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import Things, World
 
@@ -111,7 +111,7 @@ def _denials(plan: _Plan) -> list[str]:
 
 def scope_of(profile: Profile) -> vocabulary.Scope:
     """The words and steps that a run of this profile knows, without those of the workspace."""
-    return vocabulary.Scope([profile], systems_in(profile.promises), (DATABASE, CACHE), profile.promises)
+    return vocabulary.with_nouns(vocabulary.Scope([profile], systems_in(profile.promises), folders=profile.promises))
 
 
 def _absent() -> NoReturn:
@@ -135,7 +135,7 @@ def _plan(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]]) ->
                 continue
             harmless = False
             try:
-                hits = sentences.hits_of(match, world)
+                hits = sentences.located(match, world)
             except Unknown:  # the run refuses the step, or injects nothing for it
                 continue
             if hits is None:
@@ -143,9 +143,15 @@ def _plan(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]]) ->
             elif hits:
                 plan.hits[-1] += hits
                 plan.promises.setdefault((sentence + when, tuple(hits)), set()).update(promises)
-        if harmless:  # its tag says otherwise
+        if harmless and _may_break(scenario, subject, world, find):  # its tag says so
             plan.undescribed.setdefault(f"Scenario: {scenario.name}{when}", set()).update(promises)
     return plan
+
+
+def _may_break(scenario: Any, subject: Subject, world: World, find: Callable[[str, str], Any]) -> bool:
+    """Whether a scenario without a disruptive Given or When has a step that is not known to inject nothing."""
+    matches = (find(step.step_type, worded_for(subject, world.suite.profile, step.name)) for step in scenario.all_steps)
+    return any(sentences.located(match, world) is None for match in matches)
 
 
 def _match(kind: str, sentence: str) -> Any:
@@ -159,7 +165,7 @@ def _lines(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None, *, fu
     if system.subject in primaries:  # its scenarios call it by its noun
         primaries = dict.fromkeys(system.profile.stores, primaries[system.subject])
     targets = Targets(system, primaries, full=full)
-    places = Places(plan.world, targets)
+    places = NodeTargets(plan.world, targets)
     plan.mechanisms = Mechanisms(system, dry)
     rows_of = partial(_rows, targets, places, plan.mechanisms)
     # Two entries may share their pods, as a sidecar does.
@@ -178,10 +184,10 @@ def _lines(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None, *, fu
     return lines
 
 
-def _pods(plan: _Plan, targets: Targets, places: Places) -> list[str]:
+def _pods(plan: _Plan, targets: Targets, places: NodeTargets) -> list[str]:
     """Those of each workload, node and zone that may be hit."""
     hits = [hit for _, some in plan.promises for hit in some]
-    named = [name for hit in hits if hit.whom not in (*PLACES, Whom.CALLS) for name in hit.entries]
+    named = [name for hit in hits if hit.whom not in (*PLACES, Whom.OTHER) for name in hit.entries]
     names = list(dict.fromkeys([*named, *(plan.world.installation.profile.entries if plan.undescribed else ())]))
     listed = names if targets.full else names[:_WORKLOADS]
     rest = [f"pods of {len(names) - len(listed)} more workloads (--full names them)"] if listed != names else []
@@ -192,12 +198,12 @@ def _titled(sentence: str, promises: set[str]) -> str:
     return f"{' '.join(sorted(promises))}: {sentence}"
 
 
-def _rows(targets: Targets, places: Places, mechanisms: Mechanisms, hit: Hit) -> Iterator[Row]:
+def _rows(targets: Targets, places: NodeTargets, mechanisms: Mechanisms, hit: Hit) -> Iterator[Row]:
     long, only = f"{hit.seconds:g} s" if hit.seconds else "once", f"only if {hit.only}: " if hit.only else ""
     if hit.whom in PLACES:
         yield long, mechanisms.of(hit, ""), places.of(hit)
-    elif hit.whom is Whom.CALLS:
-        yield long, mechanisms.of(hit, ""), f"calls to the {''.join(hit.entries) or 'website'}"
+    elif hit.whom is Whom.OTHER:
+        yield long, mechanisms.of(hit, ""), hit.target
     else:
-        for name in hit.entries[:1] if hit.means is Means.SWITCHOVER else hit.entries:
+        for name in hit.entries[:1] if hit.means is means.SWITCHOVER else hit.entries:
             yield long, mechanisms.of(hit, name), only + targets.among(hit, name)

@@ -7,11 +7,11 @@ from functools import cached_property
 
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.waiting import Unknown
+from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import running_containers
 from holdfast.faults.crashes.ephemeral import right_for
-from holdfast.faults.drain import why_no_drain
-from holdfast.faults.node_agent.fault import why_no_agent
+from holdfast.faults.means import NODE_AGENT, Consent, Means
 from holdfast.faults.processes import Place, out_of_reach
 from holdfast.faults.scripts import Processes
 from holdfast.kube import ApiError
@@ -22,43 +22,18 @@ from holdfast.profiles import model
 from holdfast.profiles.stores import Server
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.fault_plan.admission import Admission
-from holdfast.scenario.hits import Hit, Means
+from holdfast.scenario.hits import Hit
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
 
 _EXEC, _EPHEMERAL = "exec", "ephemeral container"
-_ALWAYS: Mapping[Means, str] = {
-    Means.DELETE: "API (graceful delete)",
-    Means.EVICT: "API (eviction)",
-    Means.FREEZE_MANAGER: "exec (SIGSTOP, failover manager)",
-    Means.WRITE: "exec (rows in holdfast's table)",
-    Means.SCALE_DOWN: "API (scale down)",
-    Means.RESIZE: "API (replicas)",
-    Means.RELEASE: "API (rollout)",
-    Means.POWER: "platform (power off)",
-    Means.CUT_NODE: "platform (network cut)",
-    Means.PROXY: "fault proxy",
-    Means.LOAD: "load generator (Job)",
-}
-_NO_AGENT = "skipped: no node agent"
-_BY_AGENT: Mapping[Means, tuple[str, str]] = {  # with the node agent, and without
-    Means.DROP: ("node agent (nftables)", _NO_AGENT),
-    Means.DELAY: ("node agent (netem)", _NO_AGENT),
-    Means.PARTITION: ("node agent (nftables)", "API (NetworkPolicy), exec in the database"),
-    Means.FILL: ("node agent (fills the volume)", "exec (fills the volume)"),
-}
 _OF_KINDS = {
     "containers-frozen": "node agent (ptrace)",
-    "processes-frozen": "exec (SIGSTOP)",
+    "processes-frozen": means.FREEZE_PROCESS.mechanism,
     "clients-held": "store command (CLIENT PAUSE)",
     "instances-stopped": "API (scale down by one)",
 }
-_UNTRIED: Mapping[Means, str] = {  # where no pod can be asked
-    Means.CRASH: f"{_EXEC} or {_EPHEMERAL} (SIGKILL)",
-    Means.KILL: f"{_EXEC} or {_EPHEMERAL} (SIGKILL), API (delete)",
-    Means.FREEZE: "exec (SIGSTOP), or node agent if allowed",
-    Means.STOP_ONE: "API (scale down by one) or exec (SIGSTOP)",
-}
+_ASKED = (means.CRASH, means.KILL, means.FREEZE, means.STOP_ONE)  # the mechanism depends on the pod
 
 
 class Mechanisms:
@@ -67,6 +42,7 @@ class Mechanisms:
     def __init__(self, system: Installation, dry: DryRuns | None = None) -> None:
         self._system = system
         self._known: dict[tuple[Means, str], str] = {}
+        self._consents: dict[Consent, bool] = {}
         self._admission = Admission(system, dry)
         self.denied: dict[Hit, str] = {}  # why admission control makes a run skip it
         self.doubts: dict[str, None] = {}  # denials of a mechanism that may not be needed
@@ -74,56 +50,53 @@ class Mechanisms:
     def of(self, hit: Hit, name: str) -> str:
         """For one of the hit's workloads."""
         try:
-            self._admission.of(hit, name, by_agent=hit.means in _BY_AGENT and self._has_agent)
+            self._admission.of(hit, name, by_agent=hit.means.consent is NODE_AGENT and self._has(NODE_AGENT))
             return self._of(hit, name)
         except NotAdmitted as why:
             self.denied.setdefault(hit, str(why))
             return "skipped: not admitted"
 
     def _of(self, hit: Hit, name: str) -> str:
-        if hit.means in _ALWAYS:
-            return _ALWAYS[hit.means]
-        if hit.means in _BY_AGENT:
-            return _BY_AGENT[hit.means][0 if self._has_agent else 1]
-        if hit.means is Means.DRAIN:
-            refused = why_no_drain(self._system.cluster, self._system.profile)
-            return "skipped: no cordon is allowed" if refused else "API (cordon, eviction)"
-        if hit.means is Means.SWITCHOVER:
+        if hit.means.consent and not self._has(hit.means.consent):
+            return hit.means.otherwise or hit.means.consent.skipped
+        if hit.means is means.SWITCHOVER:
             return _switchover(self._system.profile.entry(name))
+        if hit.means not in _ASKED or not name:
+            return hit.means.mechanism
         if (hit.means, name) not in self._known:
             self._known[hit.means, name] = self._ask(hit.means, name)
         return self._known[hit.means, name]
 
-    def _ask(self, means: Means, name: str) -> str:
+    def _ask(self, by: Means, name: str) -> str:
         questions: Mapping[Means, Callable[[Workload, Pod], str]] = {
-            Means.CRASH: self._crash,
-            Means.KILL: self._kill,
+            means.CRASH: self._crash,
+            means.KILL: self._kill,
             # A workload chooses its fault, which does nothing until it is injected.
-            Means.FREEZE: lambda workload, pod: self._of_fault(workload.frozen([pod], 1.0), name),
-            Means.STOP_ONE: lambda workload, _: self._of_fault(workload.one_stopped(1.0)[0], name),
+            means.FREEZE: lambda workload, pod: self._of_fault(workload.frozen([pod], 1.0), name),
+            means.STOP_ONE: lambda workload, _: self._of_fault(workload.one_stopped(1.0)[0], name),
         }
-        if self._system.profile.lacks.exec and not (means is Means.FREEZE and self._has_agent):
-            return self._untried(means, name)  # each of the questions may run a command
+        if self._system.profile.lacks.exec and not (by is means.FREEZE and self._has(NODE_AGENT)):
+            return self._untried(by, name)  # each of the questions may run a command
         try:
             workload = self._system.the(Workload, name)
             pods = workload.ready_pods()
-            return questions[means](workload, pods[0]) if pods else _UNTRIED[means]
+            return questions[by](workload, pods[0]) if pods else by.mechanism
         except NotAdmitted:
             raise
         except Skipped as why:
             return f"skipped: {why}"
         except (ApiError, ObserverError, Refusal, RespError, Unknown):
-            return self._untried(means, name)
+            return self._untried(by, name)
 
-    def _untried(self, means: Means, name: str) -> str:
+    def _untried(self, by: Means, name: str) -> str:
         try:
-            if means in (Means.CRASH, Means.KILL):
+            if by in (means.CRASH, means.KILL):
                 self._admission.ephemeral_in(name)
         except NotAdmitted as why:
             self.doubts[f"A crash of process 1, or in an image without a shell, would be skipped, because {why}."] = (
                 None
             )
-        return _UNTRIED[means]
+        return by.mechanism
 
     def _of_fault(self, fault: Fault, name: str) -> str:
         self._admission.of_fault(fault, name)
@@ -146,9 +119,10 @@ class Mechanisms:
         self._admission.ephemeral(place)
         return _EPHEMERAL
 
-    @cached_property
-    def _has_agent(self) -> bool:
-        return not why_no_agent(self._system.cluster, self._system.profile)
+    def _has(self, consent: Consent) -> bool:
+        if consent not in self._consents:
+            self._consents[consent] = not consent.why_lacking(self._system.cluster, self._system.profile)
+        return self._consents[consent]
 
     @cached_property
     def _may_attach(self) -> bool:
@@ -159,4 +133,4 @@ def _switchover(entry: model.WorkloadSection) -> str:
     if entry.operated:
         return "API (switchover by the operator)"
     managed = isinstance(entry, Server) and entry.manager_port
-    return "exec (switchover by the manager)" if managed else "store command (switchover)"
+    return "exec (switchover by the manager)" if managed else means.SWITCHOVER.mechanism

@@ -7,23 +7,23 @@ from functools import cached_property
 
 from holdfast.base.waiting import Unknown
 from holdfast.checks import places
+from holdfast.faults import means
 from holdfast.faults.drain import to_evict, why_no_drain
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_finished
 from holdfast.runner.fault_plan import neighbours
 from holdfast.runner.fault_plan.targets import Targets, otherwise
 from holdfast.scenario import disturbances
-from holdfast.scenario.hits import PLACES, Hit, Means, Whom
+from holdfast.scenario.hits import PLACES, Hit, Whom
 from holdfast.scenario.world import World
 
 _CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
-_BY_PLATFORM = (Means.POWER, Means.CUT_NODE)  # these take a node with all its pods
 _MOST = 8  # places whose pods are named, unless all are asked for
 _ALL, _OWN, _EVICTABLE = "all pods", "the profile's pods", "any team's evictable pods"
 
 
-class Places:
-    """For one subject."""
+class NodeTargets:
+    """Names the nodes and zones that the hits of one store or website may take, with their pods."""
 
     def __init__(self, world: World, targets: Targets) -> None:
         self._world, self._system, self._targets = world, world.installation, targets
@@ -33,13 +33,7 @@ class Places:
         names, some = list(self._candidates(hit)), self._targets.some
         if hit.whom is Whom.ALL_NODES:
             return f"all pods on all nodes, the control plane too: {some(names)}"
-        which = {
-            Whom.NODE: "one node",
-            Whom.NODE_OF_PRIMARY: "the node of the primary",
-            Whom.NODE_OF_WEBSITE: "a node of the website",
-            Whom.ZONE_OF_WEBSITE: "a zone of the website",
-        }[hit.whom]
-        whom = f"{self._share(hit)} {'in' if hit.whom is Whom.ZONE_OF_WEBSITE else 'on'} {which}"
+        whom = f"{self._share(hit)} {'in' if hit.whom is Whom.ZONE_OF_WEBSITE else 'on'} {hit.whom.value}"
         if (now := self._chosen(hit)) in names:
             return f"{whom}, now {now}{otherwise(some([one for one in names if one != now]))}"
         return f"{whom}: {some(names, ' or ') or 'there is none'}"
@@ -61,7 +55,7 @@ class Places:
 
     def in_answer(self, hits: Sequence[Hit]) -> list[str]:
         """What others may do if one of these hits cordons a node, and whose primaries are on those nodes now."""
-        nodes = sorted({node for hit in hits if hit.means is Means.DRAIN for node in self._candidates(hit)})
+        nodes = sorted({node for hit in hits if hit.means is means.DRAIN for node in self._candidates(hit)})
         cluster, home = self._system.cluster, self._system.namespace
         if not nodes or why_no_drain(cluster, self._system.profile):
             return []
@@ -77,9 +71,9 @@ class Places:
         return [*lines, f"{rest} more nodes were not looked at (--full does)"] if rest else lines
 
     def _share(self, hit: Hit) -> str:
-        if hit.means in _BY_PLATFORM:
+        if hit.means in means.BY_PLATFORM:
             return _ALL
-        return _EVICTABLE if hit.means is Means.DRAIN and self._system.profile.allow.drain else _OWN
+        return _EVICTABLE if hit.means is means.DRAIN and self._system.profile.allow.drain else _OWN
 
     def _candidates(self, hit: Hit) -> Mapping[str, list[str]]:
         """Place -> its nodes. A pod that is replaced may come to another one."""
@@ -88,7 +82,7 @@ class Places:
             zones = places.zones_of(list(self._nodes.values()))
             return {zone: nodes for zone, nodes in sorted(zones.items()) if carrying & {*nodes} or not carrying}
         names = list(self._nodes)
-        if hit.means in _BY_PLATFORM and hit.whom is not Whom.ALL_NODES:
+        if hit.means in means.BY_PLATFORM and hit.whom is not Whom.ALL_NODES:
             names = [name for name in names if _CONTROL_PLANE not in self._nodes[name]["metadata"].get("labels", {})]
         anywhere = hit.whom in (Whom.NODE, Whom.ALL_NODES) or not carrying
         return {name: [name] for name in names if anywhere or name in carrying}

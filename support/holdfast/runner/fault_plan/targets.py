@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from holdfast.scenario.hits import Hit, Means, Whom
+from holdfast.scenario.hits import Hit, Whom
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 
@@ -12,7 +12,7 @@ _FEW, _MANY = 4, 24  # names in the line of a fault, and in the lists above the 
 
 
 class Targets:
-    """For one subject. `primaries`: the pod that leads, by the name that the subject has for the store."""
+    """Names the pods that the hits of one store or website may take. `primaries`: store -> the pod that leads."""
 
     def __init__(self, system: Installation, primaries: Mapping[str, str], *, full: bool) -> None:
         self._system, self._primaries, self.full = system, primaries, full
@@ -47,23 +47,15 @@ class Targets:
         pods, title, primary = self.pods(name), self._title(name), self.primary(name)
         others = self.some([pod.name for pod in pods if pod != primary])
         every = f"{title}: {self.some([pod.name for pod in pods])}" if pods else title
-        if hit.means in (Means.RELEASE, Means.RESIZE):
+        if hit.whom is Whom.WORKLOAD:
             return f"{self._system.profile.entry(name).kind} {every}"
         if len(pods) == 1 and hit.whom not in (Whom.REPLICA, Whom.REPLICAS):
             return f"the only pod of {title}, {_placed(pods[0])}"
-        replicas = f"{title}, now {others}" if primary and others else every
-        leading = f", now {_placed(primary)}{otherwise(others)}" if primary else f" of {every}"
-        return {
-            Whom.ONE: f"one pod of {every}",
-            Whom.TWO: f"two pods of {every}",
-            Whom.IN_TURN: f"one at a time, the pods of {every}",
-            Whom.ALL: f"all pods of {every}",
-            Whom.PRIMARY: f"the primary{leading}",
-            Whom.SUCCESSOR: f"the replica that has taken over, of {replicas}",
-            Whom.FORMER: f"the former primary of {every}",
-            Whom.REPLICA: f"one replica of {replicas}",
-            Whom.REPLICAS: f"all replicas of {replicas}",
-        }[hit.whom]
+        if hit.whom is Whom.PRIMARY and primary:
+            return f"the primary, now {_placed(primary)}{otherwise(others)}"
+        of_replicas = hit.whom in (Whom.SUCCESSOR, Whom.REPLICA, Whom.REPLICAS) and primary and others
+        comma = "," if hit.whom is Whom.SUCCESSOR else ""
+        return f"{hit.whom.value}{comma} of {f'{title}, now {others}' if of_replicas else every}"
 
     def _title(self, name: str) -> str:
         """A workload as kubectl calls it."""

@@ -8,12 +8,15 @@ from typing import cast
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.clients.reachability import Way
+from holdfast.faults import means
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.policies import ConnectionKill, PolicyPartition
 from holdfast.faults.processes import ProcessesFrozen, unstoppable
 from holdfast.profiles.stores import DATABASE
-from holdfast.scenario import disturbances
+from holdfast.scenario import disturbances, hits
 from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.hits import Hit, Whom, store
+from holdfast.scenario.victim import Victim, remember, strike
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, begin
@@ -31,11 +34,9 @@ def freeze_supervisor(world: World, seconds: float) -> Failover:
     if not world.installation.database.entry.manager_port:
         raise Unknown("no failover manager runs in the pods of the database")
     database = world.installation.database
-    if (
-        database.system.profile.allow.node_agent
-        and (  # for whose sake @needs.freezing has not skipped it
-            why := unstoppable(database.system.cluster, database.place(database.leading_pod()), database.processes[:1])
-        )
+    # With the node agent allowed, @needs.freezing lets the scenario run even where no signal can stop a process.
+    if database.system.profile.allow.node_agent and (
+        why := unstoppable(database.system.cluster, database.place(database.leading_pod()), database.processes[:1])
     ):
         raise Skipped(f"the node agent freezes whole containers only, and {why}")
     incident = cast(PostgresFailover, begin(world, DATABASE))
@@ -88,3 +89,13 @@ def diverge(world: World) -> Divergence:
     fault = DatabaseDiverged(*where, ledger, _OWN_ROWS)
     injector(world).once(fault, [incident.leader], [incident.traffic.run], alongside=True)
     return Divergence(incident.leader.name, ledger, _OWN_ROWS)
+
+
+_MANAGER_FROZEN = strike(freeze_supervisor).hitting(Hit(means.FREEZE_MANAGER, Whom.PRIMARY, store(DATABASE)))
+_DIVERGED = remember(diverge).hitting(Hit(means.WRITE, Whom.FORMER, store(DATABASE)))
+_PARTITIONED = strike(cut_application_off).hitting(Hit(means.PARTITION, Whom.ALL, hits.application))
+VICTIMS = [
+    Victim("the watchdog of the leading database", troubles={"freezes": _MANAGER_FROZEN}),
+    Victim("the former leader", {"stores something that no customer is told about": _DIVERGED}),
+    Victim("the application", troubles={"is cut off from the database": _PARTITIONED}),
+]

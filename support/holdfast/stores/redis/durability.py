@@ -154,7 +154,7 @@ def keep_value(world: World) -> KeptValue:
     redis = redis_of(world.installation)
     demand_room(redis)
     name, noted = redis.key(f"{new_ledger(redis.system)}:kept:000000"), redis.note_keys()  # as `uninstall` finds it
-    world.register("remove the value", lambda: remove(redis, [name], noted))
+    world.register("remove the value", lambda: remove(redis, [name], noted), keepable=True)
     return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _LOSSES_S)
 
 

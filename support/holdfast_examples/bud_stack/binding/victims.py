@@ -6,9 +6,13 @@ from collections.abc import Callable
 from functools import partial
 
 from holdfast.checks.workloads import replacement
+from holdfast.faults import means
+from holdfast.faults.means import Means
+from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.hits import Hit, Whom, store
 from holdfast.scenario.incident import let_happen
-from holdfast.scenario.victim import REMOVED, Trouble, Victim
+from holdfast.scenario.victim import REMOVED, Action, Victim, run
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.redis.cluster import redis_of
@@ -19,13 +23,14 @@ from holdfast_examples.bud_stack.binding.work import progress, troubles
 
 
 def _locked(name: str, database: str, locking: Callable[[BudStack], str]) -> Victim:
-    def lock(world: World, seconds: float) -> None:
-        system = platform_of(world)
-        sql, host = system.meddler(database), system.database.leader_address
-        let_happen(world, LockHeld(system.namespace, name, sql, host, locking(system), seconds))
+    hit = Hit(Means("SQL (holds a lock)", ("lock-held",)), Whom.PRIMARY, store(DATABASE))
+    return Victim(name, troubles={"is locked": run(_lock, name, database, locking).hitting(hit)})
 
-    trouble: Trouble = lock
-    return Victim(name, troubles={"is locked": trouble})
+
+def _lock(world: World, name: str, database: str, locking: Callable[[BudStack], str], seconds: float) -> None:
+    system = platform_of(world)
+    sql, host = system.meddler(database), system.database.leader_address
+    let_happen(world, LockHeld(system.namespace, name, sql, host, locking(system), seconds))
 
 
 def _row_of_work(system: BudStack) -> str:
@@ -49,12 +54,26 @@ def _restart_all(world: World) -> None:
         replacement.await_full_number(world, service.name)
 
 
+def _in_own_namespace(function: Callable[[World], None], mechanism: str, target: str) -> Action:
+    hit = Hit(Means(mechanism), Whom.OTHER, target=f"{target}, in a namespace that the scenario has made")
+    return run(function).hitting(hit)
+
+
+_FLUSHED = Hit(Means("store command (FLUSHALL)", ("cache-emptied",)), Whom.ONE, store(CACHE))
+_RESTARTED = Hit(means.KILL, Whom.IN_TURN, lambda system: list(system.profile.workloads))
+_KILL = _in_own_namespace(troubles.kill_instance, means.KILL.mechanism, "one pod of the model")
+_DELETE = _in_own_namespace(troubles.delete_workload, "API (delete)", "the Deployment of the model")
+_LOCK_OUT = _in_own_namespace(troubles.lock_out, "API (delete)", "the platform's RoleBinding")
+
 OWN = [
     _locked("the record of the work", OF_APPLICATION, _row_of_work),
     _locked("the table of usage", OF_USAGE, lambda _: "LOCK TABLE inference_fact"),
-    Victim("the whole cache", {"is emptied": _empty}),
-    Victim("every service", {"is restarted": _restart_all}),
-    Victim("an instance of the model", {REMOVED: troubles.kill_instance}),
-    Victim("the model", {"is deleted from its cluster": troubles.delete_workload}),
-    Victim("the cluster", {"locks the platform out": troubles.lock_out, "lets the platform in again": troubles.let_in}),
+    Victim("the whole cache", {"is emptied": run(_empty).hitting(_FLUSHED)}),
+    Victim("every service", {"is restarted": run(_restart_all).hitting(_RESTARTED)}),
+    Victim("an instance of the model", {REMOVED: _KILL}),
+    Victim("the model", {"is deleted from its cluster": _DELETE}),
+    Victim(
+        "the cluster",
+        {"locks the platform out": _LOCK_OUT, "lets the platform in again": run(troubles.let_in).hitting()},
+    ),
 ]

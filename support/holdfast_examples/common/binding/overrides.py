@@ -8,15 +8,22 @@ from collections.abc import Mapping, Sequence
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.checks.workloads.rollout import look_at
+from holdfast.faults import means
 from holdfast.faults.base import Injection
 from holdfast.faults.releases import Released, rolled_out
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
+from holdfast.scenario.hits import Hit, Select, Whom
 from holdfast.scenario.world import World
 
 # Seconds until the janitor reverts the change, even if holdfast has died: the longest that any fault may last.
 _REVERT_S = 600.0
 _CALM_S = 1.0  # of steady state required afterwards; short, because every pod shut down gracefully
 _ASKED = "holdfast.dev/settings"  # annotation that forces new pods even if no value changes
+
+
+def change_of(part: str | Select, only: str = "") -> Hit:
+    """The record of `change`."""
+    return Hit(means.RELEASE, Whom.WORKLOAD, part, _REVERT_S, only)
 
 
 def change(world: World, part: str, settings: Mapping[str, str], what: str, *, at_once: bool = False) -> None:

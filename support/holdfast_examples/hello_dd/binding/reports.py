@@ -17,6 +17,7 @@ from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
 from holdfast.clients.sql import Row
 from holdfast.scenario.comparison import differences
+from holdfast.scenario.hits import calls_to
 from holdfast.scenario.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open, why_shut
@@ -33,6 +34,7 @@ FROM inventory.products WHERE product_id = %s
 _TOTALS = {"stock": "stockLevel", "reserved": "reservedStock", "available": "availableStock"}
 _BUSY = "kind=latency,arg=9000,match=/api/v1/products,count=1"  # 9 s; the worker gives a call up after 10
 _BUSY_S = 60.0  # seconds within which the worker asks for the stock
+HELD_UP = calls_to(STOCK, _BUSY_S)  # the fault that keeps the worker busy
 _RECENT_S = 60  # seconds of log in which it is found
 _BEGUN_S = 9.0  # seconds until it has: then it would be finished
 # By the words of the feature: days from the start of the report to its end, and what it is about.

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from holdfast.checks.calls.proxy_faults import disturb
-from holdfast.scenario.victim import Victim
+from holdfast.scenario.hits import calls_to
+from holdfast.scenario.victim import Victim, run
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding.store import STOCK
@@ -18,5 +19,5 @@ def _fail_to_give_back(world: World, seconds: float) -> None:
 
 OWN = [
     # Of an order that fails: the stock service still reserves, and tells what is left.
-    Victim("giving pieces back", troubles={"fails": _fail_to_give_back}),
+    Victim("giving pieces back", troubles={"fails": run(_fail_to_give_back).hitting(calls_to(STOCK))}),
 ]

@@ -10,8 +10,10 @@ from hamcrest import equal_to, greater_than
 
 from holdfast.base.waiting import Unknown
 from holdfast.checks.workloads.replacement import await_full_number, stop_all
+from holdfast.faults import means
 from holdfast.faults.base import Fault, Injection
 from holdfast.faults.crashes import ProcessesKilled
+from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.pods import PodDeleted
@@ -20,14 +22,15 @@ from holdfast.faults.proof import seen
 from holdfast.faults.releases import Released
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Cluster
-from holdfast.scenario.disturbances import hands
+from holdfast.scenario.disturbances import job_settings
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
+from holdfast.scenario.hits import Hit, Whom
 from holdfast.scenario.incident import Incident, let_happen
-from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Victim
+from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Action, Victim, run
 from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.overrides import change
+from holdfast_examples.common.binding.overrides import change, change_of
 from holdfast_examples.persys_cloud.binding.access import decoys
 from holdfast_examples.persys_cloud.binding.checks import count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
@@ -173,7 +176,7 @@ def _cut(world: World, seconds: float, *, both_ways: bool) -> None:
         {"way": "out", "share": 1, "other_ports": outward},
     ]
     what, witnesses = "cut off from the schedulers", [(one, there) for one in schedulers for there in outward]
-    _strike(world, PodsCutOff(hands(cloud), cloud.namespace, [pod.name], seconds, what, rules, witnesses), [])
+    _strike(world, PodsCutOff(job_settings(cloud), cloud.namespace, [pod.name], seconds, what, rules, witnesses), [])
 
 
 def _add_server(world: World) -> None:
@@ -195,8 +198,13 @@ def _take_address_away(world: World) -> None:
     change(world, GATEWAY, {"PROW_SCHEDULER_ADDR": ""}, "no configured address")
 
 
-def _false(certificate: Callable[[PersysCloud], Mapping[str, str]]) -> dict[str, Callable[[World], None]]:
-    return {"is announced": lambda world: decoys.announce(world, certificate(cloud_of(world)))}
+def _announce(world: World, certificate: Callable[[PersysCloud], Mapping[str, str]]) -> None:
+    decoys.announce(world, certificate(cloud_of(world)))
+
+
+def _false(certificate: Callable[[PersysCloud], Mapping[str, str]]) -> dict[str, Action]:
+    hit = Hit(Means("store command (put)"), Whom.OTHER, seconds=decoys.ANNOUNCED_S, target="one more scheduler entry")
+    return {"is announced": run(_announce, certificate).hitting(hit)}
 
 
 def _agent_killed(cloud: PersysCloud, pod: Pod) -> Fault:
@@ -211,35 +219,58 @@ def _pod_deleted(cloud: PersysCloud, pod: Pod) -> Fault:
     return PodDeleted(cloud.namespace, pod.name, by_force=True)
 
 
+_FORCE = Means("API (forced delete)", ("pod-deleted",))
+_CUT = Means(means.DROP.mechanism, (*means.DROP.kinds, "ways-cut"), means.NODE_AGENT, "exec (iptables)")
+_ENTRY = Hit(Means("store command (delete)"), Whom.OTHER, target="the entry of the leading scheduler")
+_ADDED = Hit(Means("API (one more replica)", ("instance-added",)), Whom.WORKLOAD, AGENT, _LONGEST_S)
+
+
+def _scheduler(function: Callable[..., None], by: Means, whom: Whom = Whom.ONE) -> Action:
+    return run(function).hitting(Hit(by, whom, SCHEDULER))
+
+
+def _server(function: Callable[..., None], by: Means, seconds: float = 0.0) -> Action:
+    return run(function).hitting(Hit(by, Whom.ONE, AGENT, seconds))
+
+
 OWN = [
     Victim(
-        "the leading scheduler", {CRASHES: _crash_leader, SHUT_DOWN: _shut_leader_down}, {"freezes": _freeze_leader}
+        "the leading scheduler",
+        {CRASHES: _scheduler(_crash_leader, means.CRASH), SHUT_DOWN: _scheduler(_shut_leader_down, means.DELETE)},
+        {"freezes": _scheduler(_freeze_leader, means.FREEZE)},
     ),
-    Victim("one scheduler", {_REPLACED: _replace_one}),
+    Victim("one scheduler", {_REPLACED: _scheduler(_replace_one, _FORCE)}),
     Victim(
         "every scheduler",
-        {f"{_REPLACED}, one after the other": _replace_all, f"{_REPLACED} at once": _replace_together},
+        {
+            f"{_REPLACED}, one after the other": _scheduler(_replace_all, means.DELETE, Whom.IN_TURN),
+            f"{_REPLACED} at once": _scheduler(_replace_together, _FORCE, Whom.ALL),
+        },
     ),
-    Victim("the entry of a scheduler", {"is deleted from the database": _delete_entry}),
+    Victim("the entry of a scheduler", {"is deleted from the database": run(_delete_entry).hitting(_ENTRY)}),
     Victim("a false scheduler with a certificate of another authority", _false(decoys.of_another_authority)),
     Victim("a false scheduler with a certificate for another name", _false(decoys.for_another_name)),
-    Victim("the gateway", {"loses its configured address": _take_address_away}),
-    Victim("the agent of this server", {CRASHES: _crash_agent}),
-    Victim("the engine of this server", {CRASHES: partial(_lose_server, _engine_killed)}, {"freezes": _freeze_engine}),
-    Victim("this server", {_REPLACED: partial(_lose_server, _pod_deleted)}),
+    Victim("the gateway", {"loses its configured address": run(_take_address_away).hitting(change_of(GATEWAY))}),
+    Victim("the agent of this server", {CRASHES: _server(_crash_agent, means.CRASH)}),
+    Victim(
+        "the engine of this server",
+        {CRASHES: _server(partial(_lose_server, _engine_killed), means.CRASH)},
+        {"freezes": _server(_freeze_engine, means.FREEZE_PROCESS)},
+    ),
+    Victim("this server", {_REPLACED: _server(partial(_lose_server, _pod_deleted), _FORCE)}),
     Victim(
         "one of the servers",  # which is "this server" from then on
-        {_CUT_OFF: partial(_cut, seconds=_LONGEST_S, both_ways=True)},
-        {_CUT_OFF: partial(_cut, both_ways=True)},
+        {_CUT_OFF: _server(partial(_cut, seconds=_LONGEST_S, both_ways=True), _CUT, _LONGEST_S)},
+        {_CUT_OFF: _server(partial(_cut, both_ways=True), _CUT)},
     ),
-    Victim("the way to this server", troubles={"is cut": partial(_cut, both_ways=False)}),
-    Victim("a new server", {"joins": _add_server}),
+    Victim("the way to this server", troubles={"is cut": _server(partial(_cut, both_ways=False), _CUT)}),
+    Victim("a new server", {"joins": run(_add_server).hitting(_ADDED)}),
     Victim(
         "the DNS server",
         {
-            "is stopped": lambda world: stop_all(world, DNS, _LONGEST_S),
-            "forgets every name": _empty_dns,
-            "is as before": announced.restore_dns,
+            "is stopped": run(stop_all, DNS, _LONGEST_S).hitting(Hit(means.SCALE_DOWN, Whom.ALL, DNS, _LONGEST_S)),
+            "forgets every name": run(_empty_dns).hitting(Hit(means.RELEASE, Whom.WORKLOAD, DNS, _LONGEST_S)),
+            "is as before": run(announced.restore_dns).hitting(),
         },
     ),
 ]

@@ -20,6 +20,7 @@ from holdfast.clients import jwt
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import QuestionFailed, Row
+from holdfast.scenario.hits import describes
 from holdfast.scenario.installation import InClusterClient, Installation
 from holdfast.scenario.refusals import Reason
 from holdfast.scenario.traffic import LONGEST_S, Traffic
@@ -28,7 +29,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.overrides import change
+from holdfast_examples.common.binding.overrides import change, change_of
 from holdfast_examples.svetu.binding import api, customers
 from holdfast_examples.svetu.binding.api import COPIER, DESCRIPTION, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
 from holdfast_examples.svetu.binding.grpc import GrpcService
@@ -327,6 +328,7 @@ class Svetu(Installation):
                 found += tables.differences(self.the(PostgresStore, name))
         return found
 
+    @describes([change_of(MONOLITH)])
     def lead_through_proxy(self, world: World, service: str) -> None:
         """See Installation: the monolith calls the listings service directly, and judges it by that connection."""
         proxy = self.profile.fault_proxy

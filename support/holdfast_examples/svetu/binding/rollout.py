@@ -18,12 +18,17 @@ from holdfast.scenario.comparison import differences
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.overrides import change
-from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH
+from holdfast_examples.common.binding.overrides import change, change_of
+from holdfast_examples.svetu.binding.api import COPIER, LISTINGS, MONOLITH
 from holdfast_examples.svetu.binding.market import MIXED, SWITCH, Person, market_of
 from holdfast_examples.svetu.binding.visits import Visit, Visits, are_right, are_served_by, come
 
 _SHARE = "MARKETPLACE_ROLLOUT_PERCENT"
+NEW_SETTINGS = [change_of(MONOLITH)]
+NEW_STAGE = [
+    *NEW_SETTINGS,
+    change_of(lambda system: [COPIER] if COPIER in system.profile.entries else [], only="the switch changes"),
+]
 # How far the roll-out is, in the words of the features: the main switch, and the share of customers.
 STAGES: Mapping[str, tuple[str, str]] = {
     "switched off": ("false", "0"),

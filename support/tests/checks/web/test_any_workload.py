@@ -48,7 +48,7 @@ def release_without_image(world: World, home: Home) -> rollout.Release:
     home.put(
         "pods", waiting_pod("new", {"app": "notes"}, {"name": "server", "image": rollout.missing_image("")}), SPACE
     )
-    return rollout.release_defect("a program that cannot be downloaded", world)
+    return rollout.release_defect(world, "a program that cannot be downloaded")
 
 
 def owned_by(home: Home, kind: str, *, directly: bool) -> Json:

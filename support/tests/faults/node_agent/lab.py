@@ -26,14 +26,14 @@ import pytest
 from hamcrest import equal_to
 
 from holdfast.base.waiting import eventually, steadily
-from holdfast.faults.node_agent.fault import AgentFault, Hands
+from holdfast.faults.node_agent.fault import AgentFault, JobSettings
 from holdfast.faults.node_agent.program.kernel import Network
 from holdfast.kube.execution import ExecResult
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.observer import Source
 from support.tests.fakes.faults_fakes import FakeCluster, Json
 
-HANDS = Hands("run", Source())
+HANDS = JobSettings("run", Source())
 LONG_S = 600.0  # of a fault that no timer ends during a test
 PATIENCE_S = 60.0  # for what takes milliseconds on an idle machine
 NODE, NAME_SERVER, API_SERVER = 1, 53, 44  # the last part of their addresses

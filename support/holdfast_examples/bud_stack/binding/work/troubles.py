@@ -74,7 +74,7 @@ def lock_out(world: World) -> None:
     """The first cluster takes the platform's rights away, until the scenario ends at the latest."""
     target = orders.the_cluster(platform_of(world)).target
     world.things.put(Hit(SYSTEM_CLOCK.now()))
-    world.register("let the platform into its cluster again", lambda: let_in(world))
+    world.register("let the platform into its cluster again", lambda: let_in(world), keepable=False)
     target.lock_out()
 
 

@@ -16,7 +16,7 @@ from holdfast_examples.persys_cloud.binding.operating.announced import entries_o
 from holdfast_examples.persys_cloud.binding.settings import GATEWAY, SCHEDULER
 from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S
 
-_LISTENS_S, _ANNOUNCED_S = 120, 40  # longer than any scenario with one takes; both end by themselves
+_LISTENS_S, ANNOUNCED_S = 120, 40  # longer than any scenario with one takes; both end by themselves
 _NOTHING = Check("not one byte of a request", "A false scheduler has received data")
 
 
@@ -68,7 +68,7 @@ def announce(world: World, tls: Mapping[str, str]) -> None:
     injector(world)  # it refuses where nothing may be broken
     decoy, key = listen(world, {}, tls), f"{entries_of(cloud)}{cloud.prefix}false"
     world.clean_ups.add("withdraw the false scheduler", lambda: _withdraw(cloud, key))
-    cloud.records.put(key, {"host": decoy.address, "port": decoy.port, "ttl": 1}, _ANNOUNCED_S)
+    cloud.records.put(key, {"host": decoy.address, "port": decoy.port, "ttl": 1}, ANNOUNCED_S)
     gateways, check = (
         len(cloud.parts.ready_pods(GATEWAY)),
         Check("a call of each gateway", "Nobody calls the false scheduler"),

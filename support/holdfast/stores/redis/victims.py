@@ -1,0 +1,24 @@
+"""The faults that only a Redis has, by the features' wording."""
+
+from __future__ import annotations
+
+from holdfast.faults import means
+from holdfast.profiles.stores import CACHE
+from holdfast.scenario.hits import Hit, Whom, store, store_with_companions
+from holdfast.scenario.victim import REMOVED, Victim, remember, strike
+from holdfast.stores.redis import durability, outage, roles
+
+_SERVERS, _WITH_SENTINELS = store(CACHE), store_with_companions(CACHE)
+_REPLICA_LOST = remember(roles.lose_first_follower).hitting(
+    Hit(means.SWITCHOVER, Whom.PRIMARY, _WITH_SENTINELS, only="it is the first pod"),  # a Sentinel is asked to do it
+    Hit(means.KILL, Whom.REPLICA, _SERVERS),
+)
+_ALL_LOST = strike(outage.lose_everything).hitting(Hit(means.KILL, Whom.ALL, _WITH_SENTINELS))
+_LOST_IN_TURN = remember(durability.lose_every_server).hitting(
+    Hit(means.CRASH, Whom.PRIMARY, _SERVERS), Hit(means.KILL, Whom.IN_TURN, _SERVERS)
+)
+VICTIMS = [
+    Victim("a copy of the cache", {REMOVED: _REPLICA_LOST}),
+    Victim("every part of the cache", {REMOVED: _ALL_LOST}),
+    Victim("every cache server", {"is lost, one after the other": _LOST_IN_TURN}),
+]
