@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import secrets
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from functools import partial
 
 from holdfast.base.errors import Skipped
@@ -23,6 +23,7 @@ from holdfast.observer.install import MANAGED, NAMESPACE, OTHER_IMAGE, has_names
 from holdfast.observer.instances import Instance
 from holdfast.observer.placement import Placement
 from holdfast.observer.workload import OwnWorkload
+from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 from holdfast.runner.in_cluster import job as in_cluster
 
@@ -34,7 +35,8 @@ _LEVEL = "pod-security.kubernetes.io/enforce"
 class DryRuns:
     """Each method raises Skipped with what a run would say. What the account may not do is not tried."""
 
-    def __init__(self, live: Cluster, source: Source, home: str) -> None:
+    def __init__(self, live: Cluster, source: Source, home: str, profiles: Collection[Profile] = ()) -> None:
+        self._profiles = profiles
         self._live, self._dry, self.source, self._home = live, live.dry(), source, home
         self._answers: dict[tuple[str, ...], Skipped | None] = {}
         self._rights: dict[tuple[str | None, ...], bool] = {}
@@ -44,8 +46,9 @@ class DryRuns:
     def observer(self) -> None:
         def ask() -> None:
             agents.demand_node(Placement.of(self._live, ()))
-            name = token.usable_name(self._live, agents.WORKLOAD.name_for(self.source))
-            self._workload(agents.WORKLOAD, name, partial(token.provide, self._dry))
+            workload = agents.workload_for(self._profiles)
+            name = token.usable_name(self._live, workload.name_for(self.source))
+            self._workload(workload, name, partial(token.provide, self._dry))
 
         self._once(ask, "observer")
 

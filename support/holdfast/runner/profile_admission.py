@@ -28,7 +28,7 @@ def dry_runs_for(checked: Checked, cluster: Cluster, platform: ClusterProvider) 
         return None
     try:
         source = source_of_pods([checked.profile], platform, cluster)
-        return DryRuns(cluster, source, checked.profile.cluster.namespace)
+        return DryRuns(cluster, source, checked.profile.cluster.namespace, [checked.profile])
     except ApiError:
         return None
 
