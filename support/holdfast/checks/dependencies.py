@@ -18,7 +18,7 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import OUTSIDE, Traffic
 from holdfast.scenario.world import World
 from holdfast.stores import failover, failures
-from holdfast.stores.store import store_of
+from holdfast.stores.base import any_store_of
 from holdfast.verdicts.downtime import Moment, downtime
 
 _SHOW_IT_WORKS = 10  # writes to the store before the crash
@@ -54,18 +54,23 @@ def crash_of(name: str = "", noun: str = "") -> Hit:
 
 
 def crash(world: World, name: str = "", noun: str = "") -> None:
-    """The primary of a store that the scenario's website uses is killed; without a name, of the only one."""
+    """The primary of a store that the scenario's website uses is killed, or a member of a leaderless one.
+
+    Without a name, the store is the only one that it uses.
+    """
     system = world.installation
     (name,) = crash_of(name, noun).workloads(system)
     noun = system.profile.stores[name].noun
     injector(world)  # nothing is written where nothing may be broken
-    writer = store_of(system, noun).begin_writing()
+    store = any_store_of(system, noun)
+    writer = store.begin_writing()
     world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))
     writer.run.wait_confirmed(_SHOW_IT_WORKS, writer.leading, world.suite.limits.warm_up)
     if traffic := world.find_traffic():
         traffic.companions.append(writer.run)
     world.things.put(Dependency(noun, writer))
-    world.incident = failures.lose_leader(world, noun, "killed")
+    lose = failures.lose_leader if store.entry.has_leader else failures.lose_member
+    world.incident = lose(world, noun, "killed")
 
 
 def _stop(writer: Traffic) -> None:

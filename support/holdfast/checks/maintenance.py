@@ -22,10 +22,10 @@ from holdfast.scenario import disturbances
 from holdfast.scenario.hits import Hit, Select, Whom, store, website
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.store_workload import StoreWorkload
 from holdfast.scenario.victim import Action, Victim, strike
 from holdfast.scenario.world import World
 from holdfast.stores.failover import begin
-from holdfast.stores.store import Store
 
 EMPTIED = "is emptied for maintenance"
 LONGEST_S = 480.0  # of the cordon: the five minutes that are promised for the drain, and time to judge it
@@ -74,7 +74,7 @@ def observe_from_elsewhere(world: World, hits: Iterable[Hit]) -> None:
 def _node_of(system: Installation, drain: Hit) -> str:
     if drain.whom is Whom.NODE_OF_WEBSITE:
         return places.node_with_website(system)[0]
-    return system.the(Store, *drain.workloads(system)).leading_pod().node  # type: ignore[type-abstract]
+    return system.the(StoreWorkload, *drain.workloads(system)).leading_pod().node
 
 
 def demand_node(world: World, *, red: bool) -> None:

@@ -37,7 +37,6 @@ from holdfast.verdicts.verdict import Measurement
 
 # How the primary was lost: it ended, fell silent, went with its node, or handed over; or a replica fell silent.
 Event = Literal["restart", "takeover", "lost node", "switchover", "lost replica"]
-MEMBERS: Mapping[str, str] = {DATABASE: "database", CACHE: "cache server"}  # what features call one member
 _NEWS_S = 2.0  # seconds in which a takeover gets known: Sentinels tell each other that often
 
 

@@ -17,10 +17,11 @@ from holdfast.profiles.stores import DATABASE, member_of
 from holdfast.scenario import disturbances
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, affected_by_loss_of, injector
 from holdfast.scenario.hits import Whom
-from holdfast.scenario.incident import let_happen
+from holdfast.scenario.incident import Incident, let_happen
 from holdfast.scenario.lost_nodes import node_lost
 from holdfast.scenario.world import World
-from holdfast.stores.failover import Failover, SecondFailure, begin
+from holdfast.stores.base import any_store_of
+from holdfast.stores.failover import Failover, SecondFailure, begin, begin_any
 from holdfast.stores.leaders import demand_one_leader
 from holdfast.stores.store import store_of
 from holdfast.verdicts import recovery_budget
@@ -34,28 +35,48 @@ _NEXT_LOOK_S = 0.25  # what comes next must come before redundancy is back
 
 def lose_leader(world: World, noun: str, loss: str) -> Failover:
     """The primary is killed: restarted in its pod, or replaced."""
-    incident = begin(world, noun)
+    return _lose_leader(begin(world, noun), loss)
+
+
+def _lose_leader(incident: Failover, loss: str) -> Failover:
     incident.once = True
     if loss == "deleted" and not (incident.store.entry.failover or incident.store.entry.way_in):
-        raise Skipped(f"the profile names no Service of the {noun}, so its new pod could not be found")
+        raise Skipped(f"the profile names no Service of the {incident.noun}, so its new pod could not be found")
     fault, budget = incident.store.lost(incident.leader, loss), incident.budget("restart")
     return incident.strike(fault, budget)
 
 
 def crash(world: World, noun: str) -> None:
     """The only member crashes and is restarted in its pod. Raises Unknown when there are several."""
-    store = store_of(world.installation, noun)
+    store = any_store_of(world.installation, noun)
     members = store.ready_pods()
     if len(members) != 1:
         raise Unknown(f"{len(members)} members of the {noun} are ready: a step must say which of them crashes")
     let_happen(world, store.lost(members[0], "killed"), members)
 
 
+def lose_member(world: World, noun: str, loss: str) -> Incident:
+    """One member is killed, whatever its role: restarted in its pod, or replaced."""
+    incident, store = begin_any(world, noun), any_store_of(world.installation, noun)
+    pod = store.member_to_lose()
+    if isinstance(incident, Failover) and pod.name == incident.leader.name:
+        return _lose_leader(incident, loss)
+    return incident.strike(store.lost(pod, loss), hit=[pod])
+
+
+def freeze_members(world: World, noun: str, whom: Whom, seconds: float) -> Incident:
+    """One member or all are stopped, whatever their role, and go on later as if nothing had happened."""
+    incident, store = begin_any(world, noun), any_store_of(world.installation, noun)
+    pods = store.ready_pods() if whom is Whom.ALL else [store.member_to_lose()]
+    budget = incident.budget("takeover") if isinstance(incident, Failover) else recovery_budget.NOT_DERIVED
+    return incident.strike(store.frozen(pods, seconds), budget, pods)
+
+
 def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
-    """These members are stopped, and go on later as if nothing had happened."""
+    """The primary or all replicas are stopped, and go on later as if nothing had happened."""
     incident = begin(world, noun)
     store = incident.store
-    pods = {Whom.PRIMARY: lambda: [incident.leader], Whom.REPLICAS: store.followers, Whom.ALL: store.ready_pods}[whom]()
+    pods = [incident.leader] if whom is Whom.PRIMARY else store.followers()
     if not pods:
         raise Unknown(f"the {noun} has no replica: {incident.before}")
     fault = store.frozen(pods, seconds)
@@ -150,17 +171,17 @@ def await_successor(incident: Failover) -> str:
     return incident.world.eventually(look, matcher, _TAKEOVER_S, reason, pause=pause)[-1]
 
 
-def lose_all(world: World, noun: str) -> Failover:
+def lose_all(world: World, noun: str) -> Incident:
     """Every member is killed and deleted at the same moment; they come back with their data."""
-    incident = begin(world, noun)
-    store, members = incident.store, incident.store.ready_pods()
+    incident, store = begin_any(world, noun), any_store_of(world.installation, noun)
+    members = store.ready_pods()
     fault = PodsKilled(store.system.namespace, [pod.name for pod in members])
     return incident.strike(fault, recovery_budget.delivered(), members)
 
 
 def restart_all_members(world: World, noun: str) -> None:
     """Every member is deleted with its grace period, all at once; they come back with their data."""
-    store, ready = store_of(world.installation, noun), injector(world)
+    store, ready = any_store_of(world.installation, noun), injector(world)
     members = store.ready_pods()
     ready.inject(PodsDeleted(store.system.namespace, [pod.name for pod in members]), [], members, alongside=True)
     ready.end_all()

@@ -8,14 +8,13 @@ from functools import partial
 from holdfast.base.waiting import Unknown
 from holdfast.faults import means
 from holdfast.faults.means import Means
-from holdfast.profiles.stores import CACHE, DATABASE, member_of
+from holdfast.profiles.stores import CACHE, member_of
 from holdfast.scenario.hits import Hit, Select, Whom
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.victim import CRASHES, LOSS_BY, REMOVED, Action, Victim, remember, run, strike
 from holdfast.stores import failures, ledger
 
 _KILLS = {CRASHES: means.CRASH, REMOVED: means.KILL}
-ROLES: Mapping[str, str] = {f"leading {member_of(noun)}": noun for noun in (DATABASE, CACHE)}
 
 
 def words(noun: str) -> Mapping[str, Mapping[str, object] | Iterable[str]]:
@@ -58,6 +57,7 @@ def victims(noun: str) -> list[Victim]:
         ),
         Victim(f"every copy of the {noun}", troubles=frozen(Whom.REPLICAS)),
         Victim(f"every {member}", troubles=frozen(Whom.ALL)),
+        Victim(f"one {member}", killed(Whom.ONE), frozen(Whom.ONE)),
     ]
     if noun == CACHE:  # teams have steps such as "the cache crashes", which a victim of that name would make ambiguous
         return of_any_store
@@ -77,11 +77,13 @@ def victims(noun: str) -> list[Victim]:
 
 def _injections(noun: str) -> Mapping[tuple[Means, Whom], Action]:
     """By what means and whom -> the action that injects this fault in a store with this noun."""
-    kills, frozen = _KILLS.values(), (Whom.PRIMARY, Whom.REPLICAS, Whom.ALL)
+    kills = _KILLS.values()
     return {
         **{(by, Whom.PRIMARY): strike(failures.lose_leader, noun, LOSS_BY[by]) for by in kills},
         **{(by, Whom.SUCCESSOR): remember(failures.lose_successor, LOSS_BY[by]) for by in kills},
-        **{(means.FREEZE, whom): strike(failures.freeze, noun, whom) for whom in frozen},
+        **{(means.FREEZE, whom): strike(failures.freeze, noun, whom) for whom in (Whom.PRIMARY, Whom.REPLICAS)},
+        **{(means.FREEZE, whom): strike(failures.freeze_members, noun, whom) for whom in (Whom.ONE, Whom.ALL)},
+        **{(by, Whom.ONE): strike(failures.lose_member, noun, LOSS_BY[by]) for by in kills},
         (means.DROP, Whom.PRIMARY): strike(failures.disturb_leader, noun),
         (means.FILL, Whom.PRIMARY): strike(failures.fill_volume, noun),
         (means.SWITCHOVER, Whom.PRIMARY): strike(failures.ask_for_handover, noun),

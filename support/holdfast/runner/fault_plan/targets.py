@@ -51,6 +51,8 @@ class Targets:
             return f"{self._system.profile.entry(name).kind} {every}"
         if len(pods) == 1 and hit.whom not in (Whom.REPLICA, Whom.REPLICAS):
             return f"the only pod of {title}, {_placed(pods[0])}"
+        if hit.whom is Whom.PRIMARY and not getattr(self._system.profile.entry(name), "has_leader", True):
+            return f"{Whom.ONE.value} of {every}"
         if hit.whom is Whom.PRIMARY and primary:
             return f"the primary, now {_placed(primary)}{otherwise(others)}"
         of_replicas = hit.whom in (Whom.SUCCESSOR, Whom.REPLICA, Whom.REPLICAS) and primary and others

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Protocol
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown, is_own_trouble
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.scenario.comparison import Compared
@@ -247,6 +247,8 @@ def _on_server(system: Installation, keeper: ValueClient, pod: Pod, value: Value
             return ValueReading(pod.name, None, 0.0, before, SYSTEM_CLOCK.now())
         text, left = redis_of(system).ask_server(pod, ["GET", keys[0]], ["PTTL", keys[0]])
     except (ObserverError, RespError) as error:
+        if is_own_trouble(error):
+            raise
         return ValueReading(pod.name, None, 0.0, before, SYSTEM_CLOCK.now(), f"does not answer: {error}")
     content = None if text is None else keeper.plain(str(text))
     # The answer comes in milliseconds.
