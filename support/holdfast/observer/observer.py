@@ -203,7 +203,7 @@ class Observer:
         within: float = 5.0,
         node: str | None = None,
     ) -> list[Any]:
-        """The answers to commands on one new connection, in order. `login`: see `Login` in agent/resp.py.
+        """The answers to commands on one new connection, in order. `login`: see stores/redis/queries.py.
 
         Raises RespError for a refusal, ObserverError when the server cannot be reached or does not answer.
         """

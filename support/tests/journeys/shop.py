@@ -126,14 +126,14 @@ class Shop:
             return Told(200, "<h1>Shop</h1>")
         if asked.path == "/logout":
             self.sessions.clear()
-            return Told(204, "", [("Set-Cookie", "visit=; Max-Age=0")])
+            return Told(204, "", [("Set-Cookie", "visit=; Max-Age=0; Path=/")])
         if asked.path == "/login/":
             if asked.method == "GET" or not self._has_csrf(asked):
                 return self._form(asked)
             (user,), (password,) = asked.form["user"], asked.form["password"]
             if PASSWORDS.get(user) != password:
                 return Told(200, f'<h1>Sign in</h1><p class="errornote">{html.escape(password)} is wrong</p>')
-            return moved("/orders", 302, f"visit={self._issue(user)}; HttpOnly")
+            return moved("/orders", 302, f"visit={self._issue(user)}; HttpOnly; Path=/")
         user, password = asked.json["user"], asked.json["password"]
         if PASSWORDS.get(user) != password:
             return Told(401, {"error": f"{password} is wrong"})
@@ -149,7 +149,7 @@ class Shop:
             return Told(403, "<p>CSRF verification failed</p>")
         csrf = asked.cookies.get("csrf") or self._issue()
         own = f'<form method="post"><input type="hidden" name="csrf" value="{csrf}">{_FIELDS[asked.path]}</form>'
-        return Told(200, f"<html>{_SIGN_OUT.format(csrf=csrf)}{own}</html>", [("Set-Cookie", f"csrf={csrf}")])
+        return Told(200, f"<html>{_SIGN_OUT.format(csrf=csrf)}{own}</html>", [("Set-Cookie", f"csrf={csrf}; Path=/")])
 
     def _pages(self, asked: Asked, user: str) -> Told:
         if asked.path == "/orders/new":

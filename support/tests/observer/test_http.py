@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import gzip
+import zlib
 
 import pytest
 
@@ -12,7 +14,7 @@ from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.agent.queries import ask
 from holdfast.observer.agent.result import Result
 from holdfast.observer.plan import HttpProbe
-from support.tests.fakes.observers_fakes import LOOPBACKS, Talk, http, played
+from support.tests.fakes.observers_fakes import LOOPBACKS, NOBODY, Talk, http, played
 from support.tests.observer.test_agent import redis
 
 
@@ -87,3 +89,80 @@ def test_an_answer_without_end_does_not_fill_the_agents_memory(monkeypatch: pyte
     monkeypatch.setattr(web, "LONGEST_BODY", 10)
     seen = looked(in_pieces(*[b"12345"] * 5))
     assert (seen.outcome, seen.error) == ("fail", "no answer: a body without end")
+
+
+def replied(raw: bytes, headers: dict[str, str] | None = None) -> web.Reply:
+    async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        await reader.readuntil(b"\r\n\r\n")
+        writer.write(raw)
+
+    return played(lambda port: web.exchange(f"http://127.0.0.1:{port}/", "GET", headers or {}, None, 5), talk)
+
+
+def encoded(encoding: str, body: bytes) -> bytes:
+    return b"HTTP/1.1 200 OK\r\nContent-Encoding: %b\r\n\r\n%b" % (encoding.encode(), body)
+
+
+@pytest.mark.parametrize(("encoding", "window"), [("gzip", 31), ("deflate", 15), ("deflate", -15)])
+def test_a_compressed_answer_is_decoded(encoding: str, window: int) -> None:
+    assert replied(encoded(encoding, zlib.compress(b"Welcome", wbits=window))).body == b"Welcome"
+
+
+@pytest.mark.parametrize(
+    ("raw", "error"),
+    [
+        (b"", "the line was cut"),
+        (b"HTTP/1.1 200 OK\r\nContent-", "the line was cut"),
+        (b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", "the line was cut in the middle of the answer"),
+        (b"HTTP/1.1 200 OK\r\nSet-Cookie sid=secret\r\n\r\n", "no HTTP answer: illegal header line"),
+        (b"HTTP/1.1 200 OK\r\nContent-Length: 101\r\n\r\n{", "a body of 101 bytes"),
+        (encoded("gzip", gzip.compress(b"0" * 101)), "a body without end"),
+        (encoded("gzip", gzip.compress(b"Welcome")[:-9]), "a body that is not the gzip that its header announces"),
+    ],
+    ids=["nothing", "half a head", "half a body", "bad header", "too large", "too large once decoded", "half a gzip"],
+)
+def test_a_request_with_a_bad_answer_may_have_arrived(monkeypatch: pytest.MonkeyPatch, raw: bytes, error: str) -> None:
+    monkeypatch.setattr(web, "LONGEST_BODY", 100)
+    assert replied(raw) == web.Reply(0, sent=True, error=f"no answer: {error}")
+
+
+def test_a_header_that_http_forbids_is_neither_sent_nor_shown() -> None:
+    reply = replied(b"HTTP/1.1 200 OK\r\n\r\n", {"Authorization": "secret\r\nX-Other: 1"})
+    assert (reply.status, reply.sent, "secret" in reply.error) == (0, False, False)
+
+
+def test_a_repeated_header_keeps_every_value() -> None:
+    lines = b"Vary: Accept\r\nvary: Origin\r\nVary: Accept\r\nSet-Cookie: a=1\r\nSet-Cookie: b=2\r\n"
+    reply = replied(b"HTTP/1.1 103 Early Hints\r\nLink: x\r\n\r\nHTTP/1.1 204 No Content\r\n%b\r\n" % lines)
+    assert (reply.status, reply.headers) == (204, {"vary": "Accept, Origin", "set-cookie": "a=1\nb=2"})
+
+
+@pytest.mark.parametrize(
+    ("reply", "answers", "error"),
+    [
+        (b"-LOADING wait\r\n", [{"refused": "LOADING wait"}, {"refused": "LOADING wait"}], ""),
+        (b"-ERR no\r\n", [{"refused": "ERR no"}, {"refused": "ERR no"}], ""),
+        (b"$3\r\na:\xff\r\n", ["a:\ufffd", "a:\ufffd"], ""),
+        (b"HTTP/1.1 400\r\n", [], "no RESP answer: Protocol Error: b'HTTP/1.1 400'"),
+        (b"", [], "the line was cut"),
+    ],
+)
+def test_a_cache_gets_each_command_once_and_no_other(reply: bytes, answers: list[object], error: str) -> None:
+    heard = []
+
+    async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        while command := await reader.read(1000):
+            heard.append(command)
+            writer.write(reply)
+            if not reply:
+                return
+
+    question = {"kind": "redis", "host": "127.0.0.1", "commands": [["INFO"], ["INFO"]]}
+    answer = played(lambda port: ask(question | {"port": port}), talk)
+    assert (answer["answers"], answer["error"]) == (answers, error)
+    assert heard == [b"*1\r\n$4\r\nINFO\r\n"] * (1 if error else 2)
+
+
+def test_a_cache_that_refuses_the_connection_is_named_by_its_errno() -> None:
+    answer = asyncio.run(ask({"kind": "redis", "host": "127.0.0.1", "port": NOBODY, "commands": [["PING"]]}))
+    assert (answer["error"].startswith("[Errno 111] "), answer["refused"]) == (True, False)

@@ -1,4 +1,4 @@
-"""One customer's client: builds the request of an action, and keeps cookies and lasting headers."""
+"""One customer's client: builds the request of an action with httpx, and keeps cookies and lasting headers."""
 
 from __future__ import annotations
 
@@ -6,23 +6,27 @@ import asyncio
 import base64
 import json
 import re
-import secrets
 import time
 from collections.abc import Collection, Mapping, MutableMapping
 from dataclasses import dataclass, replace
-from email.utils import mktime_tz, parsedate_tz
+from functools import lru_cache, partial
 from typing import Any
 from urllib.parse import quote, urlencode, urljoin, urlsplit
 
-from . import templates
-from .expectations import MOVED, Answer, Values
-from .web import CONNECT_S, Reply, exchange
+import httpx
 
-TOO_MANY = 429
+from . import templates
+from .cookies import Cookies, cookie_header, store_cookie
+from .expectations import Answer, Values
+from .web import CONNECT_S, TOO_MANY, Reply, exchange
+
 _REDIRECTS = 10
+_PARSED = 64  # URLs that stay parsed: traffic asks for the same ones again and again
 _NAMES = 120  # characters of a form's fields in a message
 _PAUSE_S = 0.5  # after a 429 without Retry-After in seconds
 _IN_A_URL = "%/:?#[]@!$&'()*+,;=~"
+_FORM = "application/x-www-form-urlencoded"
+_OF_ANY_HOST = ("host", "content-type", "content-length")  # the headers that go along with a redirect to another host
 _PAGES, _ANYTHING = "text/html, */*;q=0.8", "application/json, */*;q=0.8"
 
 
@@ -34,14 +38,18 @@ class Wrong(Exception):
         self.expected, self.came, self.answer = expected, came, answer
 
 
-@dataclass(frozen=True, slots=True)
-class Request:
-    """`url` is the public one."""
+class _Transport(httpx.AsyncBaseTransport):
+    """Sends a request by the function in its extension `deliver`, once; the response has the extension `reply`."""
 
-    method: str
-    url: str
-    headers: Mapping[str, str]
-    body: bytes | None = None
+    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+        reply: Reply = await request.extensions["deliver"](request)
+        location = reply.headers.get("location") if request.extensions["follow"] else None
+        headers = {b"location": location.encode("latin-1")} if location else {}
+        return httpx.Response(reply.status, headers=headers, extensions={"reply": reply})
+
+
+# All customers share it, so it is shown no cookie: each one's are part of a session, which is handed on as JSON.
+_CLIENT = httpx.AsyncClient(transport=_Transport(), trust_env=False)
 
 
 @dataclass(slots=True)
@@ -49,7 +57,7 @@ class Browser:
     """`site`: its public `url`, the `base` at which the observer reaches it, and other `hosts` that actions name."""
 
     site: Mapping[str, Any]
-    cookies: dict[str, dict[str, str]]  # by host name
+    cookies: Cookies
     headers: dict[str, str]  # for the website alone
     until: float  # when it gives up, on the monotonic clock
     patient: bool = True  # whether it asks again after a 429
@@ -60,6 +68,13 @@ class Browser:
     async def ask(self, step: Mapping[str, Any], values: Values) -> Answer:
         """The answer to one step's request. Raises Wrong and NoValue."""
         self.remark = ""
+        try:
+            request = await self._request(step, values)
+            return await self._fetch(request, step, follow=step["follow"], until=step["expect"]["status"])
+        except (httpx.InvalidURL, httpx.RemoteProtocolError, UnicodeError) as error:  # their texts may quote a token
+            raise Wrong("a valid URL, also in a redirect", "one that is not") from error
+
+    async def _request(self, step: Mapping[str, Any], values: Values) -> httpx.Request:
         target = templates.text(step["target"], values, str if step["target"][0] == "{" else _quoted)
         url = urljoin(self.site["url"], target) if target[:1] != "/" else self.site["url"] + target
         if query := urlencode(_filled(step["query"], values), doseq=True):
@@ -67,19 +82,16 @@ class Browser:
         own = {name.lower(): templates.text(one, values) for name, one in step["headers"].items()}
         if step["basic"]:
             basic = base64.b64encode(templates.text(step["basic"], values).encode()).decode()
-            (self.headers if self._is_home(url) else own)["authorization"] = f"Basic {basic}"
+            (self.headers if self._is_home(_url(url)) else own)["authorization"] = f"Basic {basic}"
         if step["verb"] == "submit":
-            request = await self._filled_in(Request("GET", url, {"accept": _PAGES, **own}), step, values)
-        else:
-            kind, body = _body(step, values)
-            request = Request(step["method"], url, ({"content-type": kind} if kind else {}) | own, body)
-        return await self._fetch(request, step, follow=step["follow"], until=step["expect"]["status"])
+            return await self._filled_in(url, {"accept": _PAGES, **own}, step, values)
+        kind, content = _content(step, values)
+        return _new_request(step["method"], url, ({"content-type": kind} if kind else {}) | own, **content)
 
-    def jar(self, url: str) -> dict[str, str]:
-        return self.cookies.setdefault(urlsplit(url).hostname or "", {})
-
-    async def _filled_in(self, opening: Request, step: Mapping[str, Any], values: Values) -> Request:
-        page, given = await self._fetch(opening, step, follow=True), _filled(step["form"], values)
+    async def _filled_in(
+        self, url: str, own: Mapping[str, str], step: Mapping[str, Any], values: Values
+    ) -> httpx.Request:
+        page, given = await self._fetch(_new_request("GET", url, own), step, follow=True), _filled(step["form"], values)
         shown = page.status == 200 and (step["signs_in"] or not page.led_to_sign_in)
         if not (form := page.page.form_with(given) if shown and (given or not page.led_away) else None):
             has = "; ".join(", ".join(sorted(one.names)) for one in page.page.forms if one.names)
@@ -89,70 +101,94 @@ class Browser:
             self.remark = f"the form has no field {', '.join(odd)}, only {', '.join(sorted(form.names))[:_NAMES]}; "
         fields, url = form.filled(given), urljoin(page.url, form.action).partition("#")[0]
         origin = "://".join(urlsplit(page.url)[:2])
-        headers = {"origin": origin, "referer": quote(page.url, _IN_A_URL), **opening.headers}
+        headers = {"origin": origin, "referer": quote(page.url, _IN_A_URL), **own}
         if form.method != "POST":
-            return Request("GET", f"{url.partition('?')[0]}?{urlencode(fields, doseq=True)}", headers)
-        kind, body = _multipart(fields) if form.multipart else _form(fields)
-        return Request("POST", url, {"content-type": kind, **headers}, body)
+            return _new_request("GET", f"{url.partition('?')[0]}?{urlencode(fields, doseq=True)}", headers)
+        if form.multipart and (parts := [(name, (None, text)) for name, texts in fields.items() for text in texts]):
+            return _new_request("POST", url, headers, files=parts)
+        return _new_request("POST", url, {"content-type": _FORM, **headers}, data=fields)
 
     async def _fetch(
-        self, request: Request, step: Mapping[str, Any], *, follow: bool, until: Collection[int] = ()
+        self, request: httpx.Request, step: Mapping[str, Any], *, follow: bool, until: Collection[int] = ()
     ) -> Answer:
-        answer, first = await self._send(request, step), urlsplit(request.url)
-        for _ in range(_REDIRECTS):
-            if not (follow and answer.status in MOVED and answer.location) or answer.status in until:
+        request.extensions = {"deliver": partial(self._deliver, step), "follow": follow}
+        first_path, led_to_sign_in = request.url.path.rstrip("/"), False
+        for _ in range(1 + _REDIRECTS):
+            response = await _CLIENT.send(request)
+            answer = Answer(str(request.url), response.extensions["reply"], private=step["signs_in"])
+            answer.led_to_sign_in, answer.led_away = led_to_sign_in, request.url.path.rstrip("/") != first_path
+            if response.next_request is None or answer.status in until:
                 break
-            led, url = answer.led_to_sign_in or answer.asks_to_sign_in, urljoin(answer.url, answer.location)
-            headers = request.headers if urlsplit(url).netloc == first.netloc else {"accept": _PAGES}
-            if answer.status in (307, 308):
-                request = replace(request, url=url, headers=headers)
-            else:
-                request = Request("GET", url, {name: one for name, one in headers.items() if name != "content-type"})
-            answer = await self._send(request, step)
-            answer.led_to_sign_in, answer.led_away = led, urlsplit(url).path.rstrip("/") != first.path.rstrip("/")
+            led_to_sign_in |= answer.asks_to_sign_in
+            request = _redirected(request, response.next_request)
         return answer
 
-    def _is_home(self, url: str) -> bool:
-        there, home = urlsplit(url), urlsplit(self.site["url"])
-        return there.netloc == home.netloc or (there.scheme, there.netloc) == ("https", home.hostname)
+    def _is_home(self, url: httpx.URL) -> bool:
+        home = _url(self.site["url"])
+        return url.netloc == home.netloc or (url.scheme, url.host, url.port) == ("https", home.host, None)
 
-    async def _send(self, request: Request, step: Mapping[str, Any]) -> Answer:
-        there, home = urlsplit(quote(request.url, _IN_A_URL)), self._is_home(request.url)
-        if not home and there.netloc not in self.site["hosts"]:
-            raise Wrong("an address of the website, or of a host that an action names", f"one of {there.netloc}")
-        jar = self.jar(request.url)
-        headers = {"accept": _ANYTHING, "host": there.netloc, **(self.headers if home else {})}
-        headers |= {"cookie": "; ".join(f"{name}={value}" for name, value in jar.items())} if jar else {}
-        headers = {name: _in_a_header(one) for name, one in (headers | dict(request.headers)).items() if one}
-        base = self.site["base"] if home else f"{there.scheme}://{there.netloc}"
-        sent = Request(
-            request.method, f"{base}{there.path}{'?' if there.query else ''}{there.query}", headers, request.body
-        )
+    async def _deliver(self, step: Mapping[str, Any], request: httpx.Request) -> Reply:
+        """Adds the session to a request for a public URL, and sends it to where the observer reaches that host."""
+        url, host, home = request.url, request.url.netloc.decode(), self._is_home(request.url)
+        named = {host, host if url.port else f"{host}:{443 if url.scheme == 'https' else 80}"}
+        if not home and named.isdisjoint(map(str.lower, self.site["hosts"])):
+            raise Wrong("an address of the website, or of a host that an action names", f"one of {host}")
+        headers = {"accept": _ANYTHING, **(self.headers if home else {})}
+        headers |= {"cookie": cookie} if (cookie := cookie_header(self.cookies, str(url))) else {}
+        headers |= {name.decode().lower(): value.decode("latin-1") for name, value in request.headers.raw}
+        headers = {name: _in_a_header(value) for name, value in headers.items() if value}
+        base = self.site["base"] if home else f"{url.scheme}://{host}"
+        sent = (base + quote(url.raw_path, _IN_A_URL), request.method, headers, await request.aread() or None)
         wrote, self.wrote = self.wrote, self.wrote or request.method not in ("GET", "HEAD")
         if self.cache is None or request.method != "GET" or step["verb"] == "submit":
-            reply = await self._exchange(sent, step)
+            reply = await self._exchange(step, *sent)
         else:
             if (key := repr(sent)) not in self.cache:
-                self.cache[key] = asyncio.create_task(self._exchange(sent, step))
+                self.cache[key] = asyncio.create_task(self._exchange(step, *sent))
             reply = await self.cache[key]
         if not reply.sent:
             reply = replace(reply, error=f"{reply.error} ({urlsplit(base).netloc})")
         if not reply.sent or 400 <= reply.status < 500:
             self.wrote = wrote
-        for line in reply.headers.get("set-cookie", "").splitlines():
-            _set_cookie(jar, line)
-        return Answer(request.url, reply, private=step["signs_in"])
+        for line in filter(None, reply.headers.get("set-cookie", "").split("\n")):
+            store_cookie(self.cookies, str(url), line)
+        return reply
 
-    async def _exchange(self, request: Request, step: Mapping[str, Any]) -> Reply:
+    async def _exchange(
+        self, step: Mapping[str, Any], url: str, method: str, headers: Mapping[str, str], body: bytes | None
+    ) -> Reply:
         within, connect_s = step["timeout_s"], step.get("connect_s") or CONNECT_S
         while True:
             left = max(0.001, min(within, self.until - time.monotonic()))
-            reply = await exchange(request.url, request.method, request.headers, request.body, left, connect_s)
+            reply = await exchange(url, method, headers, body, left, connect_s)
             asked = reply.headers.get("retry-after", "").strip()
             pause = max(_PAUSE_S, float(asked) if asked.isdecimal() else 0.0)
             if reply.status != TOO_MANY or not self.patient or time.monotonic() + pause + 1 > self.until:
                 return reply
             await asyncio.sleep(pause)
+
+
+@lru_cache(_PARSED)
+def _url(text: str) -> httpx.URL:
+    return httpx.URL(quote(text, _IN_A_URL))
+
+
+def _new_request(method: str, url: str, headers: Mapping[str, str], **content: Any) -> httpx.Request:
+    encoded = [(name.encode(), _in_a_header(value).encode("latin-1")) for name, value in headers.items()]
+    return httpx.Request(method, _url(url), headers=encoded, **content)
+
+
+def _redirected(request: httpx.Request, following: httpx.Request) -> httpx.Request:
+    """Any header of an action may hold a credential, so all stay with its host; httpx holds back only two."""
+    if following.url.netloc != request.url.netloc:
+        needed = {name: following.headers[name] for name in _OF_ANY_HOST if name in following.headers}
+        following.headers = httpx.Headers({"accept": _PAGES, **needed})
+    else:
+        cookie = [(name, value) for name, value in request.headers.raw if name == b"cookie"]
+        following.headers = httpx.Headers([*following.headers.raw, *cookie])
+    if following.method != request.method:
+        following.headers.pop("content-type", None)
+    return following
 
 
 def _quoted(text: str) -> str:
@@ -161,7 +197,7 @@ def _quoted(text: str) -> str:
 
 def _in_a_header(text: str) -> str:
     """One line of UTF-8, as the characters that stand for its bytes."""
-    return re.sub(r"[\r\n]", "", text if max(text) <= "\xff" else text.encode().decode("latin-1"))
+    return re.sub(r"[\r\n]", "", text if max(text, default="") <= "\xff" else text.encode().decode("latin-1"))
 
 
 def _filled(fields: Mapping[str, list[str]], values: Values) -> dict[str, list[str]]:
@@ -170,37 +206,10 @@ def _filled(fields: Mapping[str, list[str]], values: Values) -> dict[str, list[s
     }
 
 
-def _body(step: Mapping[str, Any], values: Values) -> tuple[str, bytes | None]:
-    """Its content type and its bytes."""
+def _content(step: Mapping[str, Any], values: Values) -> tuple[str, dict[str, Any]]:
+    """Returns the content type of a step's body, and the arguments from which httpx makes that body."""
     if step["json"] is not None:
-        return "application/json", json.dumps(templates.tree(step["json"], values)).encode()
+        return "application/json", {"content": json.dumps(templates.tree(step["json"], values))}
     if step["text"] is not None:
-        return "text/plain; charset=utf-8", templates.text(step["text"], values).encode()
-    if step["form"]:
-        return _form(_filled(step["form"], values))
-    return "", b"" if step["method"] in ("POST", "PUT", "PATCH") else None
-
-
-def _form(fields: Mapping[str, list[str]]) -> tuple[str, bytes]:
-    return "application/x-www-form-urlencoded", urlencode(fields, doseq=True).encode()
-
-
-def _multipart(fields: Mapping[str, list[str]]) -> tuple[str, bytes]:
-    edge = secrets.token_hex(16)
-    parts = (
-        f'--{edge}\r\nContent-Disposition: form-data; name="{name.replace(chr(34), "%22")}"\r\n\r\n{one}\r\n'
-        for name, many in fields.items()
-        for one in many
-    )
-    return f"multipart/form-data; boundary={edge}", f"{''.join(parts)}--{edge}--\r\n".encode()
-
-
-def _set_cookie(jar: dict[str, str], line: str) -> None:
-    """Path, Domain and Secure are ignored: the observer often reaches a website behind its TLS proxy."""
-    first, *rest = (one.strip().partition("=") for one in line.split(";"))
-    says = {name.lower(): value for name, _, value in rest}
-    until = parsedate_tz(says.get("expires", "")) if "max-age" not in says else None
-    if re.fullmatch(r"0+|-\d+", says.get("max-age", "")) or (until and mktime_tz(until) < time.time()):
-        jar.pop(first[0], None)
-    elif first[0]:
-        jar[first[0]] = first[2]
+        return "text/plain; charset=utf-8", {"content": templates.text(step["text"], values)}
+    return (_FORM, {"data": _filled(step["form"], values)}) if step["form"] else ("", {})

@@ -18,9 +18,10 @@ from typing import Any
 from urllib.parse import quote, quote_plus
 
 from . import templates
-from .browser import TOO_MANY, Browser, Wrong
+from .browser import Browser, Wrong
+from .cookies import Cookies, cookies_of_host
 from .expectations import MOVED, Answer, differences, kept
-from .web import Reply
+from .web import TOO_MANY, Reply
 
 Step = Mapping[str, Any]
 Session = Mapping[str, Any]
@@ -38,7 +39,7 @@ class Done:
     """How far a customer has come. `values` has only what was given or kept this time."""
 
     values: dict[str, Any] = field(repr=False)
-    cookies: dict[str, dict[str, str]] = field(repr=False)
+    cookies: Cookies = field(repr=False)
     headers: dict[str, str] = field(repr=False)
     step: int = -1  # the one that failed; -1: none
     expected: str = ""
@@ -180,7 +181,7 @@ async def _once(browser: Browser, step: Step, values: ChainMap[str, Any]) -> Ans
     for expected, came in differences(answer, step, values):
         raise Wrong(expected, browser.remark + came, answer)
     for name, where in step["keep"].items():
-        if (value := kept(answer, where, values, browser.jar(answer.url))) is None:
+        if (value := kept(answer, where, values, cookies_of_host(browser.cookies, answer.url))) is None:
             place = ", ".join(f"{kind} {one}" for kind, one in where.items() if one)
             raise Wrong(f"a value for {name} ({place})", f"none; {answer}", answer)
         values[name] = value

@@ -3,26 +3,17 @@
 from __future__ import annotations
 
 import json
-import re
-import sys
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
-from functools import cache
-from importlib import import_module
-from importlib.machinery import SourceFileLoader
-from pathlib import Path
-from types import ModuleType
 from typing import Any, Protocol
 
-from .browser import TOO_MANY
-from .journeys import Performer
+from . import store_modules
 from .ledger_ids import Note, note
 from .names import RecentNames
 from .result import Result
-from .web import CONNECT_S, Line, Reply, exchange
+from .web import CONNECT_S, TOO_MANY, Line, Reply, exchange
 
-_INSTALLED_AS = "holdfast.observer.agent"  # how a store's probe imports this package
 _HIGHEST_RATE = 200.0  # attempts per second of one probe; above, the observer would be the load
 _MOST_IN_FLIGHT = 1200  # rate x deadline of one probe: so many attempts may hang at once, each a few kilobytes
 
@@ -189,6 +180,8 @@ class JourneyProbe(_Base):
     """A customer's actions, each time from the same session. Its facts have the outcome of each write that was sent."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
+        from .journeys import Performer  # here, or the process of each SQL writer would wait for httpx
+
         super().__init__(spec, 12.0)  # as a write
         self._customer, self._steps = Performer(spec), spec["steps"]
 
@@ -234,26 +227,10 @@ _KINDS: dict[str, Callable[[Mapping[str, Any]], Probe]] = {
 def probe_from(spec: Mapping[str, Any]) -> Probe:
     """The probe that a plan describes. Raises ValueError or KeyError with what is wrong."""
     name = str(spec.get("kind"))
-    kind = _KINDS.get(name) or _of_store(name)
+    kind: Callable[[Mapping[str, Any]], Probe] | None = _KINDS.get(name) or store_modules.exported(name, "PROBE")
     if kind is None:
         raise ValueError(f"there is no probe {spec.get('kind')!r}; there are {', '.join(_KINDS)}")
     return kind(spec)
-
-
-@cache
-def _of_store(module: str) -> Callable[[Mapping[str, Any]], Probe] | None:
-    """PROBE of a store's `probe.py`. In the pod that file is mounted beside this one, under its module's name."""
-    if not re.fullmatch(r"[\w.]+\.probe", module):
-        return None
-    if __package__ == _INSTALLED_AS:
-        return getattr(import_module(module), "PROBE", None)
-    mounted = Path(__file__).with_name(f"{module}.py")
-    if not mounted.exists():
-        return None
-    sys.modules.setdefault(_INSTALLED_AS, sys.modules[str(__package__)])
-    loaded = sys.modules[module] = ModuleType(module)
-    SourceFileLoader(module, str(mounted)).exec_module(loaded)
-    return getattr(loaded, "PROBE", None)
 
 
 def _short(reply: Reply, asked: str) -> str:

@@ -13,14 +13,13 @@ from functools import partial
 from typing import Any
 
 from . import certificates, decoy, grpc, journeys, store_modules
-from .resp import Login, Redis, Refused
 from .runs import now
 from .web import Reply, exchange
 
 Answer = dict[str, Any]
 Query = Callable[[Mapping[str, Any], float], Awaitable[Answer]]
 # Short names of stores' queries, which the agents of earlier releases understand too.
-_SHORT_NAMES = {"sql": "holdfast.stores.postgres.queries:sql"}
+_SHORT_NAMES = {"sql": "holdfast.stores.postgres.queries:sql", "redis": "holdfast.stores.redis.queries:redis"}
 _LATEST_S = 20.0  # seconds for which a question can be put off
 _LONGEST_DATAGRAM = 65535  # bytes
 
@@ -100,28 +99,6 @@ async def _several(question: Mapping[str, Any], within: float) -> Answer:
     return {"answers": await asyncio.gather(*map(one, question["questions"]))}
 
 
-async def _redis(question: Mapping[str, Any], within: float) -> Answer:
-    answers: list[Any] = []
-    try:
-        async with asyncio.timeout(within):
-            connection = await Redis.connect(str(question["host"]), int(question["port"]), Login.of(question))
-            try:
-                for words in question["commands"]:
-                    answers.append(await _one(connection, [str(word) for word in words]))
-            finally:
-                connection.close()
-    except (OSError, EOFError, TimeoutError, Refused) as error:
-        return {"error": str(error) or "time is over", "refused": isinstance(error, Refused), "answers": answers}
-    return {"answers": answers}
-
-
-async def _one(connection: Redis, words: list[str]) -> Any:
-    try:
-        return await connection.ask(*words)
-    except Refused as error:
-        return {"refused": str(error)}
-
-
 async def _tcp(question: Mapping[str, Any], within: float) -> Answer:
     try:
         async with asyncio.timeout(within):
@@ -166,7 +143,6 @@ _KINDS: dict[str, Query] = {
     "grpc": _grpc,
     "certificates": certificates.shown,
     "several": _several,
-    "redis": _redis,
     "tcp": _tcp,
     "udp": _udp,
     "dns": _dns,

@@ -1,20 +1,33 @@
-"""A minimal HTTP/1.1 client that knows whether the request was sent before the connection broke."""
+"""One HTTP/1.1 exchange that knows whether the request was sent before the connection broke.
+
+h11 writes and parses the messages, as it does for httpx. The connection is asyncio's: httpx's own transport
+takes several times the CPU, so it cannot hold a dense schedule (support/tests/bench/clients.py), and it races the
+addresses of a name, which hides a dead one.
+"""
 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
+import string
+import zlib
 from collections import deque
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
-from urllib.parse import urlsplit
+from urllib.parse import quote, urlsplit
 
+import h11
+
+from .incoming import BadHttp
 from .tls import Tls, calling
 
+TOO_MANY = 429
 CONNECT_S = 2.0  # for a connection, unless its client is a patient one
-LONGEST_HEAD = 64 * 1024  # bytes of a head or a line; also asyncio's own limit for one line
-LONGEST_BODY = 32 * 1024 * 1024  # bytes; the agent's memory is limited
+LONGEST_HEAD = 64 * 1024  # bytes
+LONGEST_BODY = 32 * 1024 * 1024  # bytes, also when decompressed; the agent's memory is limited
+_PIECE = 64 * 1024  # bytes that are read at once
 
 Line = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
@@ -24,7 +37,7 @@ class Reply:
     """A response. Status 0: there was none; `error` says why, and `sent` whether the request may have arrived."""
 
     status: int
-    headers: Mapping[str, str] = field(default_factory=dict)  # names in lower case
+    headers: Mapping[str, str] = field(default_factory=dict)  # names in lower case; see `_joined` for repeated ones
     body: bytes = b""
     sent: bool = True
     error: str = ""
@@ -35,10 +48,6 @@ class Reply:
             return json.loads(self.body)
         except ValueError:
             return None
-
-
-class BadHttp(Exception):
-    """A malformed or truncated HTTP/1.1 message."""
 
 
 async def exchange(
@@ -68,28 +77,29 @@ async def exchange(
         named = next((value for name, value in headers.items() if name.lower() == "host"), parts.netloc)
         name = (tls or {}).get("name") or urlsplit(f"//{named}").hostname
         secure = {"ssl": calling(tls or {}), "server_hostname": name}
-    try:
-        async with asyncio.timeout(min(connect_within, within)):
-            reader, writer = _idle(kept) or await asyncio.open_connection(
-                address(host), port, limit=LONGEST_HEAD, **secure
-            )
-    except (OSError, TimeoutError) as error:
-        return Reply(0, sent=False, error=f"not connected: {_said(error)}")
-    path = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
+    protocol = h11.Connection(h11.CLIENT, LONGEST_HEAD)
     headers, keeps = headers if kept is None else {**headers, "connection": "keep-alive"}, False
     try:
+        request = _request(protocol, method, url, headers, body)
+    except (h11.LocalProtocolError, UnicodeError):  # their texts quote the header, which may be a secret
+        return Reply(0, sent=False, error="not sent: HTTP does not allow its method or one of its headers")
+    try:
+        async with asyncio.timeout(min(connect_within, within)):
+            reader, writer = _idle(kept) or await asyncio.open_connection(address(host), port, **secure)
+    except (OSError, TimeoutError) as error:
+        return Reply(0, sent=False, error=f"not connected: {_said(error)}")
+    try:
         async with asyncio.timeout_at(end):
-            request = _head(method, path, parts.netloc, headers, body) + (body or b"")
             if sending_s:
                 writer.write(request[:-1])
                 await asyncio.sleep(sending_s)
                 request = request[-1:]
             writer.write(request)
             await writer.drain()
-            reply = await _reply(reader, method)
-            keeps = reply.headers.get("connection", "").lower() != "close"
+            reply = await _reply(protocol, reader)
+            keeps = protocol.their_state is h11.DONE
             return reply
-    except (OSError, TimeoutError, EOFError, BadHttp, ValueError, asyncio.LimitOverrunError) as error:
+    except (OSError, TimeoutError, EOFError, BadHttp) as error:
         return Reply(0, error=f"no answer: {_said(error)}")
     finally:
         if keeps and kept is not None:
@@ -108,81 +118,70 @@ def _idle(kept: deque[Line] | None) -> Line | None:
     return None
 
 
-def _head(method: str, path: str, host: str, headers: Mapping[str, str], body: bytes | None) -> bytes:
-    told = {"host": host, "user-agent": "holdfast", "accept": "application/json", "connection": "close"}
-    told |= {name.lower(): value for name, value in headers.items()}
+def _request(protocol: h11.Connection, method: str, url: str, headers: Mapping[str, str], body: bytes | None) -> bytes:
+    parts = urlsplit(url)
+    target = quote((parts.path or "/") + (f"?{parts.query}" if parts.query else ""), string.punctuation)
+    fields = {"host": parts.netloc, "user-agent": "holdfast", "accept": "application/json", "connection": "close"}
+    fields |= {name.lower(): str(value) for name, value in headers.items()}
     if body is not None:
-        told["content-length"] = str(len(body))
-    lines = [f"{method} {path} HTTP/1.1", *(f"{name}: {value}" for name, value in told.items())]
-    return ("\r\n".join(lines) + "\r\n\r\n").encode("latin-1")
+        fields["content-length"] = str(len(body))
+    encoded = [(name, value.encode("latin-1").strip()) for name, value in fields.items()]
+    head = protocol.send(h11.Request(method=method, target=target, headers=encoded))
+    return head + (body or b"")
 
 
-async def read_head(reader: asyncio.StreamReader) -> tuple[str, dict[str, str]]:
-    """First line and headers of a message, names in lower case. Raises BadHttp, EOFError, OSError."""
-    try:
-        raw = await reader.readuntil(b"\r\n\r\n")
-    except asyncio.IncompleteReadError as error:
-        raise EOFError("the line was cut") from error
-    first, *lines = raw.decode("latin-1").rstrip("\r\n").split("\r\n")
-    headers: dict[str, str] = {}
-    for line in lines:
-        name, colon, value = line.partition(":")
-        if not colon:
-            raise BadHttp(f"a header without a colon: {line[:80]}")
-        name = name.strip().lower()
-        earlier = f"{headers[name]}\n" if name == "set-cookie" and name in headers else ""  # a line for each cookie
-        headers[name] = earlier + value.strip()
-    return first, headers
-
-
-async def read_body(reader: asyncio.StreamReader, headers: Mapping[str, str], *, until_end: bool) -> bytes:
-    """The body that the headers announce; without announcement everything to the end, or nothing."""
-    try:
-        if "chunked" in headers.get("transfer-encoding", "").lower():
-            return await _chunks(reader)
-        if "content-length" in headers:
-            length = int(headers["content-length"])
-            if not 0 <= length <= LONGEST_BODY:
+async def _reply(protocol: h11.Connection, reader: asyncio.StreamReader) -> Reply:
+    status, headers, body = 0, dict[str, str](), bytearray()
+    while not isinstance(event := await _next_event(protocol, reader), h11.EndOfMessage):
+        if isinstance(event, h11.Response):  # a 1xx before it is only an announcement
+            status, headers = event.status_code, _joined(event.headers)
+        elif isinstance(event, h11.Data):
+            if (length := int(headers.get("content-length", 0))) > LONGEST_BODY:
                 raise BadHttp(f"a body of {length} bytes")
-            return await reader.readexactly(length)
-        return await _rest(reader) if until_end else b""
-    except asyncio.IncompleteReadError as error:
-        raise EOFError("the line was cut in the middle of the answer") from error
+            body += event.data
+            if len(body) > LONGEST_BODY:
+                raise BadHttp("a body without end")
+    return Reply(status, headers, _decompressed(bytes(body), headers.get("content-encoding", "")))
 
 
-async def _reply(reader: asyncio.StreamReader, method: str) -> Reply:
-    status = 0
-    headers: dict[str, str] = {}
-    while status < 200:  # 1xx answers are announcements, the real one follows
-        first, headers = await read_head(reader)
-        words = first.split(" ", 2)
-        if not words[0].startswith("HTTP/1.") or len(words) < 2 or not words[1].isdigit():
-            raise BadHttp(f"no HTTP answer: {first[:80]}")
-        status = int(words[1])
-    if method == "HEAD" or status in (204, 304):  # these have no body whatever the headers say
-        return Reply(status, headers)
-    return Reply(status, headers, await read_body(reader, headers, until_end=True))
+async def _next_event(protocol: h11.Connection, reader: asyncio.StreamReader) -> object:
+    closed = False
+    try:
+        while (event := protocol.next_event()) is h11.NEED_DATA:
+            protocol.receive_data(piece := await reader.read(_PIECE))
+            where, closed = " in the middle of the answer" if protocol.their_state is h11.SEND_BODY else "", not piece
+    except h11.RemoteProtocolError as error:
+        if closed:
+            raise EOFError(f"the line was cut{where}") from error
+        raise BadHttp(f"no HTTP answer: {str(error).partition(':')[0]}") from error  # the rest may quote a cookie
+    if event is h11.PAUSED:
+        raise BadHttp("no HTTP answer: the server has switched to another protocol")
+    return event
 
 
-async def _rest(reader: asyncio.StreamReader) -> bytes:
-    whole = bytearray()
-    while piece := await reader.read(LONGEST_BODY):
-        whole += piece
-        if len(whole) > LONGEST_BODY:
-            raise BadHttp("a body without end")
-    return bytes(whole)
+def _joined(headers: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:
+    """Joins the different values of a repeated header by commas; Set-Cookie gets a line for each cookie."""
+    values: dict[str, list[str]] = {}
+    for name, value in headers:
+        values.setdefault(name.decode(), []).append(value.decode("latin-1"))
+    return {
+        name: "\n".join(lines) if name == "set-cookie" else ", ".join(dict.fromkeys(lines))
+        for name, lines in values.items()
+    }
 
 
-async def _chunks(reader: asyncio.StreamReader) -> bytes:
-    whole = bytearray()
-    while True:
-        size = int((await reader.readuntil(b"\r\n")).split(b";")[0], 16)
-        piece = await reader.readexactly(size + 2)  # with the line end behind it
-        if not size:
-            return bytes(whole)
-        whole += piece[:-2]
-        if len(whole) > LONGEST_BODY:
-            raise BadHttp("a body without end")
+def _decompressed(body: bytes, encoding: str) -> bytes:
+    """Decodes gzip and deflate, up to the limit, which httpx's decoders lack. Other encodings stay as they are."""
+    if not body or encoding.lower() not in ("gzip", "x-gzip", "deflate"):
+        return body
+    for window in (32 + zlib.MAX_WBITS, -zlib.MAX_WBITS):  # with a gzip or zlib header; and bare, as some servers do
+        with contextlib.suppress(zlib.error):
+            plain = (stream := zlib.decompressobj(window)).decompress(body, LONGEST_BODY + 1)
+            if len(plain) > LONGEST_BODY:
+                raise BadHttp("a body without end")
+            if stream.eof:
+                return plain
+    raise BadHttp(f"a body that is not the {encoding} that its header announces")
 
 
 def _said(error: BaseException) -> str:

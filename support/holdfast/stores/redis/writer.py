@@ -10,6 +10,7 @@ from typing import Any
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Unknown
 from holdfast.kube import ApiError, NotFound
+from holdfast.observer.agent.ledger_ids import NO_ROOM
 from holdfast.observer.leftovers import Share
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.observer.plan import ProbePlan, StoreProbe
@@ -23,7 +24,6 @@ from holdfast.stores.redis import shards
 from holdfast.stores.redis.answering import Answering
 from holdfast.stores.redis.cluster import Redis, redis_of
 from holdfast.stores.redis.memory import RESERVE
-from holdfast.stores.redis.probe import NO_ROOM
 from holdfast.stores.redis.view import CacheView
 from holdfast.stores.writers import WayWriters
 from holdfast.verdicts.attempts import Attempt

@@ -13,8 +13,8 @@ from holdfast.base import interrupts
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.journeys import script
 from holdfast.checks.web.journeys.script import Names, Script, Step
-from holdfast.observer.agent.browser import TOO_MANY
 from holdfast.observer.agent.journeys import SEQ, Done
+from holdfast.observer.agent.web import TOO_MANY
 from holdfast.profiles.actions import Action
 from holdfast.report.redaction import REDACTOR, redact
 from holdfast.scenario.installation import Installation

@@ -14,8 +14,8 @@ from holdfast.base.waiting import Broken, Unknown, eventually
 from holdfast.checks.web.journeys import script
 from holdfast.checks.web.journeys.customer import Customer, Session, hangs, target_of, wrong_answer
 from holdfast.checks.web.journeys.script import Script, Step, WritingAction
-from holdfast.observer.agent.browser import TOO_MANY
 from holdfast.observer.agent.journeys import Done
+from holdfast.observer.agent.web import TOO_MANY
 from holdfast.observer.leftovers import Leftover, Share
 from holdfast.report.caveats import attach_caveat
 

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Broken, Unknown
+from holdfast.observer.agent.cookies import cookie_header, store_cookie
 from support.tests.journeys.lab import API, FORMS, Lab, changed
 from support.tests.journeys.shop import PASSWORDS, Told, moved, opened
 
@@ -181,8 +182,37 @@ def test_cookies_are_set_replaced_and_removed(lab: Lab) -> None:
     then = ["a=5", "c=; Max-Age=0", "d=gone; expires=Thu, 01-Jan-1970 00:00:01 GMT"]
     lab.shop.pages = {"GET /1": moved("/2", 302, *first), "GET /2": moved("/", 302, *then)}
     once(lab, get="/1", follow=True)
-    assert lab.shop.last("GET /2").headers["cookie"] == "a=1; b=2; c=3; d=4; e=x=="
-    assert lab.shop.last("GET /").headers["cookie"] == "a=5; b=2; e=x=="
+    assert lab.shop.last("GET /2").headers["cookie"] == "a=1; c=3; d=4; e=x=="
+    assert lab.shop.last("GET /").headers["cookie"] == "a=5; e=x=="
+
+
+def test_a_cookie_belongs_to_its_path_in_later_steps_too(lab: Lab) -> None:
+    cookies = ["sid=new; Path=/", "sid=; Max-Age=0; Path=/old", "cart=7; Path=/cart", "gone=1", "gone=; Max-Age=0"]
+    lab.shop.pages = {"GET /in": moved("/", 302, *cookies), "GET /cart/items": Told()}
+    actions = {"enters": {"get": "/in", "follow": True, "keep": {"cart": {"cookie": "cart"}}}}
+    scenario = lab.scenario(actions | {"looks": {"get": "/cart/items", "query": {"of": "{cart}"}}})
+    scenario.does("Ann", "enters")
+    assert lab.shop.asked[-1].headers["cookie"] == "sid=new"
+    scenario.does("Ann", "looks")
+    assert lab.shop.asked[-1].headers["cookie"] == "cart=7; sid=new"
+
+
+@pytest.mark.parametrize(
+    ("host", "domain", "others"),
+    [
+        ("shop.example", "", []),
+        ("shop.example", "; Domain=.Shop.example", ["shop.example", "pay.shop.example"]),
+        ("pay.shop.example", "; Domain=shop.example", ["shop.example", "pay.shop.example"]),
+        ("shop.example", "; Domain=other.example", []),
+        ("shop.example", "; Domain=example", []),
+        ("web", "; Domain=shop.example; Secure", []),
+        ("[::1]", "", []),
+    ],
+)
+def test_a_cookie_goes_to_other_hosts_only_within_its_own_domain(host: str, domain: str, others: list[str]) -> None:
+    store_cookie(cookies := {}, f"http://{host}:8000/", f'sid="a b"{domain}')
+    hosts = {host, "shop.example", "pay.shop.example", "other.example"}
+    assert {name for name in hosts if cookie_header(cookies, f"http://{name}/x") == 'sid="a b"'} == {host, *others}
 
 
 def test_a_redirect_is_followed_only_on_demand(lab: Lab) -> None:
@@ -192,11 +222,23 @@ def test_a_redirect_is_followed_only_on_demand(lab: Lab) -> None:
     once(lab, get="/old", follow=True, expect={"contains": "Shop"})
 
 
-@pytest.mark.parametrize(("status", "then"), [(303, ("GET", b"")), (307, ("POST", b"[1]"))])
-def test_a_redirect_keeps_the_body_only_where_its_status_says_so(lab: Lab, status: int, then: Any) -> None:
-    lab.shop.pages["POST /old"] = moved("/", status)
-    once(lab, post="/old", json=[1], follow=True)
-    assert (lab.shop.asked[-1].method, lab.shop.asked[-1].body) == then
+@pytest.mark.parametrize(
+    ("verb", "status", "then"),
+    [("post", 301, "GET"), ("post", 303, "GET"), ("post", 307, "POST"), ("put", 301, "PUT"), ("delete", 302, "GET")],
+)
+def test_a_redirect_keeps_the_body_only_where_its_status_says_so(lab: Lab, verb: str, status: int, then: str) -> None:
+    lab.shop.pages |= {f"{verb.upper()} /old": moved("/new", status), f"{then} /new": Told()}
+    once(lab, **{verb: "/old"}, json=[1], headers={"Cookie": "own=1"}, follow=True)
+    asked = lab.shop.asked[-1]
+    body = (b"", None) if then == "GET" else (b"[1]", "application/json")
+    assert (asked.method, asked.body, asked.headers["content-type"], asked.cookies) == (then, *body, {"own": "1"})
+
+
+def test_a_location_that_is_no_url_matters_only_to_who_follows_it(lab: Lab) -> None:
+    lab.shop.pages["GET /old"] = moved("http://shop:token/")
+    once(lab, get="/old", expect={"status": 302})
+    with pytest.raises(Broken, match=r"a valid URL, also in a redirect\nSeen: +one that is not$"):
+        once(lab, get="/old", follow=True)
 
 
 @pytest.mark.parametrize(("path", "seen"), [("/round", "a redirect to /round"), ("/orders", "a redirect to /login/")])

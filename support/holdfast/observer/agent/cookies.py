@@ -1,0 +1,59 @@
+"""A customer's cookies, by the rules of `http.cookiejar`, in a form that travels as JSON between steps and traffic.
+
+The observer often reaches a website behind its TLS proxy, or by the name of a Service. So Secure is ignored, and a
+cookie for a foreign Domain belongs to the host that has set it. A cookie does not age: clean-up needs it much later.
+"""
+
+from __future__ import annotations
+
+import re
+from email.message import Message
+from http.cookiejar import CookieJar, DefaultCookiePolicy
+from io import BytesIO
+from urllib.parse import urlsplit
+from urllib.request import Request
+from urllib.response import addinfourl
+
+import httpx
+
+Cookies = dict[str, dict[str, str]]  # by domain and path, as in shop.example/cart; a leading dot includes subdomains
+
+_POLICY = DefaultCookiePolicy(strict_ns_domain=DefaultCookiePolicy.DomainStrictNonDomain)
+_DOMAIN = re.compile(r";\s*domain\s*=\s*\.?([^;\s]*)[^;]*", re.IGNORECASE)
+
+
+def cookie_header(cookies: Cookies, url: str) -> str:
+    """Returns the Cookie header of a request for this URL; it is empty when no cookie applies."""
+    if not cookies:
+        return ""
+    _jar(cookies).add_cookie_header(request := Request(url))  # noqa: S310 (it is never opened)
+    return request.get_header("Cookie", "")
+
+
+def cookies_of_host(cookies: Cookies, url: str) -> dict[str, str]:
+    """Returns the cookies of a URL's host by name, whatever their path; one that applies to the URL itself wins."""
+    urls = [*(f"http://{urlsplit(url).netloc}/{scope.partition('/')[2]}" for scope in cookies), url]
+    pairs = (pair for place in urls for pair in reversed(cookie_header(cookies, place).split("; ")) if pair)
+    return dict(pair.partition("=")[::2] for pair in pairs)
+
+
+def store_cookie(cookies: Cookies, url: str, set_cookie: str) -> None:
+    """Sets, replaces or removes a cookie, as one Set-Cookie header of the answer from this URL says."""
+    domain, headers, jar = _DOMAIN.search(set_cookie), Message(), _jar(cookies)
+    is_own = domain and "." in domain[1] and f".{urlsplit(url).hostname}".endswith(f".{domain[1].lower()}")
+    headers["Set-Cookie"] = set_cookie if is_own else _DOMAIN.sub("", set_cookie)
+    jar.extract_cookies(addinfourl(BytesIO(), headers, url), Request(url))  # type: ignore[arg-type]  # noqa: S310
+    cookies.clear()
+    for cookie in jar:
+        cookies.setdefault(f"{cookie.domain}/{cookie.path.removeprefix('/')}", {})[cookie.name] = cookie.value or ""
+
+
+def _jar(cookies: Cookies) -> CookieJar:
+    jar = httpx.Cookies(CookieJar(_POLICY))
+    for scope, values in cookies.items():
+        domain, _, path = scope.partition("/")
+        for name, value in values.items():
+            jar.set(name, value, domain, f"/{path}")
+    for cookie in jar.jar:
+        cookie.domain_specified = cookie.domain_initial_dot  # httpx would send every cookie to subdomains, too
+    return jar.jar
