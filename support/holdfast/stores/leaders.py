@@ -21,7 +21,6 @@ from holdfast.scenario.world import World
 from holdfast.stores.base import BaseStore
 from holdfast.stores.led import Leadership, LedStore
 
-_SILENT = "time is over"  # as the observer reports a timeout
 _NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labels that change every two
 
 
@@ -36,24 +35,34 @@ def has_one_leader() -> ComplaintMatcher[Leadership]:
     return without_complaints("one primary that every source names", lambda seen: seen.disputes)
 
 
-def demand_one_leader(world: World, store: LedStore) -> None:
-    """Raises AssertionError unless all sources soon name one primary, and keep doing so where pod labels mark it."""
+def demand_one_leader(world: World, store: LedStore, seen: Callable[[Leadership], None] = lambda _: None) -> None:
+    """Raises AssertionError unless all sources soon name one primary, and keep doing so where pod labels mark it.
+
+    `seen` is called with each observation.
+    """
     limits = world.suite.limits
     lasting = limits.steady if store.labelled else 0.0
 
     def pause(deadline: Deadline) -> None:
         SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))
 
+    def look(deadline: Deadline) -> Leadership:
+        seen(leadership := store.leadership(deadline))
+        return leadership
+
     reason = "It is not certain who leads"
-    world.eventually(store.leadership, has_one_leader(), limits.at_rest, reason, lasting=lasting, pause=pause)
+    world.eventually(look, has_one_leader(), limits.at_rest, reason, lasting=lasting, pause=pause)
 
 
 def demand_one_leader_under_traffic(world: World, store: LedStore) -> None:
     """The same, but raises Unknown when a member answers in time only without the scenario's traffic."""
+    looks: list[Leadership] = []
     try:
-        demand_one_leader(world, store)
+        demand_one_leader(world, store, looks.append)
     except Broken as disputed:
-        if _SILENT not in str(disputed) or not (traffic := world.find_traffic()):
+        last = next((look for look in reversed(looks) if look.disputes), None)
+        all_answered = last is not None and last.silent is not None and not last.silent
+        if all_answered or not (traffic := world.find_traffic()):
             raise
         traffic.stop()
         demand_one_leader(world, store)

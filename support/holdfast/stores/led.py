@@ -36,6 +36,7 @@ class Leadership:
     leader: Pod | None = None
     term: int = 0  # rises with each election or promotion; 0 where the store has no such number
     partition: str = ""  # the one that `leader` and `term` are about, where each has its own
+    silent: Sequence[str] | None = None  # the members that did not answer; None where the store does not tell
 
     def __str__(self) -> str:
         return self.seen

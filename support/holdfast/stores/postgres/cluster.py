@@ -150,7 +150,10 @@ class Postgres(Store):
         copied = [*asynchrony_in(view), *view.unsafe_durability] if self.entry.failover else []
         gaps = [*gaps_in(view, self.entry.least - 1), *copied]
         leader = view.leader.pod if view.leader else None
-        return Leadership(str(view), disputes_in(view), len(view.members) - 1, gaps, leader, view.timeline)
+        silent = [member.name for member in view.members if member.error]
+        return Leadership(
+            str(view), disputes_in(view), len(view.members) - 1, gaps, leader, view.timeline, silent=silent
+        )
 
     def risks(self, deadline: Deadline) -> list[str]:
         """Every member's settings count, since each may be promoted. Raises Unknown when they cannot be read."""

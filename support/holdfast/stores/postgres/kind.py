@@ -6,7 +6,6 @@ from collections.abc import Iterable, Sequence
 
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic
-from holdfast.scenario.victim import Victim, keep, strike
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.access import access_denied
@@ -103,11 +102,7 @@ KIND = Kind(
         "backup": "a PostgreSQL whose backups the profile names",
         **{key: f"a PostgreSQL with the key `{key}`" for key in MANAGERS},
     },
-    victims=[
-        Victim("the watchdog of the leading database", troubles={"freezes": strike(failures.freeze_supervisor)}),
-        Victim("the former leader", {"stores something that no customer is told about": keep(failures.diverge)}),
-        Victim("the application", troubles={"is cut off from the database": strike(failures.cut_application_off)}),
-    ],
+    victims=failures.VICTIMS,
     words={
         "Subjects": {
             "the backups": lambda world: backup.read_latest(world.installation),

@@ -15,7 +15,6 @@ from holdfast.profiles import Profile
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.safety import demand_room
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.victim import REMOVED, Victim, keep, strike
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.redis import (
@@ -24,7 +23,6 @@ from holdfast.stores.redis import (
     durability,
     failover,
     memory,
-    outage,
     persistence,
     roles,
     rules,
@@ -33,6 +31,7 @@ from holdfast.stores.redis import (
 )
 from holdfast.stores.redis.cluster import SERVER, Redis, Sentinels
 from holdfast.stores.redis.section import RedisSection, SentinelSection
+from holdfast.stores.redis.victims import VICTIMS
 from holdfast.stores.store import Kind
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
 
@@ -148,10 +147,6 @@ KIND = Kind(
         "freezing": "a Redis that can be made to hang",
     },
     asks={"watcher_apart": sentinels.why_none_can_stop, "freezing": _why_none_can_hang},
-    victims=[
-        Victim("a copy of the cache", {REMOVED: keep(roles.lose_first_follower)}),
-        Victim("every part of the cache", {REMOVED: strike(outage.lose_everything)}),
-        Victim("every cache server", {"is lost, one after the other": keep(durability.lose_every_server)}),
-    ],
+    victims=VICTIMS,
     words={"Keepsake": {"value": durability.kept_value}},
 )
