@@ -29,7 +29,7 @@ def access_denied(name: str, seen: str, remedy: str, *, certain: bool = True) ->
 
 @dataclass(slots=True)
 class Access:
-    """One port of a workload's pods, during one scenario."""
+    """Tells whether silence on a port of a workload's pods means that holdfast is kept out."""
 
     workload: Workload
     port: int

@@ -17,7 +17,7 @@ from holdfast.verdicts.overlap import OneWriter
 
 
 class PartitionedStore(Store):
-    """Faults aim at the leader of the first partition. Each confirmation names its partition as its `key`."""
+    """A store with a leader per partition. Faults aim at the first one's; a confirmation's `key` is its partition."""
 
     @abstractmethod
     def leaderships(self, deadline: Deadline) -> Mapping[str, Leadership]:

@@ -18,7 +18,7 @@ from holdfast.stores.store import Store
 
 @dataclass(slots=True)
 class Switchover(NothingToRevert):
-    """`ask` sends the request. Unless the change is `awaited`, the scenario judges whether it came about."""
+    """A planned change of primary, which `ask` requests. Unless it is `awaited`, the scenario judges its outcome."""
 
     store: Store
     leader: Pod

@@ -18,7 +18,7 @@ FURTHER = r"way-\d+"  # the names of all probes but the leading one
 
 
 class WayWriters(Writers):
-    """A verdict is about the slowest way, and the confirmed writes of every way are read back."""
+    """A writer on each way in. A verdict is about the slowest, and the confirmed writes of all are read back."""
 
     @classmethod
     def start(

@@ -92,6 +92,7 @@ def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
 
 
 def budget(title: str, *terms: tuple[str, float]) -> RecoveryBudget:
+    """Returns the budget that is the sum of these terms, each a name and its seconds."""
     addends = tuple(Addend(name, float(seconds)) for name, seconds in terms)
     formula = " + ".join(f"{term.name} {term.seconds:g}" for term in addends)
     return RecoveryBudget(title, addends, formula, sum(term.seconds for term in addends))

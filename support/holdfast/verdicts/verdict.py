@@ -24,7 +24,7 @@ _SHOWN = 3  # different errors; more of them show nothing new
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """kept and broken are statements about the promise; the others about the measurement, which is to be repeated."""
+    """A result and its reason. Only kept and broken are about the promise; after the others, measure again."""
 
     kind: Kind
     reason: str
