@@ -22,6 +22,7 @@ from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.redis.kind import RedisStore
 from holdfast.stores.redis.view import agrees_on_one_master
+from holdfast.verdicts.checkers import EXACTLY_ONCE
 from holdfast.verdicts.verdict import NEEDED
 from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
 from holdfast_examples.jewelry_shop.binding.settings import Own
@@ -94,6 +95,7 @@ class ControlWorld:
         """What a store judges is real; what it sees is up to the control."""
         dummy.__class__, dummy.entry, dummy.system = kind, entry, self.installation
         dummy.holding = entry.least
+        dummy.checkers, dummy.read_places = EXACTLY_ONCE, lambda _: ()
         for name in _JUDGING:
             setattr(dummy, name, partial(getattr(kind, name), dummy))
 
