@@ -56,6 +56,10 @@ class Unreadable(Exception):
     """Why a file cannot be read, as the end of a sentence. It quotes no value: a kubeconfig holds credentials."""
 
 
+class TooManyValues(Unreadable):
+    """The file has more keys and values than `MOST_VALUES`."""
+
+
 # The C loader: the other one takes half a second for a catalogue, and refuses tabs that kubectl takes.
 class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
     yaml_implicit_resolvers = {  # noqa: RUF012 (PyYAML's own attribute)
@@ -161,7 +165,8 @@ def _demand_bounds(text: str, most_letters: int) -> None:
             raise Unreadable(f"line {_line(event)} is nested deeper than the limit of {MOST_LEVELS} levels")
         if values > MOST_VALUES or letters > most_letters:
             limit = f"{MOST_VALUES:,} keys and values" if values > MOST_VALUES else f"{most_letters / MEGABYTE:g} MB"
-            raise Unreadable(f"at line {_line(event)} it passes the limit of {limit}, with aliases written out")
+            refusal = TooManyValues if values > MOST_VALUES else Unreadable
+            raise refusal(f"at line {_line(event)} it passes the limit of {limit}, with aliases written out")
 
 
 def _explained(error: yaml.MarkedYAMLError, text: str) -> str:

@@ -19,6 +19,8 @@ def say(observer: Observer, address: str, within: float, service: str = "") -> s
     message = b"\n" + bytes([len(name)]) + name if name else b""  # field 1 of the request, a string
     question = Call("POST", _CHECK, base64.b64encode(message).decode())
     (came,) = observer.ask_grpc(f"http://{address}", [question], within=within)
+    if not came.status and came.duration >= within:
+        return f"the health answer came too late: none within {within:g} s"
     if came.status != 200:  # the only status of an answer
         return came.error or str(came.json()["error"]["code"])
     return _STATES[(base64.b64decode(came.text) or b"\0")[-1]]  # field 1 of the answer, a number; 0 is left out
@@ -27,8 +29,6 @@ def say(observer: Observer, address: str, within: float, service: str = "") -> s
 def trouble(observer: Observer, address: str, within: float, service: str = "") -> str:
     """Empty when it reports SERVING for itself or this service, and NOT_FOUND for an unknown one; else the problem."""
     said = say(observer, address, within, service)
-    if "time is over" in said:
-        return f"the health answer came too late: none within {within:g} s"
     if said != SERVING:  # states and codes are written in capitals, the trouble of a connection is not
         return f"says {said} of {service or 'itself'}" if said.isupper() else said
     if (other := say(observer, address, within, _NOBODY)) == SERVING:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -78,3 +79,9 @@ def test_whoever_calls_everything_ready_is_not_believed(address: str) -> None:
     assert grpc_health.say(Here(), address, 5) == "SERVING"
     assert "calls itself ready although it is not" in grpc_health.trouble(Here(), address, 5)
     assert "not connected" in grpc_health.trouble(Here(), "127.0.0.1:9", 5)
+
+
+def test_a_server_that_does_not_answer_is_told_as_late() -> None:
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        trouble = grpc_health.trouble(Here(), f"127.0.0.1:{silent.getsockname()[1]}", 0.05)
+    assert trouble == "the health answer came too late: none within 0.05 s"

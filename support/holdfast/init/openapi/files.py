@@ -120,9 +120,8 @@ def _parsed(file: Path) -> Any:
 def _yaml(file: Path) -> Any:
     try:
         read = yaml_files.read(file, _MOST_BYTES)
-    except Unreadable as error:
-        advice = "; as JSON it may be larger" if "keys and values" in str(error) else ""
-        raise Unreadable(f"{error}{advice}") from error
+    except yaml_files.TooManyValues as error:
+        raise Unreadable(f"{error}; as JSON it may be larger") from error
     if read.second:
         raise Unreadable(f"a second document begins in line {read.second}")
     return read.body
