@@ -19,6 +19,7 @@ from holdfast.profiles.subject import about
 from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
+from holdfast.runner.fault_plan.sentences import undescribed
 from holdfast.runner.subjects import runs_for
 from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import Scope
@@ -43,7 +44,7 @@ def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
             for step, of in undefined:
                 if definition := registry.find_step_definition(step):
                     found += check.lines(step, definition, of)
-    return found
+    return [*undescribed(known), *found]
 
 
 def _in_journey(scenario: Any, subjects: Sequence[_Subject], known: StepRegistry) -> Iterator[str]:

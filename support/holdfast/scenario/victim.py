@@ -61,9 +61,6 @@ def remember(make: Callable[..., Any], *words: Any) -> Action:
     return Action(make, words, lambda world, result: world.things.put(result))
 
 
-keep = remember
-
-
 @dataclass(frozen=True, slots=True)
 class Victim:
     """Something that can be hit on purpose: what may happen to it at once, and what may last for some time."""
@@ -115,6 +112,9 @@ class Victim:
 
     def _possible(self, refused: str) -> str:
         return f"no step can make sure that {self.name} {refused}; possible is that it {' or '.join(self.fates())}"
+
+
+keep = remember
 
 
 def hits_of_words(world: World, /, **arguments: Any) -> Hits:

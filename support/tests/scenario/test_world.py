@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -10,7 +11,7 @@ from holdfast.base.cleaning import CleanUpFailed, CleanUps, raise_first
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.runner import vocabulary
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.world import Things
+from holdfast.scenario.world import Things, World
 from holdfast_examples.jewelry_shop.binding.shops import Naming
 from support.tests.fakes.shop_profile import SHOP
 
@@ -113,3 +114,15 @@ def test_what_features_call_by_name_is_what_profiles_call_so(tmp_path: Path, mon
     file.write_text(f"{{promises: [web], cluster: {{namespace: site}}, web: {web}, workloads: {workloads}}}")
     monkeypatch.setenv("HOLDFAST_PROFILE", str(file))
     assert vocabulary.parts()["kitchen"] == "kitchen"
+
+
+def test_the_argument_decides_what_is_kept_and_the_name_only_without_it() -> None:
+    world = World(mock.Mock(), "test")
+    world.register("remove the fence", mock.Mock(), keepable=False)
+    world.register("delete the notes", mock.Mock(), keepable=True)
+    world.register("remove the shop", mock.Mock())
+    world.register("close the line", mock.Mock())
+    assert [done.name for done in world.clean_ups.run(keep=True) if done.kept] == [
+        "remove the shop",
+        "delete the notes",
+    ]
