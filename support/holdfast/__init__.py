@@ -1,4 +1,4 @@
-"""The public API for your own steps. Everything else in this package may change between releases.
+"""The public API for your own steps. That for plugins is in `holdfast.plugin`; all other modules are internal.
 
     from hamcrest import equal_to
     from holdfast import Context, expect, then
@@ -17,6 +17,8 @@ import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
+from holdfast import old_names
+
 if TYPE_CHECKING:
     from holdfast.base.expect import expect
     from holdfast.base.matchers.base import without_complaints
@@ -33,6 +35,8 @@ try:
 except ImportError:
     sys.stderr.write("holdfast does not run on Windows. Run it in WSL 2, or in a Linux container.\n")
     raise SystemExit(2) from None  # ExitCode.USAGE
+
+old_names.install(__name__)
 
 __all__ = [
     "Broken",

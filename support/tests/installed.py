@@ -2,20 +2,34 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
+from holdfast.base.locks import alone
 from holdfast.base.paths import shipped_dir
 from holdfast.programs.toolchain import uv_command
 
 
+def uv(*words: str | Path) -> None:
+    subprocess.run([*uv_command(), "--quiet", *words], cwd=shipped_dir(), check=True)
+
+
+def shared(folders: pytest.TempPathFactory) -> Path:
+    """As `install`, once for all tests and workers of a run. They must not change it."""
+    base = folders.getbasetemp()
+    folder = (base.parent if "PYTEST_XDIST_TESTRUNUID" in os.environ else base) / "installed"
+    with alone(folder.with_suffix(".lock")):
+        if not (folder / "venv/bin/holdfast").exists():
+            install(folder)
+    return folder / "venv/bin"
+
+
 def install(folder: Path) -> Path:
     """The `bin` of a new venv in this folder. The wheel is left in `dist` beside it; versions are the locked ones."""
-
-    def uv(*words: str | Path) -> None:
-        subprocess.run([*uv_command(), "--quiet", *words], cwd=shipped_dir(), check=True)
-
     uv("build", "--out-dir", folder / "dist")
     uv("export", "--frozen", "--no-default-groups", "--no-emit-project", "--no-hashes", "-o", folder / "pins.txt")
     uv("venv", "--python", sys.executable, folder / "venv")

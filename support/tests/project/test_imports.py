@@ -17,6 +17,7 @@ Files = Mapping[str, str]  # path below support/, or below the checkout for step
 
 # Low to high. A module imports only from its own folder and from lower layers, not from a neighbour.
 _LAYERS = (
+    "old_names",
     "base",
     "kube findings programs verdicts",
     "clients profiles",
@@ -27,7 +28,7 @@ _LAYERS = (
     "discovery",
     "stores",
     "checks",
-    "runner",
+    "runner plugin",
     "__init__ init upgrade cluster_commands profile_commands",
     "cli",
 )
@@ -38,8 +39,10 @@ _SHARED = ("common", "setups")  # folders beside the examples
 _EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
 
 _OLD_NAMES = "holdfast/upgrade/"  # tables of earlier releases: may name stores and examples
+_FOR_MANAGERS = "holdfast/plugin/postgres.py"
 # File -> why its code may name a store or manager outside that one's folder.
 _MAY_NAME_STORES = {
+    _FOR_MANAGERS: "is public",
     "holdfast/observer/observer.py": "sends RESP queries to the agent",
     "holdfast/observer/agent/queries.py": "answers them; RESP is a wire protocol, as HTTP and gRPC are",
     "holdfast/observer/agent/resp.py": "the RESP client",
@@ -166,7 +169,7 @@ def foreign_examples(files: Files) -> Iterator[str]:
 def foreign_stores(files: Files) -> Iterator[str]:
     """Within the library a store or manager is reached only through its seam."""
     kinds = _kinds(files)
-    for path, imported in _edges(files, "holdfast/"):
+    for path, imported in _edges({path: text for path, text in files.items() if path != _FOR_MANAGERS}, "holdfast/"):
         if any(imported.is_relative_to(kind) and not path.is_relative_to(kind) for kind in kinds):
             yield f"{path} imports {imported}"
 

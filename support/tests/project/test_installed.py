@@ -16,7 +16,7 @@ from holdfast.base.errors import ExitCode
 from holdfast.base.paths import examples_dir, shipped_dir
 from holdfast.runner.in_cluster import archives
 from support.tests.fakes.small_api import small_api
-from support.tests.installed import install
+from support.tests.installed import shared
 
 PROFILE = """
 promises: [web]
@@ -63,7 +63,7 @@ def programs(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Path]:
         found = found_in.parent.glob("lib/*/site-packages/holdfast*/**/*")
         return {one: one.stat().st_mtime for one in found if one.is_file() and one.suffix != ".pyc"}
 
-    found_in = install(tmp_path_factory.mktemp("installed"))
+    found_in = shared(tmp_path_factory)
     before = files()
     yield found_in
     assert files() == before, "something was written into the installed package"
@@ -107,7 +107,8 @@ def team(run: Command, tmp_path: Path) -> Path:
 
 def test_the_wheel_has_all_that_is_shipped_and_no_tests(programs: Path) -> None:
     names = set(zipfile.ZipFile(next(programs.parents[1].glob("dist/*.whl"))).namelist())
-    assert {name.split("/")[0] for name in names if "dist-info" not in name} == {"holdfast", "holdfast_examples"}
+    packages = {name.split("/")[0] for name in names if "dist-info" not in name}
+    assert packages == {"holdfast", "holdfast_lab", "holdfast_examples"}
     assert [name for name in names if "/tests/" in name] == []
     homes = {f"holdfast/shipped/{name}": shipped_dir() / name for name in ("features", "steps")}
     for prefix, home in (homes | {"holdfast_examples": examples_dir()}).items():

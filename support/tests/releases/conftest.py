@@ -8,16 +8,29 @@ from unittest import mock
 import pytest
 
 from holdfast.base.paths import cache_dir
-from support.tests.releases.frozen import unpack, with_todays_library
+from support.tests.installed import shared
+from support.tests.releases.frozen import install_plugin, unpack
 
 
 @pytest.fixture(scope="session")
-def old(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A checkout of 15a9604 with today's library."""
-    return with_todays_library(unpack("15a9604", tmp_path_factory.mktemp("15a9604")))
+def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The `bin` of a venv with today's wheel."""
+    return shared(tmp_path_factory)
 
 
-@pytest.fixture(params=["c1a437c", "15a9604"])
+@pytest.fixture(scope="session")
+def old_plugin(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """For PYTHONPATH: the etcd plugin of 16cc32e4, as it was released."""
+    return install_plugin(tmp_path_factory.mktemp("plugin"))
+
+
+@pytest.fixture(scope="session", params=["15a9604", "16cc32e4"])
+def old(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The files of each release whose programs keep working. Tests must not change them."""
+    return unpack(request.param, tmp_path_factory.mktemp("release") / request.param)
+
+
+@pytest.fixture(params=["c1a437c", "15a9604", "16cc32e4"])
 def release(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
     """The files of each earlier release, with what it has stored."""
     return unpack(request.param, tmp_path / request.param)

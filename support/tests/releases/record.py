@@ -6,6 +6,7 @@ import json
 import os
 import subprocess
 import sys
+from importlib import import_module
 from pathlib import Path
 
 from support import cli, profiles
@@ -20,6 +21,8 @@ subprocess.run([sys.executable, "-m", "behave", *formatter], cwd="support/tests/
 for file in run.glob("results/*"):  # tracebacks name where the packages are installed
     file.write_bytes(file.read_bytes().replace(sys.prefix.encode(), b".venv"))
 report.build(run / "results", Path("unused.html"), run_name="old")  # which writes the history
+if Path("support/holdfast/report/changes.py").exists():  # from 16cc32e4 on
+    import_module("holdfast.report.changes").compare_and_keep(run / "results")
 
 remedies = [
     intents.InContainer("shop", "db-0", "uid-1", "postgres", ["kill", "-CONT", "1"]),
@@ -27,6 +30,8 @@ remedies = [
     intents.ByPatch("shop", "deployments", "web", "uid-2", [{"op": "replace", "path": "/spec/replicas", "value": 3}]),
     intents.ByItself("it is replaced"),
 ]
+if hasattr(intents, "ByJob"):  # from 16cc32e4 on
+    remedies += [intents.ByDeletion("shop", "app=web"), intents.ByJob("holdfast", "fault-1")]
 fault = intents.Intent("fault-1", "old", "freeze", "pod db-0", "running", 45, remedies)
 
 commands = next(one for one in cli._parser()._actions if isinstance(one, argparse._SubParsersAction)).choices
@@ -42,6 +47,10 @@ for command, parser in commands.items():
     lines += [[command, *needed, *option] for option in ([], *options)]
 
 files = [*Path("support").glob("**/profiles/*.yaml"), *Path("support/reference/setups").glob("*/profile.yaml")]
+if (examples := Path("support/holdfast_examples")).exists():  # from 16cc32e4 on
+    files = [
+        file for place in ("*/profile", "setups/*/profile", "*/profiles/*") for file in examples.glob(f"{place}.yaml")
+    ]
 known = {
     "fault": {"record": fault.body(), "meaning": dataclasses.asdict(fault)},
     "commands": lines,

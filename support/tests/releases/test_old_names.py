@@ -15,6 +15,7 @@ from holdfast.base.releases import table
 from holdfast.clusters import choice
 from holdfast.runner import parallel, tags
 from holdfast.runner.reading import selection
+from holdfast_lab.commands import own_platform
 from support.tests.releases.frozen import CHECKOUT, known, python
 
 
@@ -54,7 +55,7 @@ def test_the_new_places_exist(first: Path) -> None:
     assert all((CHECKOUT / one).is_file() for new in table("features").values() for one in new.split(" and "))
 
 
-def test_no_feature_of_15a9604_has_moved(old: Path) -> None:
+def test_no_feature_has_moved_since_15a9604(old: Path) -> None:
     assert [file for file in old.glob("features/**/*.feature") if not (CHECKOUT / file.relative_to(old)).exists()] == []
 
 
@@ -65,7 +66,7 @@ def test_auto_is_the_own_cluster_unless_a_kubeconfig_is_named_for_holdfast(tmp_p
     )
     assert choice.chosen().platform.name == "existing"  # without variables, as in 15a9604
     os.environ["HOLDFAST_PLATFORM"] = "auto"
-    assert choice.chosen().platform.name == choice.own_platform().name == "embedded"
+    assert choice.chosen().platform.name == own_platform().name == "embedded"
     os.environ["HOLDFAST_KUBECONFIG"] = str(tmp_path / "kubeconfig")
     assert choice.chosen().platform.name == "existing"
 

@@ -1,77 +1,60 @@
-"""The features, steps, hooks and behave settings of 15a9604 work with today's library."""
+"""The features, steps, hooks and behave settings of 15a9604 and 16cc32e4 work with the library of today's wheel."""
 
 from __future__ import annotations
 
 import ast
-import inspect
 import json
 import shutil
-from collections.abc import Iterator
 from decimal import Decimal
-from importlib import import_module
 from pathlib import Path
 from pkgutil import resolve_name
-from types import ModuleType
-from typing import Any
 
-from support import _MEMBERS
-from support.tests.releases.frozen import CHECKOUT, python, unpack, with_todays_library
+from holdfast import old_names
+from support.tests.releases import uses
+from support.tests.releases.frozen import (
+    CHECKOUT,
+    KEEP,
+    installed,
+    python,
+    unpack,
+    with_todays_library,
+    with_todays_tests,
+)
 
-CONTROLS_OF_THE_RELEASE = 202
+CONTROLS = {"15a9604": 202, "16cc32e4": 210}
 # Their stores are fakes with today's method names only; the real ones have a test of their own here.
-FAKE_STORES = ("The other servers of a cache", "The other members of a database")
+FAKE_STORES = {"15a9604": ("The other servers of a cache", "The other members of a database"), "16cc32e4": ()}
 
 
 def sources(old: Path) -> dict[str, ast.Module]:
     return {file.name: ast.parse(file.read_text()) for file in (old / "environment.py", *old.glob("steps/*.py"))}
 
 
-def resolved(node: ast.expr, imported: dict[str, Any]) -> Any:
-    """What `name` or `name.attribute` stands for; None unless the name was imported."""
-    if isinstance(node, ast.Attribute):
-        owner = resolved(node.value, imported)
-        return getattr(owner, node.attr) if isinstance(owner, ModuleType | type) else None
-    return imported.get(node.id) if isinstance(node, ast.Name) else None
-
-
-def broken_uses(tree: ast.Module) -> Iterator[str]:
-    imported: dict[str, Any] = {}
-    for node in ast.walk(tree):
-        try:
-            if isinstance(node, ast.ImportFrom) and str(node.module).startswith("support"):
-                exec(ast.unparse(node), imported)
-            elif isinstance(node, ast.Attribute):
-                resolved(node, imported)
-            elif isinstance(node, ast.Call) and callable(called := resolved(node.func, imported)):
-                unpacked = any(isinstance(one, ast.Starred) for one in node.args)
-                bind = inspect.signature(called).bind_partial if unpacked else inspect.signature(called).bind
-                bind(*node.args, **{one.arg: one for one in node.keywords if one.arg})
-        except (ImportError, AttributeError, TypeError) as error:
-            yield f"{node.lineno}: {ast.unparse(node)}: {error}"
-
-
-def test_every_imported_name_exists_and_takes_the_old_arguments(old: Path) -> None:
-    broken = [f"{name}:{use}" for name, tree in sources(old).items() for use in broken_uses(tree)]
-    assert not broken, "\n".join(["Keep these, or add them to the tables of support/__init__.py:", *broken])
+def test_every_imported_name_exists_and_takes_the_old_arguments(old: Path, wheel: Path, tmp_path: Path) -> None:
+    files = [old / "environment.py", *old.glob("steps/*.py")]
+    (tmp_path / "support").mkdir()
+    shutil.copy(CHECKOUT / "support/__init__.py", tmp_path / "support")
+    ran = installed(wheel, old, uses.__file__, "support,holdfast,holdfast_examples", *files, PYTHONPATH=str(tmp_path))
+    assert ran.stdout + ran.stderr == "", f"{KEEP}\n{ran.stdout}{ran.stderr}"
 
 
 def test_a_lost_name_and_a_changed_signature_are_noticed() -> None:
     tree = ast.parse("from support import expect, gone\nfrom support import errors\nerrors.Gone\nerrors.Refusal()")
-    assert [use.split(":")[0] for use in sorted(broken_uses(tree))] == ["1", "3", "4"]
+    assert [use.split(":")[0] for use in sorted(uses.broken_uses(tree, ("support",)))] == ["1", "3", "4"]
 
 
 def test_every_method_and_field_that_old_steps_use_is_still_defined(old: Path) -> None:
     """By name only: the type of an object is not known before its step runs."""
     defined = {*dir(str), *dir(dict), *dir(list), *dir(Decimal), *dir(Path)}
     defined |= {"_runner", "abort", "effective_tags", "has_failed", "skip", "suites", "table", "headings", "cells"}
-    for pattern in ("holdfast/**/*.py", "holdfast_examples/*/binding/**/*.py"):
+    for pattern in ("holdfast/**/*.py", "holdfast_lab/**/*.py", "holdfast_examples/*/binding/**/*.py"):
         for file in (CHECKOUT / "support").glob(pattern):
             for node in ast.walk(ast.parse(file.read_text())):
                 if isinstance(node, ast.FunctionDef):
                     defined.add(node.name)
                 elif isinstance(node, ast.Name | ast.Attribute) and isinstance(node.ctx, ast.Store):
                     defined.add(node.id if isinstance(node, ast.Name) else node.attr)
-    defined |= {was for members in _MEMBERS.values() for _, was, _ in members}
+    defined |= {name.partition(".")[2] for names in old_names.NAMES.values() for name in names}
     lost = []
     for name, tree in sources(old).items():
         imports = (node for node in tree.body if isinstance(node, ast.ImportFrom))
@@ -82,19 +65,21 @@ def test_every_method_and_field_that_old_steps_use_is_still_defined(old: Path) -
 
 
 def test_stores_answer_to_the_old_name_of_a_method() -> None:
-    import_module("support.components.leaders")
     for name in ("postgres.cluster:Postgres", "redis.cluster:Redis"):
         store = object.__new__(resolve_name(f"support.components.{name}"))
         assert store.unrest == store.unsettled
 
 
-def test_old_features_pass_a_dry_run_with_the_old_steps_hooks_and_settings(old: Path) -> None:
-    ran = python(old, "-m", "support.cli", "test", "--dry-run")
+def test_old_features_pass_a_dry_run_with_the_old_steps_hooks_and_settings(
+    old: Path, wheel: Path, tmp_path: Path
+) -> None:
+    home = with_todays_library(unpack(old.name, tmp_path), wheel)
+    ran = python(home, "-m", "support.cli", "test", "--dry-run")
     assert (ran.returncode, "All sentences exist." in ran.stdout) == (0, True), ran.stdout[-3000:] + ran.stderr
 
 
-def test_old_features_pass_a_dry_run_with_todays_steps(tmp_path: Path) -> None:
-    home = with_todays_library(unpack("15a9604", tmp_path))
+def test_old_features_pass_a_dry_run_with_todays_steps(old: Path, wheel: Path, tmp_path: Path) -> None:
+    home = with_todays_library(unpack(old.name, tmp_path), wheel)
     shutil.rmtree(home / "steps")
     shutil.copytree(CHECKOUT / "steps", home / "steps")
     for name in ("environment.py", "pyproject.toml"):
@@ -103,8 +88,11 @@ def test_old_features_pass_a_dry_run_with_todays_steps(tmp_path: Path) -> None:
     assert (ran.returncode, "All sentences exist." in ran.stdout) == (0, True), ran.stdout[-3000:] + ran.stderr
 
 
-def test_old_steps_are_green_over_a_sound_fake_and_red_over_a_broken_one(old: Path, tmp_path: Path) -> None:
+def test_old_steps_are_green_over_a_sound_fake_and_red_over_a_broken_one(
+    old: Path, wheel: Path, tmp_path: Path
+) -> None:
     """The release's own controls and steps really run, in today's fake world."""
+    home = with_todays_tests(tmp_path / "checkout", wheel)
     shutil.copytree(old / "support/tests/controls/features", tmp_path / "features")
     shutil.copytree(old / "steps", tmp_path / "steps")
     shutil.copy(CHECKOUT / "support/tests/controls/environment.py", tmp_path)
@@ -114,13 +102,14 @@ def test_old_steps_are_green_over_a_sound_fake_and_red_over_a_broken_one(old: Pa
         "def fake(context, name, state): context.world.set_up(name, broken=state == 'broken')\n"
     )
     formatter = "support.evidence.formatter:HoldfastFormatter"
-    ran = python(tmp_path, "-m", "behave", "-f", formatter, "-o", "unused", HOLDFAST_RUN_DIR=str(tmp_path))
+    variables = {"HOLDFAST_RUN_DIR": str(tmp_path), "PYTHONPATH": f"{home}:{home / 'support'}"}
+    ran = python(tmp_path, "-m", "behave", "-f", formatter, "-o", "unused", **variables)
     results = [json.loads(file.read_text()) for file in tmp_path.glob("results/*-result.json")]
-    assert len(results) >= 2 * CONTROLS_OF_THE_RELEASE, ran.stdout[-3000:] + ran.stderr
+    assert len(results) >= 2 * CONTROLS[old.name], ran.stdout[-3000:] + ran.stderr
     wanted = {"well": "passed", "broken": "failed"}
     wrong = [
         f"{one['name']}: {one['status']}: {one.get('statusDetails', {}).get('message')}"
         for one in results
-        if one["status"] != wanted[one["parameters"][0]["value"]] and not one["name"].startswith(FAKE_STORES)
+        if one["status"] != wanted[one["parameters"][0]["value"]] and not one["name"].startswith(FAKE_STORES[old.name])
     ]
     assert not wrong, "\n".join(wrong)

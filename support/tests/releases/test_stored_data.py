@@ -19,11 +19,12 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.faults import intents
 from holdfast.profiles import load_profile
+from holdfast.report.changes import compare_and_keep
 from holdfast.report.verdict import read_results
 from holdfast.runner import rerun
 from holdfast.runner.reading import selection
 from support.tests.fakes.small_api import small_api
-from support.tests.releases.frozen import CHECKOUT, known, python, unpack
+from support.tests.releases.frozen import CHECKOUT, installed, known, unpack
 
 FORMAT_1 = "support/profiles/jewelry-shop.yaml"
 RUN = "reports/runs/20260101T000000Z-old"
@@ -48,16 +49,18 @@ def edited(first: Path, **sections: Any) -> str:
     return "own.yaml"
 
 
-def test_profiles_of_15a9604_mean_the_same_and_are_found_by_their_old_paths(old: Path) -> None:
+def test_profiles_mean_the_same_and_are_found_by_their_old_paths(old: Path) -> None:
     for path, meaning in known(old)["profiles"].items():
         assert list(differences(meaning, load_profile(str(old / path)).model_dump(mode="json"))) == [], path
-        assert load_profile(path).cluster.namespace == meaning["cluster"]["namespace"]
+        assert (
+            load_profile(path if old.name == "15a9604" else str(CHECKOUT / path)).cluster.namespace
+            == meaning["cluster"]["namespace"]
+        )
 
 
-def test_the_profile_of_format_1_means_what_its_successor_did(
-    first: Path, old: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_the_profile_of_format_1_means_what_its_successor_did(first: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """But for selectors and containers, which it had to spell out, and a consent that it never gave."""
+    old = unpack("15a9604", first / "15a9604")
     converted = load_profile(FORMAT_1).model_dump(mode="json")
     changed = {one.partition(":")[0] for one in differences(known(old)["profiles"][FORMAT_1], converted)}
     assert {one for one in changed if not one.endswith((".selector", ".container"))} == {".allow.data_loss"}
@@ -122,13 +125,13 @@ def test_a_fault_record_is_read_whole(release: Path) -> None:
     assert list(differences(fault["meaning"], dataclasses.asdict(found))) == []
 
 
-def test_results_and_history_make_a_report_and_a_catalogue(release: Path) -> None:
+def test_results_and_history_make_a_report_and_a_catalogue(release: Path, wheel: Path) -> None:
     shutil.rmtree(release / "features")  # a workspace with nothing but its reports
     (release / "holdfast.yaml").touch()
     stored = [json.loads(file.read_text()) for file in release.glob(f"{RUN}/results/*-result.json")]
     history = (release / "reports/history.jsonl").read_text()
     assert {one.uuid for one in read_results(release / RUN / "results")} == {one["uuid"] for one in stored}
-    ran = python(release, "-m", "holdfast.cli", "report")
+    ran = installed(wheel, release, "-m", "holdfast.cli", "report")
     assert ran.returncode == ExitCode.OK, ran.stderr
     assert (release / "reports/history.jsonl").read_text().splitlines() == history.splitlines()
     page = (release / "reports/latest/index.html").read_text()
@@ -136,7 +139,7 @@ def test_results_and_history_make_a_report_and_a_catalogue(release: Path) -> Non
     promises = sorted(one for one in broken if one.startswith("JS-"))
     assert promises
     assert [one for one in promises if one not in page] == []
-    listed = python(release, "-m", "holdfast.cli", "catalogue").stdout.splitlines()
+    listed = installed(wheel, release, "-m", "holdfast.cli", "catalogue").stdout.splitlines()
     words = {line.split()[0]: line for line in listed if line}
     assert [one for one in promises if "broken (1 January 2026" not in words[one]] == []
 
@@ -148,8 +151,22 @@ def rerun_of(release: Path, features: Path) -> list[Any]:
     return [one for feature in found for one in feature.walk_scenarios() if not one.should_skip]
 
 
-def test_red_results_of_15a9604_are_run_again(tmp_path: Path) -> None:
-    release = unpack("15a9604", tmp_path)
+def test_a_later_run_is_compared_with_the_outcomes_of_16cc32e4(tmp_path: Path) -> None:
+    (unpack("16cc32e4", tmp_path) / "holdfast.yaml").touch()
+    stored = json.loads((tmp_path / "reports/latest/outcomes.json").read_text())["scenarios"]
+    for file in tmp_path.glob(f"{RUN}/results/*-result.json"):
+        result = json.loads(file.read_text())
+        status = "failed" if result["status"] == "passed" else result["status"]
+        file.write_text(json.dumps(result | {"start": result.get("start", 0) + 3_600_000, "status": status}))
+    changes = compare_and_keep(tmp_path / RUN / "results")
+    assert (changes.trouble, changes.compared) == ("", len(stored))
+    assert {change.words.split()[0] for change in changes.found} == {"Newly"}
+    kept = json.loads((tmp_path / "reports/latest/outcomes.json").read_text())["scenarios"]
+    assert {key: outcomes[:1] for key, outcomes in kept.items()} == stored
+
+
+def test_red_results_are_run_again(old: Path, tmp_path: Path) -> None:
+    release = unpack(old.name, tmp_path)
     again = rerun_of(release, CHECKOUT / "support/tests/mixture/features")
     red = {one.name for one in read_results(release / RUN / "results") if one.status == "failed"}
     assert red & {one.name for one in again}

@@ -12,6 +12,7 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import read
 from holdfast.base.releases import table
+from holdfast.old_names import module_today
 from holdfast.profiles import load_profile
 from holdfast.upgrade import upgrade
 from support.tests.releases.frozen import CHECKOUT, python, unpack, with_todays_library
@@ -141,14 +142,41 @@ def test_a_rewritten_profile_means_the_same_and_keeps_its_comments(
     assert "0 of 1 files rewritten" in upgraded(file)[1]
 
 
-def test_the_steps_of_15a9604_work_with_rewritten_imports(tmp_path: Path) -> None:
-    home = unpack("15a9604", tmp_path)
+def test_old_steps_work_with_rewritten_imports(old: Path, wheel: Path, tmp_path: Path) -> None:
+    home = unpack(old.name, tmp_path)
     _, said = upgraded(home / "steps", home / "environment.py")
     files = [home / "environment.py", *home.glob("steps/*.py")]
-    left = [line for file in files for line in file.read_text().splitlines() if line.startswith("from support")]
-    assert len(left) == said.count("not rewritten") < len(files)
-    ran = python(with_todays_library(home), "-m", "behave", "--dry-run")
+    modules = re.findall(r"^from (\S+) import", "".join(file.read_text() for file in files), re.MULTILINE)
+    left = [module for module in modules if module.startswith("support") or module_today(module) != module]
+    assert len(left) <= said.count("not rewritten") < len(files)
+    ran = python(with_todays_library(home, wheel), "-m", "behave", "--dry-run")
     assert "All sentences exist." in ran.stdout, ran.stdout[-3000:] + ran.stderr
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("from holdfast.web.visitors import Visitors", "from holdfast.checks.web.visitors import Visitors"),
+        ("from holdfast import then, web", "from holdfast import then\nfrom holdfast.checks import web"),
+        ("from holdfast.observer import verdicts", "from holdfast.verdicts import verdict as verdicts"),
+        ("from holdfast.kube.kinds import Kind", "from holdfast.kube.kinds import ResourceKind as Kind"),
+        ("from holdfast.quota import *", "from holdfast.checks.quota import *"),
+        ("import holdfast.quota as limits", "from holdfast.checks import quota as limits"),
+        ("from holdfast import Broken, Unknown  # ours", "from holdfast import Broken, Unknown  # ours"),
+        ("from holdfast.runner.hooks import *", "from holdfast.runner.hooks import *"),
+    ],
+)
+def test_imports_of_16cc32e4_get_todays_names(tmp_path: Path, before: str, after: str) -> None:
+    (file := tmp_path / "steps.py").write_text(f"{before}\n")
+    assert (upgraded(file)[0], file.read_text()) == (ExitCode.OK, f"{after}\n")
+    assert "0 of 1 files rewritten; 0 places" in upgraded(file)[1]
+
+
+@pytest.mark.parametrize("text", ["import holdfast.quota\n", "from holdfast import quota  # ours\n"])
+def test_an_import_that_is_not_rewritten_is_named(tmp_path: Path, text: str) -> None:
+    (file := tmp_path / "steps.py").write_text(text)
+    code, said = upgraded(file)
+    assert (code, "steps.py:1: not rewritten" in said, file.read_text()) == (ExitCode.USAGE, True, text)
 
 
 def test_imports_of_a_teams_own_package_support_stay(tmp_path: Path) -> None:

@@ -4,11 +4,18 @@ import asyncio
 import shutil
 import subprocess
 from contextlib import ExitStack
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
 import yaml
 
+from holdfast.base.paths import examples_dir
+from holdfast.observer.observer import Observer
+from holdfast.profiles.observer import Source
+from support.tests.discovery.trial import Trial
+from support.tests.observer.test_bundle import observing
+from support.tests.patience import HUNG_S
 from holdfast.base.waiting import Deadline
 from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.plan import StoreProbe
@@ -69,6 +76,39 @@ def test_every_member_has_what_the_leader_confirmed(etcd):
     for pod in store.pods():
         assert len(list(store.stored(pod, SimpleNamespace(ledger="l")))) == 3
         assert list(store.stored(pod, SimpleNamespace(ledger="other"))) == []
+
+
+def test_an_agent_with_the_files_of_the_pod_writes_and_every_member_has_it(etcd, tmp_path, monkeypatch):
+    store, _ = etcd
+    leader = store.leading_pod()
+    with observing(tmp_path, monkeypatch, [store.system.profile]) as (observer, ways):
+        ways.proxy = False  # this one passes on only JSON, and a journal is none
+        observer.ensure(Source(), 1)
+
+        def start(plan):
+            """No DNS knows the Service here."""
+            return Observer.start(observer, replace(plan, probes=[through(leader, probe) for probe in plan.probes]))
+
+        monkeypatch.setattr(observer, "start", start)
+        monkeypatch.setattr(type(store.system), "observer", observer)
+        traffic = store.write()
+        traffic.run.wait_confirmed(3, DIRECT, HUNG_S)
+        attempts = traffic.run.stop(HUNG_S).attempts(DIRECT)
+        confirmed = {(attempt.seq, attempt.checksum) for attempt in attempts if attempt.ok}
+        assert len(confirmed) >= 3
+        for pod in store.pods():
+            assert confirmed <= {(row.seq, row.checksum) for row in store.stored(pod, traffic)}
+
+
+def through(pod, probe):
+    return replace(probe, settings={**probe.settings, "host": pod.ip})
+
+
+def test_discover_writes_a_profile_that_loads(tmp_path):
+    documents = yaml.safe_load_all((examples_dir() / "setups/etcd/manifests/etcd.yaml").read_text())
+    profile = Trial([body for body in documents if body["kind"] != "Namespace"], tmp_path).profile
+    (entry,) = profile.etcd.values()
+    assert (profile.promises, entry.statefulset, entry.service, entry.least) == (["database"], "etcd", "etcd", 3)
 
 
 def test_without_a_quorum_nothing_is_confirmed_and_the_lost_member_is_named(etcd):

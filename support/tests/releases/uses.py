@@ -1,0 +1,44 @@
+"""Prints each import, attribute and call of holdfast in the named files that the installed library does not allow."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+
+
+def resolved(node: ast.expr, imported: dict[str, Any]) -> Any:
+    """What `name` or `name.attribute` stands for; None unless the name was imported."""
+    if isinstance(node, ast.Attribute):
+        owner = resolved(node.value, imported)
+        return getattr(owner, node.attr) if isinstance(owner, ModuleType | type) else None
+    return imported.get(node.id) if isinstance(node, ast.Name) else None
+
+
+def broken_uses(tree: ast.Module, packages: tuple[str, ...]) -> Iterator[str]:
+    imported: dict[str, Any] = {}
+    for node in ast.walk(tree):
+        try:
+            if isinstance(node, ast.ImportFrom) and str(node.module).partition(".")[0] in packages:
+                exec(ast.unparse(node), imported)
+            elif isinstance(node, ast.Attribute):
+                resolved(node, imported)
+            elif isinstance(node, ast.Call) and callable(called := resolved(node.func, imported)):
+                unpacked = any(isinstance(one, ast.Starred) for one in node.args)
+                unpacked |= any(one.arg is None for one in node.keywords)
+                bind = inspect.signature(called).bind_partial if unpacked else inspect.signature(called).bind
+                bind(*node.args, **{one.arg: one for one in node.keywords if one.arg})
+        except ValueError:  # an exception without a constructor of its own has no signature
+            continue
+        except (ImportError, AttributeError, TypeError) as error:
+            yield f"{node.lineno}: {ast.unparse(node)}: {error}"
+
+
+if __name__ == "__main__":
+    for name in sys.argv[2:]:
+        for use in broken_uses(ast.parse(Path(name).read_text()), tuple(sys.argv[1].split(","))):
+            print(f"{name}:{use}")  # noqa: T201
