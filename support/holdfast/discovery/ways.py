@@ -67,7 +67,7 @@ def listed(named: str | Sequence[str] | None) -> list[str]:
 
 
 def with_ways(found: Found, ways: Iterable[str], usual: str, mentions: Mentions, asked: Collection[str] = ()) -> Found:
-    """The store with these ways, first those that workloads mention.
+    """Returns the store with these ways in, first those that workloads mention.
 
     `usual`: what its entry means without `writes_to`. `asked`: the Services of those whom clients ask for the primary.
     """

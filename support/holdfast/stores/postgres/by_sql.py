@@ -19,7 +19,7 @@ _ASK_S = 3.0
 
 
 class BySql:
-    """See Manager. The members themselves say which is the primary, and the way in where writes go."""
+    """A Manager that uses only SQL: the members say which is the primary, and the way in says where writes go."""
 
     repoints_replicas = True
     keeps_record = False

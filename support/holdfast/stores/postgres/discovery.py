@@ -209,7 +209,7 @@ def confirms_early(server: Mapping[str, Any]) -> bool:
 
 
 def entry_of(one: DeclaredWorkload, server: Json, services: Sequence[Json]) -> dict[str, Any]:
-    """What every PostgreSQL has; a secret that could not be seen is None."""
+    """Returns the keys that every PostgreSQL has in a profile; a secret that could not be seen is None."""
     reached = one.reached(port_of(server, _PORT), services[:1])
     account = _account(one, server, hint("postgres.passwords"))
     return {**one.entry(server, _PORT), **reached, "account": account, **one.volume(server)}

@@ -21,7 +21,7 @@ from holdfast.stores.store import Store
 
 
 class Manager(Protocol):
-    """Each answer is asked anew.
+    """What holdfast asks of the program that fails a PostgreSQL over. No answer may be cached.
 
     It may also have `renewal()`, a text that changes when the lease is renewed; `drops_slot(name)`, whether it drops
     that replication slot when its member stays away; and `keeps_record = False`, if it has no leader record.

@@ -70,7 +70,7 @@ class FailoverSettings:
 
 @dataclass(frozen=True, slots=True)
 class UnknownTiming(FailoverSettings):
-    """No setting that can be read says how long a failover takes."""
+    """The settings of a manager where none that can be read says how long a failover takes."""
 
     def takeover(self) -> RecoveryBudget:
         return NOT_DERIVED

@@ -5,10 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk
-from holdfast.kube import Json
-from holdfast.stores.store import Kind
+from holdfast.plugin.discovery import DeclaredWorkload, Found, Json, Namespace, PromisesAtRisk
+from holdfast.plugin.store import Kind
 from holdfast_etcd.store import Etcd, EtcdSection
 
 _PORT = 2379

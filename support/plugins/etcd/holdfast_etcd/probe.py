@@ -1,4 +1,4 @@
-"""The etcd writer. It runs in the observer's pod, so it imports only the standard library and the agent."""
+"""The etcd writer. It runs in the observer's pod, so it imports only the standard library and `plugin.probe`."""
 
 from __future__ import annotations
 
@@ -9,9 +9,7 @@ import socket
 from collections.abc import Mapping
 from typing import Any
 
-from holdfast.observer.agent.probes import LedgerProbe
-from holdfast.observer.agent.result import Result
-from holdfast.observer.agent.web import Reply, exchange
+from holdfast.plugin.probe import LedgerProbe, Reply, Result, exchange
 
 _FIND_S, _PUT_S = 1.0, 2.0  # seconds to find the leader, and for it to confirm
 

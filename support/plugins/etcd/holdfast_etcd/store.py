@@ -8,18 +8,29 @@ from typing import Any
 
 from pydantic import Field
 
-from holdfast.base.waiting import Deadline, Unknown
-from holdfast.faults.base import Fault
-from holdfast.observer.plan import ProbePlan, StoreProbe
-from holdfast.profiles.stores import StoreSection
-from holdfast.profiles.values import Name
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, Writers, new_ledger
-from holdfast.scenario.workloads import Pod
-from holdfast.stores.access import Access, access_denied
-from holdfast.stores.store import Leadership, Store
-from holdfast.stores.switchover import Switchover
-from holdfast.verdicts.ledger import StoredRow, row_of_note
+from holdfast.plugin.store import (
+    DIRECT,
+    LONGEST_S,
+    Access,
+    Deadline,
+    Fault,
+    Installation,
+    Leadership,
+    Name,
+    Pod,
+    ProbePlan,
+    Store,
+    StoredRow,
+    StoreProbe,
+    StoreSection,
+    Switchover,
+    Traffic,
+    Unknown,
+    Writers,
+    access_denied,
+    new_ledger,
+    row_of_note,
+)
 
 _ASK_S = 3.0  # seconds; a healthy member answers in milliseconds
 _RATE = 20.0  # writes per second

@@ -1,0 +1,76 @@
+"""What a kind of store needs on the machine that runs holdfast.
+
+The entry point names a `Kind`, which joins a `StoreSection` (its entry in a profile) and a `Store` (its members).
+Derive from `PartitionedStore` for a leader in each partition, and from `BaseStore` for no leader at all.
+"""
+
+from holdfast.base.matchers import Final
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.faults.base import Fault
+from holdfast.findings.finding import Rule, Stops
+from holdfast.observer.plan import ProbePlan, StoreProbe
+from holdfast.profiles.stores import StoreSection
+from holdfast.profiles.values import Name
+from holdfast.profiles.ways import Way, WaysSection
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, Writers, new_ledger
+from holdfast.scenario.workloads import Pod
+from holdfast.stores.access import Access, access_denied
+from holdfast.stores.base import BaseStore, ReadPlace
+from holdfast.stores.led import Leadership
+from holdfast.stores.partitions import PartitionedStore
+from holdfast.stores.store import Kind, Store
+from holdfast.stores.switchover import Switchover
+from holdfast.stores.writers import WayWriters
+from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique
+from holdfast.verdicts.history import Checker, ReadBack
+from holdfast.verdicts.ledger import StoredRow, row_of_note
+from holdfast.verdicts.order import InOrder
+from holdfast.verdicts.overlap import OneWriter
+from holdfast.verdicts.recovery_budget import RecoveryBudget, budget
+from holdfast.verdicts.verdict import Verdict
+
+__all__ = [
+    "DIRECT",
+    "LONGEST_S",
+    "Access",
+    "AtLeastOnce",
+    "BaseStore",
+    "Checker",
+    "Converged",
+    "Deadline",
+    "Fault",
+    "Final",
+    "InOrder",
+    "Installation",
+    "Kind",
+    "Leadership",
+    "Name",
+    "NothingLost",
+    "OneWriter",
+    "PartitionedStore",
+    "Pod",
+    "ProbePlan",
+    "ReadBack",
+    "ReadPlace",
+    "RecoveryBudget",
+    "Rule",
+    "Stops",
+    "Store",
+    "StoreProbe",
+    "StoreSection",
+    "StoredRow",
+    "Switchover",
+    "Traffic",
+    "Unique",
+    "Unknown",
+    "Verdict",
+    "Way",
+    "WayWriters",
+    "WaysSection",
+    "Writers",
+    "access_denied",
+    "budget",
+    "new_ledger",
+    "row_of_note",
+]

@@ -1,0 +1,68 @@
+"""The public modules: extending.md lists them, they document themselves, and the worked example needs no other."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import pkgutil
+import re
+import subprocess
+import sys
+from importlib import import_module
+
+import pytest
+
+from holdfast import plugin
+from holdfast.base.paths import shipped_dir
+from support.tests.observer.pod import output_in_pod
+
+PUBLIC = ["holdfast", *(module.name for module in pkgutil.iter_modules(plugin.__path__, "holdfast.plugin."))]
+PAGE = (shipped_dir() / "support/docs/extending.md").read_text()
+
+
+def private_imports(source: str) -> list[str]:
+    nodes = [node for node in ast.walk(ast.parse(source)) if isinstance(node, ast.Import | ast.ImportFrom)]
+    names = [f"{getattr(node, 'module', '')}.{alias.name}".strip(".") for node in nodes for alias in node.names]
+    public = {f"{module}.{name}" for module in PUBLIC for name in import_module(module).__all__}
+    return [name for name in names if re.match(r"holdfast(_lab|_examples)?\.", name) and name not in public]
+
+
+def test_the_page_lists_the_public_modules_with_all_their_names() -> None:
+    rows = re.findall(r"^\| \[`(holdfast[\w.]*)`\]\(\S+\) \|.*\|(.*)\|$", PAGE, re.MULTILINE)
+    listed = {module: sorted(re.findall(r"`(\w+)`", names)) for module, names in rows}
+    assert listed == {module: sorted(import_module(module).__all__) for module in PUBLIC}
+
+
+@pytest.mark.parametrize("module", PUBLIC)
+def test_each_public_class_and_function_has_a_docstring_of_its_own(module: str) -> None:
+    objects = [getattr(import_module(module), name) for name in import_module(module).__all__]
+    defined = [thing for thing in objects if inspect.isclass(thing) or inspect.isfunction(thing)]
+    generated = [thing for thing in defined if (thing.__doc__ or "").startswith(f"{thing.__name__}(")]  # by dataclass
+    assert [thing for thing in defined if not thing.__doc__ or thing in generated] == []
+
+
+def test_the_plugins_and_the_page_import_only_public_names() -> None:
+    files = [file.read_text() for file in shipped_dir().glob("support/plugins/*/holdfast_*/*.py")]
+    assert files
+    sources = [*files, *re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)]
+    assert [name for source in sources for name in private_imports(source)] == []
+
+
+def test_a_private_import_is_noticed() -> None:
+    source = "import holdfast.kube\nfrom holdfast import then, web\nfrom holdfast.stores.store import Store"
+    assert private_imports(source) == ["holdfast.kube", "holdfast.web", "holdfast.stores.store.Store"]
+
+
+def test_the_pod_has_the_module_for_probes_and_the_old_names(tmp_path) -> None:
+    code = "from holdfast.plugin.probe import *; from holdfast.observer.agent.journal import Journal as J; print(J)"
+    assert "JournalFile" in output_in_pod(tmp_path, "-c", code)
+
+
+def test_no_public_module_imports_a_client_that_it_does_not_need() -> None:
+    code = "import sys, holdfast.plugin.system; print(*sys.modules)"
+    code += "; import holdfast.plugin.store, holdfast.plugin.discovery; print(*sys.modules)"
+    system, store = (
+        set(line.split()) for line in subprocess.check_output([sys.executable, "-c", code], text=True).splitlines()
+    )
+    assert system & {"holdfast.kube", "holdfast.scenario", "behave"} == set()
+    assert store & {"holdfast_lab", "holdfast_examples", "matplotlib", "psycopg", "redis"} == set()
