@@ -1,8 +1,8 @@
 """Finds the current token or certificate of a context, which the `kubernetes` package then presents.
 
 The package cannot be left to find them. It reads a token file once. It runs an exec plugin without a timeout, before
-every call in a token's last five minutes, and goes on anonymously if that fails. It renews an OIDC token without
-verifying the provider's certificate.
+every call in a token's last five minutes, and goes on anonymously if that fails. To renew an OIDC token, it asks the
+provider without verifying its certificate, unless the kubeconfig names an authority.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Reads kubeconfig files as kubectl does: merged, the first definition wins, paths relative to their file.
 
 The `kubernetes` package gets the chosen context, not the files: it lets the last file choose the current context,
-refuses an empty file, takes a token of digits for a number, and quotes the line of a syntax error with its secret.
+refuses an empty file, and takes a name of digits for a number. It is also slow to import, for a mere list of contexts.
 """
 
 from __future__ import annotations
