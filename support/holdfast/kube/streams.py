@@ -10,7 +10,7 @@ import contextlib
 import socket
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, cast
 
 import websocket
 
@@ -26,7 +26,7 @@ class Stream:
 
     def __init__(self, opened: socket.socket, url: str, headers: Mapping[str, str], protocols: Sequence[str]) -> None:
         self.received: dict[int, bytearray] = defaultdict(bytearray)  # by channel
-        self._socket: Any = websocket.WebSocket()  # without types in part
+        self._socket = cast(Any, websocket.WebSocket())  # without types in part
         address = f"ws{url.removeprefix('http')}"  # http becomes ws, https becomes wss
         self._socket.connect(address, socket=opened, header=dict(headers), subprotocols=[*protocols])
 

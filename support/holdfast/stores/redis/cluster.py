@@ -15,6 +15,8 @@ from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import unstoppable
 from holdfast.faults.scripts import Processes
+from holdfast.observer.agent.ledger_ids import KEY_LIFE_S
+from holdfast.observer.agent.names import short_name
 from holdfast.observer.leftovers import Leftover, Share
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import model
@@ -28,7 +30,6 @@ from holdfast.stores.redis import authentication, shards
 from holdfast.stores.redis.answering import ASK_S, Answering, pairs_of
 from holdfast.stores.redis.answering import facts_of as facts_of
 from holdfast.stores.redis.faults import ClientsPaused
-from holdfast.stores.redis.probe import KEY_LIFE_S, short_name
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.sentinels import Sentinels as Sentinels
 from holdfast.stores.redis.view import (
