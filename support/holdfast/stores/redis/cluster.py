@@ -264,7 +264,9 @@ class Redis(Answering, Store):
         view = self.view()
         gaps = gaps_in(view, self.entry.least - 1, self._watching)
         master = view.master.pod if view.master else None
-        return Leadership(str(view), self.disputes(view), len(view.servers) - 1, gaps, master)
+        silent = [server.pod.name for server in view.servers if server.error]
+        silent += [sentinel.pod.name for sentinel in view.watchers if sentinel.error]
+        return Leadership(str(view), self.disputes(view), len(view.servers) - 1, gaps, master, silent=silent)
 
     def disputes(self, view: CacheView) -> list[str]:
         """Every way in must lead to the master. Without Sentinels, the first is in the view already."""
