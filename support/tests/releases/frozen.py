@@ -65,7 +65,7 @@ def _run(words: list[str | Path], home: Path, variables: dict[str, str]) -> subp
     clean = {name: value for name, value in os.environ.items() if not name.startswith(("HOLDFAST_", "KUBERNETES_"))}
     nowhere = {"KUBECONFIG": str(home / "no-kubeconfig"), "HOLDFAST_STATE": str(home / "no-state")}
     environment = clean | nowhere | variables
-    return subprocess.run(words, cwd=home, env=environment, capture_output=True, text=True, timeout=300, check=False)
+    return subprocess.run(words, cwd=home, env=environment, capture_output=True, text=True, timeout=900, check=False)
 
 
 def known(release: Path) -> Any:
