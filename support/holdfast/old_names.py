@@ -138,9 +138,10 @@ class _Finder:
             return ModuleSpec(name, alias, origin=spec.origin, is_package=spec.submodule_search_locations is not None)
         if name not in NAMES:
             return None
-        if not (spec := PathFinder.find_spec(name, path)) or not spec.loader:  # or only a folder of stale .pyc files
+        if not (spec := PathFinder.find_spec(name, path)):
             return ModuleSpec(name, alias)
-        spec.loader = _AddingLoader(spec.loader)  # type: ignore[assignment]  # importlib.abc takes long to import
+        if spec.loader:  # in the observer's pod, most packages are bare folders without one
+            spec.loader = _AddingLoader(spec.loader)  # type: ignore[assignment]  # importlib.abc is slow to import
         return spec
 
 

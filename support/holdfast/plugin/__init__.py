@@ -1,4 +1,4 @@
-"""The public API for plugins: `store`, `probe`, `discovery`, `postgres` and `system`. See extending.md in the manual.
+"""The public API for plugins: `store`, `probe`, `discovery`, `faults`, `postgres` and `system`.
 
-What a module lists in `__all__` stays as it is from release to release. This package imports none of its modules.
+What a module lists in `__all__` stays as it is from release to release. extending.md in the manual has the rest.
 """

@@ -1,15 +1,10 @@
 """What a PostgreSQL manager needs, beside `holdfast.plugin.store` and `holdfast.plugin.discovery`.
 
 The entry point names a `ManagerKind`, which joins a `ManagerSection` (its key in a profile) and a `Manager`.
-A switchover is a `Switchover` of `holdfast.plugin.store`, or a `Fault` of the plugin's own.
+A switchover is a `Switchover` of `holdfast.plugin.store`, or a `Fault` of `holdfast.plugin.faults`.
 """
 
-from holdfast.faults.base import NothingToRevert
-from holdfast.faults.proof import FaultFailed
 from holdfast.faults.scripts import Processes
-from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError, NotFound
-from holdfast.kube.rbac import Permission
 from holdfast.scenario.installation import Clients
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.discovery import entry_of
@@ -18,18 +13,12 @@ from holdfast.stores.postgres.section import ManagerSection
 from holdfast.stores.postgres.settings import FailoverSettings, UnknownTiming
 
 __all__ = [
-    "ApiError",
     "BySql",
     "Clients",
-    "Cluster",
     "FailoverSettings",
-    "FaultFailed",
     "Manager",
     "ManagerKind",
     "ManagerSection",
-    "NotFound",
-    "NothingToRevert",
-    "Permission",
     "Processes",
     "UnknownTiming",
     "entry_of",

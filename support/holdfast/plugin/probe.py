@@ -3,8 +3,9 @@
 `PROBE` is a subclass of `LedgerProbe` whose `attempt` returns a `Result`. `exchange` sends one HTTP request.
 """
 
+from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.agent.probes import LedgerProbe
 from holdfast.observer.agent.result import Consumed, Result
 from holdfast.observer.agent.web import Reply, exchange
 
-__all__ = ["Consumed", "LedgerProbe", "Reply", "Result", "exchange"]
+__all__ = ["Consumed", "LedgerProbe", "Reply", "Result", "exchange", "read_note"]

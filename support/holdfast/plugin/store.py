@@ -6,7 +6,6 @@ Derive from `PartitionedStore` for a leader in each partition, and from `BaseSto
 
 from holdfast.base.matchers import Final
 from holdfast.base.waiting import Deadline, Unknown
-from holdfast.faults.base import Fault
 from holdfast.findings.finding import Rule, Stops
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.profiles.stores import StoreSection
@@ -23,8 +22,8 @@ from holdfast.stores.store import Kind, Store
 from holdfast.stores.switchover import Switchover
 from holdfast.stores.writers import WayWriters
 from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique
-from holdfast.verdicts.history import Checker, ReadBack
-from holdfast.verdicts.ledger import StoredRow, row_of_note
+from holdfast.verdicts.history import Checker, History, Operation, ReadBack, Reading
+from holdfast.verdicts.ledger import StoredRow, row_of_note, row_of_table
 from holdfast.verdicts.order import InOrder
 from holdfast.verdicts.overlap import OneWriter
 from holdfast.verdicts.recovery_budget import RecoveryBudget, budget
@@ -39,8 +38,8 @@ __all__ = [
     "Checker",
     "Converged",
     "Deadline",
-    "Fault",
     "Final",
+    "History",
     "InOrder",
     "Installation",
     "Kind",
@@ -48,11 +47,13 @@ __all__ = [
     "Name",
     "NothingLost",
     "OneWriter",
+    "Operation",
     "PartitionedStore",
     "Pod",
     "ProbePlan",
     "ReadBack",
     "ReadPlace",
+    "Reading",
     "RecoveryBudget",
     "Rule",
     "Stops",
@@ -73,4 +74,5 @@ __all__ = [
     "budget",
     "new_ledger",
     "row_of_note",
+    "row_of_table",
 ]

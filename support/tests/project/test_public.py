@@ -54,8 +54,13 @@ def test_a_private_import_is_noticed() -> None:
 
 
 def test_the_pod_has_the_module_for_probes_and_the_old_names(tmp_path) -> None:
-    code = "from holdfast.plugin.probe import *; from holdfast.observer.agent.journal import Journal as J; print(J)"
-    assert "JournalFile" in output_in_pod(tmp_path, "-c", code)
+    code = """
+from holdfast.plugin.probe import *
+from holdfast.observer.agent.journal import Journal
+from holdfast.observer.agent.resp import Refused, address_of
+print(Journal.__name__, Refused.__name__, address_of.__module__)
+"""
+    assert output_in_pod(tmp_path, "-c", code) == "JournalFile ErrorReply holdfast.stores.redis.probe"
 
 
 def test_no_public_module_imports_a_client_that_it_does_not_need() -> None:

@@ -8,12 +8,12 @@ from typing import Any
 
 from pydantic import Field
 
+from holdfast.plugin.faults import Fault
 from holdfast.plugin.store import (
     DIRECT,
     LONGEST_S,
     Access,
     Deadline,
-    Fault,
     Installation,
     Leadership,
     Name,

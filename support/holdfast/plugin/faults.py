@@ -1,0 +1,34 @@
+"""What a step, a store or a system needs to describe its faults, and to bring kinds of its own.
+
+A `Hit` is the record of a fault: by what `means`, `Whom`, and for how long. A `Victim` has the words for sentences.
+A `Fault` injects, proves and reverts one; `holdfast.inject` runs it behind the guards.
+"""
+
+from holdfast.faults import means
+from holdfast.faults.base import Fault, NothingToRevert
+from holdfast.faults.means import Means
+from holdfast.faults.proof import FaultFailed
+from holdfast.kube.client import Cluster
+from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube.rbac import Permission
+from holdfast.scenario.hits import Hit, Whom, store
+from holdfast.scenario.victim import Victim, remember, run, strike
+
+__all__ = [
+    "ApiError",
+    "Cluster",
+    "Fault",
+    "FaultFailed",
+    "Hit",
+    "Means",
+    "NotFound",
+    "NothingToRevert",
+    "Permission",
+    "Victim",
+    "Whom",
+    "means",
+    "remember",
+    "run",
+    "store",
+    "strike",
+]
