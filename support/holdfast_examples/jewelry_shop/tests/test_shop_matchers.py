@@ -24,6 +24,7 @@ from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.verdict import Verdict
 from holdfast_examples.common.binding import sales
 from holdfast_examples.jewelry_shop.binding import following
+from holdfast_examples.jewelry_shop.binding.answers import answered_within, tells
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person
 from holdfast_examples.jewelry_shop.binding.sales import (
     basket_place,
@@ -107,10 +108,10 @@ CASES: dict[str, Callable[[], Case]] = {
         (replace(OK, status=302), "302"),
     ),
     "answered in time": lambda: Case(
-        answers.answered_within(200, 2), OK, (replace(OK, seconds=2.5), "2.50 s"), (READ_ONLY, "503")
+        answered_within(200, 2), OK, (replace(OK, seconds=2.5), "2.50 s"), (READ_ONLY, "503")
     ),
     "tells": lambda: Case(
-        answers.tells(status="COMPLETED", total="825.00"),
+        tells(status="COMPLETED", total="825.00"),
         SOLD,
         (replace(SOLD, text=SOLD.text.replace("825", "824")), "total is '824.00' instead of '825.00'"),
         (READ_ONLY, "database_read_only"),

@@ -12,12 +12,13 @@ from typing import Any
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, answered_within, cause_of, tells
+from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.comparison import Compared, differences
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.sales import Remaining, Sale, leaves
+from holdfast_examples.jewelry_shop.binding.answers import answered_within, tells
 from holdfast_examples.jewelry_shop.binding.api import spelt_alike
 from holdfast_examples.jewelry_shop.binding.sales import visibility
 from holdfast_examples.jewelry_shop.binding.sales.visibility import ReplicaVisibility
