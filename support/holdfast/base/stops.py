@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import hashlib
 import json
-import os
 from dataclasses import asdict, dataclass
 from pathlib import Path
+
+from holdfast.base.files import write_whole
 
 BECAUSE = "The run was stopped, because"
 _OVERLOADED = "run.overloaded-"
@@ -31,10 +32,7 @@ class StopNote:
     def write(self, trip: Trip) -> None:
         """The first trip stays."""
         if not self._file.exists():
-            unfinished = self._file.with_name(f".stopped-{os.getpid()}")
-            unfinished.parent.mkdir(parents=True, exist_ok=True)
-            unfinished.write_text(json.dumps(asdict(trip)), encoding="utf-8")
-            unfinished.replace(self._file)
+            write_whole(self._file, json.dumps(asdict(trip)))
 
     def read(self) -> Trip | None:
         try:

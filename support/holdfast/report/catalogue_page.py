@@ -10,6 +10,7 @@ from itertools import groupby
 from pathlib import Path
 
 from holdfast.base.catalogue import Part
+from holdfast.base.files import write_whole
 from holdfast.report.folders import when_run
 from holdfast.report.proofs import Proof
 from holdfast.report.redaction import redact
@@ -80,10 +81,7 @@ def render(
 
 def write_page(file: Path, page: str) -> Path:
     """Writes it in one go: a reader never sees half of it."""
-    file.parent.mkdir(parents=True, exist_ok=True)
-    unfinished = file.with_name(f".{file.name}.tmp")
-    unfinished.write_text(page, encoding="utf-8")
-    return unfinished.replace(file)
+    return write_whole(file, page)
 
 
 def _row(entry: Entry, proofs: Mapping[str, Proof]) -> str:

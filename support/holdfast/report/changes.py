@@ -13,6 +13,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
+from holdfast.base.files import write_whole
 from holdfast.base.locks import alone
 from holdfast.report.folders import reports_dir
 from holdfast.report.outages import PublishedOutage, length_of, read_failures
@@ -157,6 +158,4 @@ def _write(file: Path, known: dict[str, list[Outcome]]) -> None:
         return {"run": one.run, "promises": one.promises, "outage": one.outage and bounds(one.outage), "ways": ways}
 
     scenarios = {key: [plain(one) for one in outcomes] for key, outcomes in known.items()}
-    unfinished = file.with_name(f".{FILE}.tmp")
-    unfinished.write_text(json.dumps({"format": _FORMAT, "scenarios": scenarios}), encoding="utf-8")
-    unfinished.replace(file)
+    write_whole(file, json.dumps({"format": _FORMAT, "scenarios": scenarios}))

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import json
-import os
 import uuid
 from collections.abc import Callable, Iterable, Mapping
 from functools import cached_property
@@ -21,6 +20,7 @@ from allure_commons.utils import md5, now, uuid4
 from attr import asdict
 
 from holdfast.base.errors import Refusal
+from holdfast.base.files import write_whole
 from holdfast.report.attempts import CIRCUMSTANCES, circumstances_of, contradiction, red_results
 from holdfast.report.folders import results_dir
 from holdfast.report.labels import (
@@ -62,10 +62,7 @@ class RedactingLogger(AllureFileLogger):
 
     def _report_item(self, item: Any) -> None:
         text = json.dumps(redact_tree(_written(item)), ensure_ascii=False)
-        target = Path(self._report_dir) / item.file_pattern.format(prefix=uuid.uuid4())
-        unfinished = target.with_name(f"{target.name}.tmp")
-        unfinished.write_text(text, encoding="utf-8")
-        os.replace(unfinished, target)  # a reader, or a run that is killed, never sees half a file
+        write_whole(Path(self._report_dir) / item.file_pattern.format(prefix=uuid.uuid4()), text)
 
     @allure_commons.hookimpl
     def report_attached_data(self, body: str | bytes, file_name: str) -> None:
@@ -267,7 +264,4 @@ def report_globally(message: str, trace: str = "") -> None:
 
 
 def _parameters(scenario: Any) -> list[Any]:
-    row = scenario._row
-    if row is None:
-        return []
-    return [Parameter(name=name, value=value) for name, value in zip(row.headings, row.cells, strict=True)]
+    return [Parameter(name=name, value=value) for name, value in scenario._row.items()] if scenario._row else []

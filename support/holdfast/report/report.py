@@ -19,6 +19,7 @@ from importlib.metadata import version
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.files import write_whole
 from holdfast.base.locks import alone
 from holdfast.base.paths import cache_dir, shipped_dir
 from holdfast.base.progress import Steps
@@ -82,11 +83,7 @@ def build(results_dir: Path, output: Path, *, run_name: str, history: Path | Non
         page = without_tracker((made / "index.html").read_text(encoding="utf-8"))
         page = page.replace(_APPLICATION, f"{_APPLICATION}{first_page}", 1)
     counted.touch()
-    output.parent.mkdir(parents=True, exist_ok=True)
-    unfinished = output.with_name(f".{output.name}.tmp")
-    unfinished.write_text(page, encoding="utf-8")
-    unfinished.replace(output)
-    return output
+    return write_whole(output, page)
 
 
 def build_run(run_dir: Path, *, run_name: str, first_page: str = "") -> Path:
@@ -99,11 +96,7 @@ def build_run(run_dir: Path, *, run_name: str, first_page: str = "") -> Path:
     if run_dir == reports_dir():
         return build(run_dir / "results", latest, run_name=run_name, first_page=first_page)
     page = build(run_dir / "results", run_dir / "index.html", run_name=run_name, first_page=first_page)
-    latest.parent.mkdir(parents=True, exist_ok=True)
-    unfinished = latest.with_name(".index.html.tmp")
-    shutil.copyfile(page, unfinished)
-    unfinished.replace(latest)
-    return latest
+    return write_whole(latest, page.read_text(encoding="utf-8"))
 
 
 def newest_results() -> Path:
@@ -137,7 +130,6 @@ def write_environment(results_dir: Path, values: Mapping[str, object]) -> None:
     May be called several times in a run; a later value of the same name wins.
     """
     file = results_dir / "environment.properties"
-    results_dir.mkdir(parents=True, exist_ok=True)
     known: dict[str, str] = {}
     if file.exists():
         lines = file.read_text(encoding="utf-8").splitlines()
@@ -147,9 +139,7 @@ def write_environment(results_dir: Path, values: Mapping[str, object]) -> None:
         known[re.sub(r"([\\ :=#!])", r"\\\1", _one_line(name))] = _one_line(value).replace("\\", "\\\\")
     suite = {"Python": sys.version.split()[0], **{package: version(package) for package in _PACKAGES}}
     known["Suite"] = ", ".join(f"{name} {number}" for name, number in suite.items())
-    unfinished = file.with_name(f".{file.name}.{os.getpid()}")  # workers of one run write the same values
-    unfinished.write_text("".join(f"{name} = {value}\n" for name, value in known.items()), encoding="utf-8")
-    unfinished.replace(file)
+    write_whole(file, "".join(f"{name} = {value}\n" for name, value in known.items()))
 
 
 def _one_line(value: object) -> str:

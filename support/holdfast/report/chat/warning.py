@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from holdfast.base.files import write_whole
 from holdfast.report.folders import results_dir
 from holdfast.report.redaction import redact
 
@@ -21,11 +22,7 @@ _EVERY_S = 0.2  # seconds between two looks
 
 def note(words: str) -> None:
     """Writes a note to be forwarded; repeated notes are sent once."""
-    file = results_dir() / f"{hashlib.sha256(words.encode()).hexdigest()}{_NOTE}"
-    unfinished = file.with_name(f".{file.stem}")
-    file.parent.mkdir(parents=True, exist_ok=True)
-    unfinished.write_text(redact(words), encoding="utf-8")
-    unfinished.replace(file)
+    write_whole(results_dir() / f"{hashlib.sha256(words.encode()).hexdigest()}{_NOTE}", redact(words))
 
 
 @contextmanager
