@@ -18,8 +18,6 @@ from importlib import import_module
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
-from holdfast.verdicts.downtime import in_words
-
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
@@ -105,15 +103,13 @@ class FailoverChart:
     """Everything that the picture shows; what is None is left out.
 
     `limit` (promised) and `bar` (what the live settings allow) are lengths in seconds. They begin where the upper bound
-    of the first of `bounds` does. `lower` and `upper` are a short form for a single outage.
+    of the first of `bounds` does.
     """
 
     title: str
     series: Sequence[ChartSeries]
     fault: str
     fault_until: float | None = None
-    lower: Span | None = None
-    upper: Span | None = None
     limit: float | None = None
     bar: float | None = None
     leader_before: str = ""
@@ -121,13 +117,6 @@ class FailoverChart:
     marks: Sequence[tuple[float, str]] = field(default_factory=tuple)
     bounds: Sequence[Bounds] = ()
     answer_limit: float | None = None  # seconds that were promised for each answer
-
-    @property
-    def outages(self) -> Sequence[Bounds]:
-        if self.bounds or not (some := self.lower or self.upper):
-            return self.bounds
-        lower, upper = self.lower or Span(some.start, some.start), self.upper or Span(some.start, math.inf)
-        return [Bounds("away", lower, upper, in_words(lower.length, upper.length))]
 
 
 @contextmanager
@@ -158,7 +147,7 @@ def failover_chart(chart: FailoverChart) -> str:
             _bare(axes, limits)
         _draw_strips(strips, chart, limits)
         _draw_answers(answers, chart)
-        _draw_lengths(lengths, brackets, chart.outages)
+        _draw_lengths(lengths, brackets, chart.bounds)
         _draw_fault((strips, answers, lengths), chart)
         _draw_titles(figure, chart)
         return _finished(figure)
@@ -276,9 +265,9 @@ Bracket = tuple[str, str, Span, str]  # name, ink, from where to where, what is 
 def _brackets(chart: FailoverChart) -> list[Bracket]:
     """Measured and allowed lengths under each other, all on the time axis, so that the eye compares them."""
     found: list[Bracket] = [
-        (one.name, INFO, one.upper if math.isfinite(one.upper.end) else one.lower, one.words) for one in chart.outages
+        (one.name, INFO, one.upper if math.isfinite(one.upper.end) else one.lower, one.words) for one in chart.bounds
     ]
-    start = chart.outages[0].upper.start if chart.outages else 0.0
+    start = chart.bounds[0].upper.start if chart.bounds else 0.0
     if chart.bar is not None:
         found.append(("its settings allow", "bar", Span(start, start + chart.bar), f"{chart.bar:g} s"))
     if chart.limit is not None:

@@ -30,13 +30,6 @@ from holdfast.report.redaction import redact
 _active: HoldfastFormatter | None = None
 
 
-def report_run_error(where: str, error: BaseException) -> None:
-    """Reports an error outside of any scenario (`where`: before_all, after_all, ...) at once, so that also a process
-    that ends right afterwards has reported it. Does nothing when no report is written."""
-    if _active is not None:
-        _active.report_run_error(where, error)
-
-
 def explain(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
     """Adds diagnosed causes to the running scenario's failure message.
 

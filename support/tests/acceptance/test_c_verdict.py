@@ -42,5 +42,8 @@ def test_a_diagnosis_says_how_it_is_in_ten_lines_and_names_no_cause_on_a_healthy
 ) -> None:
     finding = diagnosis.diagnose(world.installation, area)
     assert mismatch(diagnoses.tells_how_it_is(), finding) == ""
-    look = diagnosis.observer_of(world.installation, area)  # what has just been delivered has a moment to settle
+
+    def look(_):  # what has just been delivered has a moment to settle
+        return diagnosis.diagnose(world.installation, area)
+
     world.eventually(look, diagnoses.names_no_cause(), world.suite.limits.at_rest, f"The {area} is in trouble")

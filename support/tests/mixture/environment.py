@@ -5,8 +5,9 @@ from typing import Any
 from unittest.mock import MagicMock
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.report import formatter
 from holdfast.report.attach import attach_text
-from holdfast.report.formatter import also_checked, report_run_error
+from holdfast.report.formatter import also_checked
 from holdfast.report.redaction import register
 
 # In parts: the line of code that raises an error is shown in its trace.
@@ -19,7 +20,7 @@ def before_all(context: Any) -> None:
     attach_text("attached before the first scenario", f"from before_all with {REGISTERED}")
     if os.environ.get("MIXTURE") == "before_all":
         error = RuntimeError("no platform answers")
-        report_run_error("before_all", error)
+        formatter._active.report_run_error("before_all", error)
         raise error
     if os.environ.get("MIXTURE") == "before_all_silent":
         raise RuntimeError("nobody reported this")

@@ -16,6 +16,7 @@ from holdfast.report.charts import (
     FAIL,
     INFO,
     OK,
+    Bounds,
     ChartPoint,
     ChartSeries,
     FailoverChart,
@@ -38,8 +39,7 @@ CHART = FailoverChart(
     series=[ChartSeries("sales <at> the entrance", points(20, (0.3, 21.7))), ChartSeries("reads", points(20, (0, 0)))],
     fault="holdfast-2 loses power",
     fault_until=40.0,
-    lower=Span(0.3, 21.7),
-    upper=Span(-0.2, 21.9),
+    bounds=[Bounds("away", Span(0.3, 21.7), Span(-0.2, 21.9), "21.40 to 22.10 s")],
     limit=30,
     bar=29,
     leader_before="db-0",
@@ -132,7 +132,9 @@ def test_equal_outcomes_are_joined_and_a_hole_is_not() -> None:
     [
         FailoverChart(title="Nothing was seen", series=[ChartSeries("sales", [])], fault="cut off"),
         FailoverChart(title="One attempt", series=[ChartSeries("sales", [ChartPoint(1, FAIL, 0)])], fault="cut off"),
-        FailoverChart(title="No probes", series=[], fault="cut off", limit=30, upper=Span(0, 3)),
+        FailoverChart(
+            title="No probes", series=[], fault="cut off", limit=30, bounds=[Bounds("away", Span(0, 0), Span(0, 3), "")]
+        ),
         FailoverChart(title="No outage", series=[ChartSeries("sales", points(5, (0, 0)))], fault="deleted", limit=30),
     ],
     ids=lambda chart: chart.title,

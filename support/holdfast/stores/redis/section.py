@@ -99,7 +99,3 @@ class RedisSection(WaysSection):
     @property
     def way_in(self) -> str:
         return next((way.name for way in self.ways if way.port), "")
-
-    @property
-    def way_port(self) -> int:
-        return next((way.port for way in self.ways if way.port), self.port)

@@ -9,10 +9,11 @@ from typing import Any
 from behave import given, then, when
 
 from holdfast.report.attach import attach_all, attach_figures, attach_svg, attach_text
-from holdfast.report.charts import FAIL, INFO, OK, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
+from holdfast.report.charts import FAIL, INFO, OK, Bounds, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
 from holdfast.report.diagnostics import collect
 from holdfast.report.metrics import Answers
 from holdfast.report.outages import PublishedOutage
+from holdfast.verdicts.downtime import in_words
 
 RATES = {
     "reads at the entrance": 20,
@@ -42,8 +43,7 @@ def chart(until: float) -> FailoverChart:
         series=[ChartSeries(name, points(name, end)) for name, end in ends.items()],
         fault="holdfast-2 loses power",
         fault_until=40.0,
-        lower=Span(0.35, until - 0.1),
-        upper=Span(-0.1, until + 0.1),
+        bounds=[Bounds("away", Span(0.35, until - 0.1), Span(-0.1, until + 0.1), in_words(until - 0.45, until + 0.2))],
         limit=30,
         bar=29,
         leader_before="jewelry-shop-db-0 on holdfast-2",
