@@ -13,6 +13,7 @@ from itertools import product
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults import intents
 from holdfast.kube import ApiError, Json
+from holdfast.kube.lookups import condition_of
 from holdfast.kube.selectors import selects
 from holdfast.kube.workloads import failed_probes
 from holdfast.observer.install import NotInstalled
@@ -55,10 +56,6 @@ def diagnose(system: Installation, area: str) -> AreaDiagnosis:
     """Inspects one area. Raises ApiError or Unknown when it cannot be read."""
     seen, causes = _LOOKS[area](system)
     return AreaDiagnosis(area, seen, causes)
-
-
-def observer_of(system: Installation, area: str) -> Callable[[Deadline], AreaDiagnosis]:
-    return lambda _: diagnose(system, area)
 
 
 def faults_of_others(system: Installation) -> list[str]:
@@ -186,13 +183,10 @@ def _is_young(condition: Json, now: datetime) -> bool:
 def _metrics(system: Installation) -> str:
     """Why there are no metrics; empty when there are."""
     try:
-        conditions = system.cluster.get("apiservices", _METRICS).get("status", {}).get("conditions", [])
+        available = condition_of(system.cluster.get("apiservices", _METRICS), "Available")
     except ApiError as error:
         return f"metrics API not available ({error})"
-    available = [one for one in conditions if one["type"] == "Available"]
-    if any(one["status"] == "True" for one in available):
-        return ""
-    return f"metrics API not available ({', '.join(str(one.get('reason')) for one in available)})"
+    return "" if available.get("status") == "True" else f"metrics API not available ({available.get('reason', '')})"
 
 
 def _failover(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
@@ -204,17 +198,17 @@ def _network_policies(system: Installation) -> Look:
     """The workloads that NetworkPolicies isolate."""
     policies = system.cluster.list("networkpolicies", system.namespace)
     pods = all_pods(system)
-    open_ones = [
-        pod.name
-        for pod in pods
-        if not any(selects(policy["spec"].get("podSelector", {}), pod.labels) for policy in policies)
-    ]
+    open_ones = [pod.name for pod in pods if not _selecting(policies, pod)]
     names = ", ".join(sorted(policy["metadata"]["name"] for policy in policies))
     unselected = f"; not {', '.join(open_ones)}" if open_ones and policies else ""
     return [
         f"{len(policies)} network policies: {names or 'none'}",
         f"{len(pods) - len(open_ones)} of {len(pods)} pods are selected by one{unselected}",
     ], list(dict.fromkeys(_isolated(system, policies)))
+
+
+def _selecting(policies: Sequence[Json], pod: Pod) -> list[Json]:
+    return [policy for policy in policies if selects(policy["spec"].get("podSelector", {}), pod.labels)]
 
 
 def _isolated(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
@@ -224,8 +218,7 @@ def _isolated(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
         if name in system.profile.workloads and entry.reaches != []:
             ways["Egress"] = f"the {name} has no allowed egress"
         for pod, (way, told) in product(system.parts.pods(name), ways.items()):
-            own = [one for one in policies if selects(one["spec"].get("podSelector", {}), pod.labels)]
-            ruling = [one for one in own if way in one["spec"].get("policyTypes", ())]
+            ruling = [one for one in _selecting(policies, pod) if way in one["spec"].get("policyTypes", ())]
             if ruling and not any(one["spec"].get(way.lower()) for one in ruling):
                 yield f"{told}: network policy {', '.join(one['metadata']['name'] for one in ruling)}"
 

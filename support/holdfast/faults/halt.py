@@ -11,7 +11,8 @@ from holdfast.faults import intents
 from holdfast.faults.intents import ByDeletion, ByItself, ByJob, ByPatch, ByPlatform, InContainer, Intent, Remedy
 from holdfast.faults.janitor_agent.reverting import last_first
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube.errors import ApiError
+from holdfast.kube.lookups import uid_of
 
 _COMMAND_S = 10.0  # seconds for one command in a container
 _OBSERVED_S = 1.0  # until a controller knows its restored template, and makes no more pods of the other
@@ -58,10 +59,7 @@ def _apply(cluster: Cluster, node_faults: NodeFaults | None, remedy: Remedy) -> 
 
 
 def _command(cluster: Cluster, remedy: InContainer) -> tuple[bool, str]:
-    try:
-        found = cluster.get("pods", remedy.pod, remedy.namespace)["metadata"]["uid"]
-    except NotFound:
-        found = ""
+    found = uid_of(cluster, "pods", remedy.pod, remedy.namespace)
     if remedy.uid and found != remedy.uid:
         return True, f"pod {remedy.pod} was replaced meanwhile"
     if not found:
@@ -73,11 +71,7 @@ def _command(cluster: Cluster, remedy: InContainer) -> tuple[bool, str]:
 
 
 def _patch(cluster: Cluster, remedy: ByPatch) -> tuple[bool, str]:
-    try:
-        found = cluster.get(remedy.kind, remedy.name, remedy.namespace)["metadata"]["uid"]
-    except NotFound:
-        found = ""
-    if found != remedy.uid:
+    if uid_of(cluster, remedy.kind, remedy.name, remedy.namespace) != remedy.uid:
         return True, f"{remedy.kind} {remedy.name} was replaced meanwhile"
     remedy.apply(cluster)
     return True, f"{remedy.kind} {remedy.name} is as it was"

@@ -16,6 +16,7 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Conflict, NotFound
 from holdfast.kube.kinds import kind_of
+from holdfast.kube.lookups import find
 from holdfast.observer.install import NAMESPACE, OLD_JANITOR
 
 INTENT = "holdfast.dev/intent"
@@ -88,10 +89,7 @@ class ByPatch:
         """Without `values`, only hands the fields back. Idempotent. Raises ApiError."""
 
         def read() -> Json | None:
-            try:
-                return cluster.get(self.kind, self.name, self.namespace)
-            except NotFound:
-                return None
+            return find(cluster, self.kind, self.name, self.namespace) or None
 
         def write(patch: list[Json]) -> str:
             try:

@@ -13,7 +13,8 @@ from holdfast.faults.processes import demand_ready
 from holdfast.faults.proof import seen
 from holdfast.kube.admission import only_denials
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube.errors import ApiError
+from holdfast.kube.lookups import uid_of
 from holdfast.kube.rbac import Permission
 
 # Grace period of a forced deletion. With 0 the API server forgets the pod at once, and a successor of the same name
@@ -50,7 +51,7 @@ class PodDeleted(NothingToRevert):
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         def look(_: Deadline) -> bool:
-            return _is_there(cluster, self.namespace, self.pod, self._uid)
+            return uid_of(cluster, "pods", self.pod, self.namespace) == self._uid
 
         seen(look, equal_to(False), within, f"The pod {self.pod} must be gone")
         return f"pod {self.pod} with uid {self._uid} is gone"
@@ -161,15 +162,8 @@ class PodsEvicted(NothingToRevert):
 
         def look(_: Deadline) -> list[str]:
             granted = {name: uid for name, uid in self._uids.items() if name not in self.refused}
-            return [name for name, uid in granted.items() if _is_there(cluster, self.namespace, name, uid)]
+            return [name for name, uid in granted.items() if uid_of(cluster, "pods", name, self.namespace) == uid]
 
         seen(look, equal_to([]), within, f"The granted ones of {self.target} must be gone")
         granted = [name for name in self.pods if name not in self.refused]
         return f"granted: {', '.join(granted) or 'none'}; refused: {', '.join(self.refused) or 'none'}"
-
-
-def _is_there(cluster: Cluster, namespace: str, name: str, uid: str) -> bool:
-    try:
-        return bool(cluster.get("pods", name, namespace)["metadata"]["uid"] == uid)
-    except NotFound:
-        return False

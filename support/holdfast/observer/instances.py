@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Conflict, Forbidden, NotFound
+from holdfast.kube.lookups import find
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, USER
 
@@ -30,10 +31,7 @@ class Instance:
     name: str
 
     def read(self) -> Json | None:
-        try:
-            return self.cluster.get(self.kind, self.name, NAMESPACE)
-        except NotFound:
-            return None
+        return find(self.cluster, self.kind, self.name, NAMESPACE) or None
 
     def pods(self) -> list[Json]:
         return self.cluster.list("pods", NAMESPACE, f"{INSTANCE}={self.name}")

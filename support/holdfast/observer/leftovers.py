@@ -16,6 +16,7 @@ from datetime import UTC, datetime
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.kube.errors import Conflict
+from holdfast.kube.lookups import find
 from holdfast.observer import presence
 from holdfast.observer.install import MANAGED, NAMESPACE
 
@@ -148,10 +149,7 @@ def _at_work(cluster: Cluster, runs: set[str]) -> set[str]:
 
 
 def _read(cluster: Cluster, namespace: str) -> dict[str, Record]:
-    try:
-        found = _records(cluster.get("configmaps", name_of(namespace), NAMESPACE).get("data") or {})
-    except NotFound:
-        return {}
+    found = _records(find(cluster, "configmaps", name_of(namespace), NAMESPACE).get("data") or {})
     return {key: one for key, one in found.items() if not one.has_expired(cluster.now())}
 
 

@@ -17,6 +17,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
+from holdfast.kube.lookups import find
 from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
 
 CONFIG_MAP = "runs"
@@ -151,10 +152,7 @@ def removing(cluster: Cluster, *, in_turn: bool = False) -> Iterator[list[Entry]
 
 def entries(cluster: Cluster) -> list[Entry]:
     """Those of live and of dead runs. Raises ApiError."""
-    try:
-        found = _entries(cluster, cluster.get("configmaps", CONFIG_MAP, NAMESPACE))
-    except NotFound:
-        return []
+    found = _entries(cluster, find(cluster, "configmaps", CONFIG_MAP, NAMESPACE))
     return [one for one in found.values() if not one.removes]
 
 

@@ -6,7 +6,8 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.kube import Cluster, Json, NotFound
+from holdfast.kube import Cluster, Json
+from holdfast.kube.lookups import find
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import Server
@@ -114,15 +115,13 @@ class Addresses:
         part, pods = self._profile.entry(agreed.part), self._parts.pods(agreed.part)
         ready = [pod for pod in pods if pod.ready and not pod.leaving]
         should = frozenset(pod.ip for pod in ready if agreed.labels.items() <= pod.labels.items())
-        try:
-            service = self._cluster.get("services", agreed.service, self._namespace)
-        except NotFound:
+        if not (service := find(self._cluster, "services", agreed.service, self._namespace)):
             return Address(agreed.service, False, frozenset(), agreed.ports, frozenset(), should)
         ports = frozenset(int(port["port"]) for port in service["spec"].get("ports", []))
         slices = self._slices(agreed.service)
         behind = _behind(slices)
+        arrivals = [one for one in _arrivals(service, slices) if one.port in agreed.ports]
         if isinstance(part, Server) and part.way_in == agreed.service and is_proxy(service, behind, pods):
-            arrivals = [one for one in _arrivals(service, slices) if one.port in agreed.ports]
             proxies = frozenset(behind)  # whether they lead to the primary is for a client to find out
             return Address(agreed.service, True, ports, agreed.ports, proxies, proxies, agreed.part, arrivals)
         by_role = any(key in pod.labels for key in agreed.labels for pod in pods)
@@ -132,7 +131,6 @@ class Addresses:
         shared = behind.keys() & should
         own = {pod.name for pod in pods}
         strangers = {ip: pod for ip, pod in behind.items() if shared and pod and pod not in own}
-        arrivals = [one for one in _arrivals(service, slices) if one.port in agreed.ports]
         owner, leads_to = f"{part.kind} {' + '.join(part.names)}", frozenset(behind)
         return Address(
             agreed.service, True, ports, agreed.ports, leads_to, should, agreed.part, arrivals, strangers, owner

@@ -16,7 +16,8 @@ from urllib.parse import urlencode, urlsplit
 
 from holdfast.base.stops import Trip
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
-from holdfast.kube import Cluster, NotFound
+from holdfast.kube import Cluster
+from holdfast.kube.lookups import stored_text
 from holdfast.observer.observer import Agent, HttpAnswer, Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.stop import StopCondition
@@ -157,12 +158,7 @@ class StopConditions:
         return found
 
     def _stored(self, kind: str, place: str) -> str:
-        name, _, key = place.partition("/")
-        try:
-            value = str((self._cluster.get(kind, name, self._namespace).get("data") or {}).get(key, ""))
-        except NotFound:
-            return ""
-        return base64.b64decode(value).decode(errors="replace") if kind == "secrets" else value
+        return stored_text(self._cluster, kind, place, self._namespace)
 
 
 def _of_page(name: str, condition: StopCondition, answer: HttpAnswer) -> Reading:

@@ -9,7 +9,8 @@ from typing import ClassVar
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.quota import usage
-from holdfast.kube import ApiError, Json, NotFound
+from holdfast.kube import ApiError, Json
+from holdfast.kube.lookups import condition_of, find
 from holdfast.profiles.model import Autoscaler, Profile
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.installation import Installation
@@ -97,9 +98,8 @@ def read_pod_metrics(system: Installation) -> PodMetrics:
 
 def read_autoscaler(system: Installation) -> AutoscalerView:
     """The HPA and the pod metrics that it acts on."""
-    try:
-        body = system.cluster.get("horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
-    except NotFound:
+    body = find(system.cluster, "horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
+    if not body:
         return AutoscalerView(exists=False)
     names = [pod.name for pod in system.parts.ready_pods(growing(system.profile))]
     return view_of(body, read_pod_metrics(system), names)
@@ -112,7 +112,6 @@ def read_rules(system: Installation) -> HpaRules:
 
 def view_of(body: Json, figures: PodMetrics, instances: Sequence[str]) -> AutoscalerView:
     spec, status = body["spec"], body.get("status", {})
-    conditions = {entry["type"]: entry for entry in status.get("conditions", [])}
     return AutoscalerView(
         exists=True,
         steers=f"{spec['scaleTargetRef']['kind']} {spec['scaleTargetRef']['name']}",
@@ -122,7 +121,7 @@ def view_of(body: Json, figures: PodMetrics, instances: Sequence[str]) -> Autosc
         further=_further(spec.get("metrics", [])),
         barred=[way for way, rules in (spec.get("behavior") or {}).items() if rules.get("selectPolicy") == "Disabled"],
         sees=dict(_values(status.get("currentMetrics") or [], "current")),
-        conditions={name: _why(conditions.get(name, {})) for name in _CONDITIONS if _why(conditions.get(name, {}))},
+        conditions={name: why for name in _CONDITIONS if (why := _why(condition_of(body, name)))},
         desired=int(status.get("desiredReplicas", 0)),
         figures=figures,
         instances=instances,

@@ -10,6 +10,7 @@ from itertools import pairwise
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.autoscaler.autoscaler import NO_METRICS, growing, needed, read_pod_metrics
 from holdfast.kube import Json
+from holdfast.kube.lookups import condition_of
 from holdfast.kube.workloads import objects_of
 from holdfast.scenario.installation import Installation
 
@@ -77,11 +78,10 @@ class Sampler:
 
 
 def _replica_failures(workload: Json) -> list[str]:
-    conditions = workload.get("status", {}).get("conditions", [])
-    told = [
-        str(one.get("message", "")) for one in conditions if (one["type"], one["status"]) == ("ReplicaFailure", "True")
-    ]
-    return [f"quota forbids further pods: {text}" if _QUOTA in text else f"no further pods: {text}" for text in told]
+    failure = condition_of(workload, "ReplicaFailure")
+    text = str(failure.get("message", ""))
+    why = f"quota forbids further pods: {text}" if _QUOTA in text else f"no further pods: {text}"
+    return [why] if failure.get("status") == "True" else []
 
 
 def is_calm(samples: Sequence[ScalingSample], seconds: float) -> bool:

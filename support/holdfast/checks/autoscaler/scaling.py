@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.kube import Json, NotFound, control_plane
+from holdfast.kube import Json, control_plane
+from holdfast.kube.lookups import find
 from holdfast.scenario.installation import Installation
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.recovery_budget import RecoveryBudget
@@ -67,10 +68,7 @@ def _most(policy: Json, size: int) -> int:
 def read_settings(system: Installation) -> ScalingSettings:
     """The live settings; Kubernetes' defaults when there is no HPA."""
     agreed, platform = system.profile.autoscaler, system.profile.cluster.times
-    try:
-        spec = system.cluster.get("horizontalpodautoscalers", agreed.name, system.namespace)["spec"]
-    except NotFound:
-        spec = {}
+    spec = find(system.cluster, "horizontalpodautoscalers", agreed.name, system.namespace).get("spec", {})
     down = spec.get("behavior", {}).get("scaleDown", {})
     return ScalingSettings(
         metrics=control_plane.metrics_resolution(system.cluster, platform.metrics_s),

@@ -11,6 +11,7 @@ from typing import ClassVar
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.kube import Json, NotFound
+from holdfast.kube.lookups import find
 from holdfast.kube.workloads import objects_of
 from holdfast.profiles import Profile
 from holdfast.report.redaction import REDACTOR
@@ -140,10 +141,7 @@ def read_secrets(system: Installation) -> Kept:
     """The profile's Secrets; their values are registered for redaction."""
     found: dict[str, dict[str, str]] = {}
     for name in system.profile.configuration.secrets:
-        try:
-            data = system.cluster.get("secrets", name, system.namespace).get("data") or {}
-        except NotFound:
-            data = {}
+        data = find(system.cluster, "secrets", name, system.namespace).get("data") or {}
         found[name] = {key: base64.b64decode(value).decode(errors="replace") for key, value in data.items()}
         for value in found[name].values():
             if len(value) >= _RECOGNISABLE:

@@ -8,7 +8,8 @@ from datetime import datetime
 from decimal import Decimal
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.kube import ApiError, Json, NotFound
+from holdfast.kube import ApiError, Json
+from holdfast.kube.lookups import condition_of, find
 from holdfast.kube.quantities import amount
 from holdfast.scenario.installation import Installation
 
@@ -59,14 +60,11 @@ def read(system: Installation) -> Usage:
 
 
 def _api_service_error(system: Installation) -> str:
-    try:
-        service = system.cluster.get("apiservices", _SERVICE)
-    except NotFound:
+    if not (service := find(system.cluster, "apiservices", _SERVICE)):
         return "its APIService is not registered"
-    for one in service.get("status", {}).get("conditions", []):
-        if one["type"] == "Available":
-            return "" if one["status"] == "True" else f"{one.get('reason')}: {one.get('message')}"
-    return "its APIService has no Available condition"
+    if not (available := condition_of(service, "Available")):
+        return "its APIService has no Available condition"
+    return "" if available["status"] == "True" else f"{available.get('reason')}: {available.get('message')}"
 
 
 def _is_running(pod: Json) -> bool:

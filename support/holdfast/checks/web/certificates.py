@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import contextlib
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -21,7 +20,8 @@ from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.ingress import ingresses_of, unserved_ingresses
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.clients.http import Answer
-from holdfast.kube import ApiError, NotFound
+from holdfast.kube import ApiError
+from holdfast.kube.lookups import stored_text
 from holdfast.report.attach import attach_table
 from holdfast.scenario.installation import Installation
 
@@ -127,7 +127,8 @@ def _private_ca(system: Installation) -> list[str]:
     place = system.profile.site.authority
     if not place:
         return []
-    found = _PEM.findall(_stored(system, "secrets", place) or _stored(system, "configmaps", place))
+    texts = (stored_text(system.cluster, kind, place, system.namespace) for kind in ("secrets", "configmaps"))
+    found = _PEM.findall(next(filter(None, texts), ""))
     try:
         x509.load_pem_x509_certificates("\n".join(found).encode())
     except ValueError as error:
@@ -136,16 +137,6 @@ def _private_ca(system: Installation) -> list[str]:
             "correct the key `authority` of the website in the profile"
         ) from error
     return found
-
-
-def _stored(system: Installation, kind: str, place: str) -> str:
-    """The text at <name>/<key>; empty when there is none."""
-    name, _, key = place.partition("/")
-    try:
-        value = str((system.cluster.get(kind, name, system.namespace).get("data") or {}).get(key, ""))
-    except NotFound:
-        return ""
-    return base64.b64decode(value).decode(errors="replace") if kind == "secrets" else value
 
 
 def _causes(system: Installation, shown: Sequence[Shown]) -> list[str]:
@@ -164,7 +155,8 @@ def _causes(system: Installation, shown: Sequence[Shown]) -> list[str]:
 
 def _of_secret(system: Installation, name: str, shown: Sequence[Shown]) -> list[str]:
     try:
-        own = x509.load_pem_x509_certificates(_stored(system, "secrets", f"{name}/tls.crt").encode())[0]
+        pem = stored_text(system.cluster, "secrets", f"{name}/tls.crt", system.namespace)
+        own = x509.load_pem_x509_certificates(pem.encode())[0]
     except ValueError:
         return ["it is missing, or has no certificate in tls.crt"]
     if any(one.chain[:1] == [own] for one in shown):

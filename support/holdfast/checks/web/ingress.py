@@ -6,8 +6,9 @@ from collections.abc import Iterable
 from fnmatch import fnmatchcase
 
 from holdfast.clients.http import Answer
-from holdfast.kube import ApiError, Cluster, Json
+from holdfast.kube import Json
 from holdfast.kube.ingresses import class_of, without_controller
+from holdfast.kube.lookups import try_list
 from holdfast.kube.routes import of_host, routes_in, serving
 from holdfast.profiles.model import Web
 from holdfast.scenario.installation import Installation
@@ -28,10 +29,10 @@ def unserved_ingresses(system: Installation, site: Web, *, guessing: bool = Fals
     `guessing`: also those without a class, and where the IngressClasses may not be listed.
     """
     ingresses = [one for one in ingresses_of(system, site) if guessing or class_of(one)]
-    classes = _listed(system.cluster, "ingressclasses") if ingresses else None
+    classes = try_list(system.cluster, "ingressclasses") if ingresses else None
     if not ingresses or (classes is None and not guessing):
         return []
-    pods = _listed(system.cluster, "pods", site.entrance) or []
+    pods = try_list(system.cluster, "pods", site.entrance) or []
     return [told for one in ingresses if (told := without_controller(one, classes, pods))]
 
 
@@ -41,19 +42,11 @@ def unserved_host(system: Installation, pages: Iterable[Answer]) -> list[str]:
     return unserved_ingresses(system, system.profile.site, guessing=True) if unknown else []
 
 
-def _listed(cluster: Cluster, kind: str, namespace: str | None = None) -> list[Json] | None:
-    """None when RBAC forbids the list; the permission is optional."""
-    try:
-        return cluster.list(kind, namespace)
-    except ApiError:
-        return None
-
-
 def unasked_paths(system: Installation, site: Web) -> dict[str, str]:
     """Workload -> its own path, for those of the site's workloads to which the site's page is not routed."""
     if site.service or len(site.workloads) < 2:
         return {}
-    routes = routes_in({kind: _listed(system.cluster, kind, system.namespace) or [] for kind in _ROUTES})
+    routes = routes_in({kind: try_list(system.cluster, kind, system.namespace) or [] for kind in _ROUTES})
     asked, found = {one.service for one in serving(routes, site.hostname, site.page)}, {}
     for part in site.workloads:
         services = set(system.addresses.in_front_of(part))

@@ -16,8 +16,9 @@ from holdfast.faults.processes import Place, execute, out_of_reach
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.faults.scripts import Processes
 from holdfast.kube.client import Cluster
-from holdfast.kube.errors import ApiError, NotFound
+from holdfast.kube.errors import ApiError
 from holdfast.kube.kinds import Json
+from holdfast.kube.lookups import find
 
 KILLED = 128 + signal.SIGKILL  # the exit code of whatever has ended by it
 _REPORTED_S = 30.0  # until the kubelet has reported the end of a container
@@ -97,9 +98,7 @@ class Sigkill:
         ends: list[Json] = []
 
         def look(_: Deadline) -> bool:
-            try:
-                pod = cluster.get("pods", self.place.pod, self.place.namespace)
-            except NotFound:
+            if not (pod := find(cluster, "pods", self.place.pod, self.place.namespace)):
                 return True
             status = ephemeral.status_of(pod, name)
             states = (status.get(key, {}).get("terminated", {}) for key in ("state", "lastState"))

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from holdfast.base.errors import ExitCode
 from holdfast.kube import ApiError, Cluster, Json
-from holdfast.kube.errors import Forbidden, NotFound
+from holdfast.kube.errors import Forbidden
+from holdfast.kube.lookups import find
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import NAMESPACE, ROLE
 from holdfast.runner.uninstall.removal import Removal
@@ -35,11 +36,8 @@ def name_unseen(removal: Removal, error: ApiError) -> None:
 
 def terminating(cluster: Cluster) -> Json | None:
     """The namespace, if it is being deleted."""
-    try:
-        found = cluster.get("namespaces", NAMESPACE)
-    except NotFound:
-        return None
-    return found if "deletionTimestamp" in found["metadata"] else None
+    namespace = find(cluster, "namespaces", NAMESPACE)
+    return namespace if "deletionTimestamp" in namespace.get("metadata", {}) else None
 
 
 def name_stuck(removal: Removal) -> bool:

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 
 from holdfast.faults import janitor
 from holdfast.kube import Cluster, Json
-from holdfast.kube.errors import Forbidden, NotFound
+from holdfast.kube.errors import Forbidden
+from holdfast.kube.lookups import find
 from holdfast.observer import agents
 from holdfast.observer.install import NAMESPACE, has_namespace
 from holdfast.observer.instances import installed, users_of
@@ -62,8 +63,5 @@ def _is_a_teams(cluster: Cluster, binding: Json) -> bool:
     name, namespace = binding["metadata"]["name"], binding["metadata"]["namespace"]
     if name != OLD_RIGHTS or namespace == NAMESPACE:
         return bool(name == janitor.ROLE_NAME)
-    try:
-        rules = cluster.get("roles", name, namespace).get("rules") or []
-    except NotFound:
-        return False
+    rules = find(cluster, "roles", name, namespace).get("rules") or []
     return any(rule.get("resources") != ["pods"] for rule in rules)

@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import ClassVar
 
 from holdfast.base.waiting import Unknown
-from holdfast.kube import NotFound
+from holdfast.kube.lookups import find
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.installation import Installation
 from holdfast.stores.postgres.cluster import postgres_of
@@ -42,11 +42,9 @@ def read_latest(system: Installation) -> LatestBackup:
     if backup is None:
         raise Unknown(f"the profile does not say who makes backups of the {postgres_of(system).name} (key `backup`)")
     agreed = timedelta(hours=backup.at_most_hours)
-    try:
-        status = system.cluster.get("cronjobs", backup.cronjob, system.namespace).get("status", {})
-    except NotFound:
+    if not (cronjob := find(system.cluster, "cronjobs", backup.cronjob, system.namespace)):
         return LatestBackup(backup.cronjob, None, agreed, missing=True)
-    last = status.get("lastSuccessfulTime")
+    last = cronjob.get("status", {}).get("lastSuccessfulTime")
     age = system.cluster.now() - datetime.fromisoformat(last) if last else None
     return LatestBackup(backup.cronjob, age, agreed)
 
