@@ -23,8 +23,8 @@ class Promise:
 
     id: str
     title: str
-    capability: str
-    harm: str  # none | disruptive | destructive
+    capability: str = "The suite itself"
+    harm: str = "none"  # none | disruptive | destructive
     source: str = ""  # where the owner asked for it
     priority: str = ""
     limit: str = ""
@@ -53,20 +53,9 @@ def promises(folder: Path | None = None) -> Mapping[str, Promise]:
     found: dict[str, Promise] = {}
     for system, body in _catalogues(folder):
         for entry in body["requirements"]:
-            promise = Promise(
-                entry["id"],
-                entry["title"],
-                entry.get("capability", "The suite itself"),
-                entry.get("harm", "none"),
-                source=entry.get("source", ""),
-                priority=entry.get("priority", ""),
-                limit=entry.get("limit", ""),
-                system=system,
-                tests=entry.get("tests", ""),
-                judged_by=tuple(entry.get("judged_by", ())),
-                formerly=entry.get("formerly", {}),
-            )
-            found[promise.id] = promise
+            texts = {key: entry[key] for key in _TEXTS if key in entry}
+            judged_by, formerly = tuple(entry.get("judged_by", ())), entry.get("formerly", {})
+            found[entry["id"]] = Promise(**texts, system=system, judged_by=judged_by, formerly=formerly)
     return found
 
 

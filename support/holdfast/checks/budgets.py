@@ -2,11 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
-from holdfast.kube import ApiError
+from holdfast.kube import Json
+from holdfast.kube.lookups import try_list
 from holdfast.kube.selectors import selects
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod
+
+
+def covering(budgets: Sequence[Json], pods: Sequence[Pod]) -> list[Json]:
+    """Picks the budgets that select any of these pods. An empty selector covers every pod, a missing one none."""
+    selecting = (budget for budget in budgets if budget["spec"].get("selector") is not None)
+    return [budget for budget in selecting if any(selects(budget["spec"]["selector"], pod.labels) for pod in pods)]
 
 
 def unprotected(system: Installation, part: str, node: str) -> list[Finding]:
@@ -17,17 +27,9 @@ def unprotected(system: Installation, part: str, node: str) -> list[Finding]:
     if len(pods) == 1:
         return [rules.SINGLE_REPLICA.found(f"there is only one replica of the {part}, and it was on {node}")]
     there = f"all {len(pods)} pods of the {part} were on {node}"
-    try:
-        listed = system.cluster.list("poddisruptionbudgets", system.namespace)
-    except ApiError:
+    if (listed := try_list(system.cluster, "poddisruptionbudgets", system.namespace)) is None:
         return [rules.ONE_NODE.found(there)]
-    # An empty selector covers every pod, a missing one none.
-    budgets = [
-        one
-        for one in listed
-        if (selector := one["spec"].get("selector")) is not None and any(selects(selector, pod.labels) for pod in pods)
-    ]
-    if not budgets:
+    if not (budgets := covering(listed, pods)):
         others = f" (there are: {', '.join(one['metadata']['name'] for one in listed)})" if listed else ""
         return [rules.NO_BUDGET.found(f"no PodDisruptionBudget selects the {part}{others}, and {there}")]
     allowed = {one["metadata"]["name"]: one.get("status", {}).get("disruptionsAllowed", 0) for one in budgets}

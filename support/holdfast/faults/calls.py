@@ -10,13 +10,12 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.faults.intents import InContainer, Remedy
-from holdfast.faults.processes import Place, container_state
+from holdfast.faults.processes import Place, container_state, execute
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
 from holdfast.kube.rbac import Permission
 
-_COMMAND_S = 10.0  # seconds for one command in the proxy's container; it does its work in milliseconds
 _NOTHING = "none"
 
 # Gives the proxy (control port $1) a plan ($3) for a route ($2) if there is one, and tells what it has planned there.
@@ -86,10 +85,9 @@ class ProxyFault:
 
     def _planned(self, cluster: Cluster, plan: str = "", seconds: str = "") -> str:
         """Sets `plan` if given, and returns the current one."""
-        place, command = self.proxy, self._command(plan, seconds)
-        answer = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
+        answer = execute(cluster, self.proxy, self._command(plan, seconds))
         if answer.code:
-            raise FaultFailed(f"{place} could not be told about {self.target}: {answer.stderr.strip()}")
+            raise FaultFailed(f"{self.proxy} could not be told about {self.target}: {answer.stderr.strip()}")
         return answer.stdout.strip()
 
     def _command(self, plan: str, seconds: str = "") -> list[str]:

@@ -8,11 +8,10 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
-from holdfast.base.waiting import Deadline
 from holdfast.clients.reachability import Outcome, Way, knock, try_targets
 from holdfast.faults.changes import Change, undone
 from holdfast.faults.intents import Remedy
-from holdfast.faults.processes import Place
+from holdfast.faults.processes import Place, execute
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
@@ -22,7 +21,6 @@ from holdfast.kube.selectors import selects
 _KIND = "networkpolicies"
 _CONNECT_S = 2.0  # seconds for one new connection inside the cluster, which takes milliseconds
 _CLOSED_S = 15.0  # seconds until a changed policy holds everywhere; two are promised by the embedded platform
-_COMMAND_S = 10.0  # seconds for a command that ends connections
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,10 +90,9 @@ class PolicyPartition:
         everywhere = equal_to(len(self.places) * len(self.ways))
         seen(lambda _: len(self._closed(cluster)), everywhere, _CLOSED_S, f"{self.target}: every way must be closed")
         for one in self.severing:
-            place = one.place
-            done = cluster.exec(place.namespace, place.pod, one.command, container=place.container, within=_COMMAND_S)
+            done = execute(cluster, one.place, one.command)
             if done.code:
-                raise FaultFailed(f"{place}: connections could not be ended: {done.stderr.strip()}")
+                raise FaultFailed(f"{one.place}: connections could not be ended: {done.stderr.strip()}")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         everywhere = len(self.places) * len(self.ways)
@@ -108,10 +105,8 @@ class PolicyPartition:
             policy.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        def look(_: Deadline) -> list[str]:
-            return self._closed(cluster, try_all=True)
-
-        seen(look, equal_to([]), within, f"{self.target}: every way must be open again")
+        reason = f"{self.target}: every way must be open again"
+        seen(lambda _: self._closed(cluster, try_all=True), equal_to([]), within, reason)
         return f"{_selector(self.who)} is let in again"
 
     def _change(self, body: Json) -> Change:

@@ -6,6 +6,7 @@ from /proc alone: no image needs files or programs for this. Process 1 can be ne
 
 from __future__ import annotations
 
+import shlex
 from collections.abc import Sequence
 from typing import ClassVar
 
@@ -142,7 +143,7 @@ def freeze(which: Sequence[Processes], seconds: float, port: int = 0) -> list[st
         # Twice: what the main process had started before it stopped is found by the second look.
         steps += [f'pids=$(checked "$({name})" {name})', 'stop "$pids"']
         steps += [f'pids=$(checked "$({name})" {name})', 'stop "$pids"', 'alive "$pids"']
-    lines = [_finding(port, which), f"RESUME={_quoted(RESUME)}", "export RESUME"]
+    lines = [_finding(port, which), f"RESUME={shlex.quote(RESUME)}", "export RESUME"]
     # All targets are looked for before the first is touched.
     lines += [f'checked "$({name})" {name} >/dev/null' for name in which]
     return ["sh", "-c", "\n".join([*lines, arm, *steps])]
@@ -182,7 +183,3 @@ def resume() -> list[str]:
 
 def _finding(port: int, which: Sequence[Processes] = ()) -> str:
     return "\n".join([f"port={port:d}", _FIND, *(one.finder for one in which)])
-
-
-def _quoted(text: str) -> str:
-    return "'" + text.replace("'", "'\\''") + "'"

@@ -12,7 +12,6 @@ import base64
 import json
 import re
 import threading
-from collections.abc import Callable
 from typing import Any
 from urllib.parse import quote, quote_plus
 
@@ -40,70 +39,60 @@ _GAP = r"[^\S\r\n]*"
 _QUOTED = r"""(?P<quote>\\?["'])(?:(?!(?P=quote)).)+(?P=quote)"""
 _BARE = r"[^\s\"'&<\\]+"
 
-Replace = Callable[[re.Match[str]], str]
-
-
-def _keep_ends(match: re.Match[str]) -> str:
-    mark = match.group("quote") or ""
-    return f"{match.group('head')}{mark}{MASK}{mark}"
-
-
-def _keep_head(match: re.Match[str]) -> str:
-    return f"{match.group('head')}{MASK}"
-
-
-def _keep_both(match: re.Match[str]) -> str:
-    return f"{match.group('head')}{MASK}{match.group('tail')}"
+# What takes the place of a match: the mask, within what stood around the secret.
+_KEEP_HEAD = rf"\g<head>{MASK}"
+_KEEP_TAIL = rf"\g<head>{MASK}\g<tail>"
+_KEEP_QUOTES = rf"\g<head>\g<quote>{MASK}\g<quote>"
 
 
 def _pattern(text: str, *, everything: bool = False) -> re.Pattern[str]:
     return re.compile(text, re.IGNORECASE | (re.DOTALL if everything else 0))
 
 
-_PATTERNS: tuple[tuple[re.Pattern[str], Replace], ...] = (
+_PATTERNS: tuple[tuple[re.Pattern[str], str], ...] = (
     # -----BEGIN ... PRIVATE KEY----- to its end, also when the line breaks are escaped, also when the end is cut off.
     (
         _pattern(
             r"(?P<head>-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----).*?(?P<tail>-----END [A-Z0-9 ]*PRIVATE KEY-----|\Z)",
             everything=True,
         ),
-        _keep_both,
+        _KEEP_TAIL,
     ),
     # JSON Web Tokens: header and payload are JSON objects, so both begin with eyJ; ServiceAccount tokens are these.
-    (re.compile(r"(?P<head>)eyJ[\w-]{5,}\.eyJ[\w-]{5,}(?:\.[\w-]*)?"), _keep_head),
+    (re.compile(r"(?P<head>)eyJ[\w-]{5,}\.eyJ[\w-]{5,}(?:\.[\w-]*)?"), _KEEP_HEAD),
     # Authorization: Bearer x; also Proxy-Authorization, in headers, JSON and Python's repr of both.
     (
         _pattern(
             r"(?P<head>\bauthorization\\?[\"']?\s*[:=,]\s*\\?[\"']?(?:(?:bearer|basic|token|digest|negotiate)\s+)?)"
             r"[^\s\"'\\,;<]+"
         ),
-        _keep_head,
+        _KEEP_HEAD,
     ),
-    (_pattern(r"(?P<head>\b(?:bearer|basic)\s+)(?=[\w+/=.~-]*[\d=])[\w+/=.~-]{8,}"), _keep_head),
+    (_pattern(r"(?P<head>\b(?:bearer|basic)\s+)(?=[\w+/=.~-]*[\d=])[\w+/=.~-]{8,}"), _KEEP_HEAD),
     # Cookies carry sessions: the whole value of the header goes.
-    (_pattern(r"(?P<head>\b(?:set-)?cookie\\?[\"']?\s*:\s*\\?[\"']?)[^\r\n\"'<]+"), _keep_head),
+    (_pattern(r"(?P<head>\b(?:set-)?cookie\\?[\"']?\s*:\s*\\?[\"']?)[^\r\n\"'<]+"), _KEEP_HEAD),
     # user:password@host in any address.
-    (_pattern(r"(?P<head>\b[a-z][a-z0-9+.-]*://[^\s:/@\"']*:)[^\s/@\"']+(?P<tail>@)"), _keep_both),
+    (_pattern(r"(?P<head>\b[a-z][a-z0-9+.-]*://[^\s:/@\"']*:)[^\s/@\"']+(?P<tail>@)"), _KEEP_TAIL),
     # {"name": "DB_PASSWORD", "value": "x"} and its YAML form, as containers list their environment.
     (
         _pattern(
             rf"(?P<head>{_NAME}\\?[\"']?\s*,?\s*\\?[\"']?value\\?[\"']?{_GAP}:{_GAP}){_HARMLESS}(?:{_QUOTED}|{_BARE})"
         ),
-        _keep_ends,
+        _KEEP_QUOTES,
     ),
     # password=x, "password": "x", password: x, DB_PASSWORD => x.
     (
         _pattern(rf"(?P<head>{_NAME}(?![a-z0-9_])\\?[\"']?{_GAP}(?:=>|:=|[:=]){_GAP}){_HARMLESS}(?:{_QUOTED}|{_BARE})"),
-        _keep_ends,
+        _KEEP_QUOTES,
     ),
     # --password x, requirepass x; SQL: ALTER ROLE x PASSWORD 'y'.
     (
         _pattern(
             rf"(?P<head>(?:(?<![\w-])--[\w-]{{0,40}}?{_NAME}|--pass|\brequirepass|\bmasterauth)\s+)(?:{_QUOTED}|{_BARE})"
         ),
-        _keep_ends,
+        _KEEP_QUOTES,
     ),
-    (_pattern(r"(?P<head>\bpassword\s+)(?P<quote>')(?:[^']|'')*'"), _keep_ends),
+    (_pattern(r"(?P<head>\bpassword\s+)(?P<quote>')(?:[^']|'')*'"), _KEEP_QUOTES),
 )
 
 
@@ -158,8 +147,8 @@ class Redactor:
         if there := [form for form in self._known if form in text]:
             there.sort(key=lambda form: (-len(form), form))  # a secret that contains another one is masked as a whole
             text = re.sub("|".join(map(re.escape, there)), MASK, text)
-        for pattern, replace in _PATTERNS:
-            text = pattern.sub(replace, text)
+        for pattern, replacement in _PATTERNS:
+            text = pattern.sub(replacement, text)
         return text
 
     def redact_bytes(self, body: bytes) -> bytes:

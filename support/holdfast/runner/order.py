@@ -101,12 +101,8 @@ def seed_from(environment: Mapping[str, str] | None = None) -> int:
     return int(text)
 
 
-def narrowed(feature: Any, wanted: Any) -> Any:
+def narrowed(container: Any, wanted: Any) -> Any:
     """The feature with this one scenario only, still inside its rule and outline; the scenario itself is no copy."""
-    return _only(feature, wanted)
-
-
-def _only(container: Any, wanted: Any) -> Any:
     kept = copy.copy(container)
     kept.run_items = [_piece(item, wanted) for item in container.run_items if _holds(item, wanted)]
     return kept
@@ -116,7 +112,7 @@ def _piece(item: Any, wanted: Any) -> Any:
     if item is wanted:
         return item
     if item.type == "rule":
-        return _only(item, wanted)
+        return narrowed(item, wanted)
     outline = copy.copy(item)
     outline._scenarios = [wanted]
     return outline

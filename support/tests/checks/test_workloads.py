@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Broken, Unknown, mismatch
+from holdfast.checks.budgets import covering
 from holdfast.checks.workloads import hung_instance, replacement, rollout
 from holdfast.clients.http import Answer
 from holdfast.scenario.workloads import Pod
@@ -200,9 +201,9 @@ def test_budgets_are_counted_by_the_pods_that_they_cover() -> None:
     def budget(**labels: str) -> dict[str, Any]:
         return {"spec": {"selector": {"matchLabels": labels}}}
 
-    system = system_of(poddisruptionbudgets=[budget(component="django"), budget(component="nginx")])
-    assert replacement._budgets(system, POD) == 1
-    assert replacement._budgets(system_of(), POD) == 0
+    own, everybody, nobody = budget(component="django"), budget(), {"spec": {}}
+    assert covering([own, budget(component="nginx"), everybody, nobody], [POD]) == [own, everybody]
+    assert covering([], [POD]) == []
 
 
 class Leaving:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import secrets
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
@@ -11,7 +10,7 @@ from typing import ClassVar
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown, throughout
-from holdfast.checks.web.logs import WRITTEN_S
+from holdfast.checks.web.logs import WRITTEN_S, parsed
 from holdfast.clients.http import Answer, request_id
 from holdfast.kube import ApiError
 from holdfast.scenario.inspection_results import Answers, Requests
@@ -133,18 +132,8 @@ def _lines_by_id(system: Installation, pod: str, container: str, wanted: frozens
         text = system.cluster.logs(system.namespace, pod, container, since_s=_RECENT_S)
     except ApiError as error:
         raise Unknown(f"the log of {pod} cannot be read: {error}") from error
-    return Counter(one for one in _request_ids(text) if one in wanted)
-
-
-def _request_ids(text: str) -> list[str]:
-    found = []
-    for line in text.splitlines():
-        if '"request_id"' in line:
-            try:
-                found.append(str(json.loads(line).get("request_id")))
-            except ValueError:
-                continue  # a line that was cut, or is not ours
-    return found
+    logged = (str(parsed(line).get("request_id")) for line in text.splitlines() if '"request_id"' in line)
+    return Counter(request for request in logged if request in wanted)  # not a line that was cut, or is not ours
 
 
 def logged_every_request() -> ComplaintMatcher[RequestLogs]:

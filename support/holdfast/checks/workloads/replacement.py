@@ -7,8 +7,8 @@ from dataclasses import dataclass
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.checks.budgets import covering
 from holdfast.faults.pods import PodsEvicted
-from holdfast.kube.selectors import selects
 from holdfast.report.attach import attach_table
 from holdfast.scenario.fault_injection import injector, warm_up
 from holdfast.scenario.incident import let_happen
@@ -222,16 +222,11 @@ def _evict_two(world: World, workload: Workload, *, alongside: bool) -> Eviction
     first, second = pods[0], pods[1]
     fault = PodsEvicted(system.namespace, [first.name, second.name])
     injector(world).once(fault, [first, second], [world.traffic.run], alongside=alongside)
-    refused, budgets = [fault.refused.get(pod.name, "") for pod in pods[:2]], _budgets(system, first)
+    refused = [fault.refused.get(pod.name, "") for pod in pods[:2]]
+    budgets = len(covering(system.cluster.list("poddisruptionbudgets", system.namespace), [first]))
     return Evictions(
         workload.name, first.name, second.name, refused[0], refused[1], budgets, second.name in fault.delayed
     )
-
-
-def _budgets(system: Installation, pod: Pod) -> int:
-    """An empty selector covers every pod, a missing one none."""
-    selectors = [body["spec"].get("selector") for body in system.cluster.list("poddisruptionbudgets", system.namespace)]
-    return sum(one is not None and selects(one, pod.labels) for one in selectors)
 
 
 def _await_recovery(world: World, part: str) -> None:

@@ -6,7 +6,6 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
-from holdfast.base.waiting import Deadline
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.processes import ExecFault, Place
 from holdfast.faults.proof import FaultFailed, seen
@@ -49,10 +48,8 @@ class DatabaseDiverged(ExecFault, NothingToRevert):
         self._ask(cluster, _INSERT)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        def look(_: Deadline) -> str:
-            return self._ask(cluster, _COUNT)
-
-        seen(look, equal_to(str(self.rows)), within, f"{self.place} must have rows of its own")
+        reason = f"{self.place} must have rows of its own"
+        seen(lambda _: self._ask(cluster, _COUNT), equal_to(str(self.rows)), within, reason)
         return f"{self.place} has {self.rows} rows of its own"
 
     def _ask(self, cluster: Cluster, statement: str) -> str:

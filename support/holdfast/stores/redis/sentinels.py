@@ -7,10 +7,10 @@ import re
 from collections import Counter
 from collections.abc import Mapping
 from functools import cached_property
-from ipaddress import ip_address
 from typing import Any, cast
 
 from holdfast.base.errors import Skipped
+from holdfast.base.hosts import is_address
 from holdfast.base.waiting import Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
@@ -146,7 +146,7 @@ class Sentinels(Answering):
         except (RespError, ValueError):  # before Redis 6.2, or forbidden; it would only name a cause
             return []
         hosts = _ANNOUNCED.findall(str(info)) if pairs_of(setting).get("resolve-hostnames") == "no" else []
-        return [host for host in hosts if not _is_address(host)]
+        return [host for host in hosts if not is_address(host)]
 
     def _was_reset(self, pod: Pod) -> bool:
         try:
@@ -163,14 +163,6 @@ class Sentinels(Answering):
             if error.code == "NOPERM":
                 raise
             return False  # CKQUORUM answers with an error when there is no quorum
-
-
-def _is_address(host: str) -> bool:
-    try:
-        ip_address(host)
-    except ValueError:
-        return False
-    return True
 
 
 def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> bool:

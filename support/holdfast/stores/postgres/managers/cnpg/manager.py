@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -12,6 +12,7 @@ from holdfast.kube import Json, control_plane
 from holdfast.scenario.installation import Clients
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres import budgets
+from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.managers.cnpg.switchover import CnpgSwitchover
 from holdfast.stores.postgres.settings import MODE, MODE_CALLED, FailoverSettings, Figure
 from holdfast.stores.store import Store
@@ -87,10 +88,14 @@ def timing_of(settings: Mapping[str, Any], clients: Clients) -> OperatorSettings
     )
 
 
-class CloudNativePG:
-    """See Manager."""
+class CloudNativePG(BySql):
+    """See Manager. It is asked through the API server alone, and the members by SQL.
+
+    Replicas follow the write Service, whichever member is behind it. A stopped member fails its readiness probe.
+    """
 
     repoints_replicas = False
+    keeps_record = True
 
     def __init__(self, database: Store) -> None:
         self._database, self._system = database, database.system
@@ -101,21 +106,6 @@ class CloudNativePG:
         status = self._described().get("status", {})
         named = dict.fromkeys([status.get("currentPrimary", ""), status.get("targetPrimary", "")])
         return ", then ".join(filter(None, named))
-
-    def synchronous(self) -> str | None:
-        return None
-
-    def named_by(self, pod: Pod, within: float) -> tuple[Sequence[str] | None, str]:
-        """Replicas follow the write Service, whichever member is behind it."""
-        del pod, within
-        return None, ""
-
-    def stopped(self) -> Collection[str]:
-        """Such a member fails its readiness probe."""
-        return ()
-
-    def demand_access(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> None:
-        """It is asked through the API server alone."""
 
     def settings(self) -> Mapping[str, Any]:
         told = settings_of(self._described(), self._system.parts.bodies(self._database.name))

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
-from holdfast.base.waiting import Deadline
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.kube.client import Cluster
@@ -57,10 +56,8 @@ class CnpgSwitchover(NothingToRevert):
         if not self.awaited:
             return f"the operator was asked to replace {self.leader} by {self.candidate}"
 
-        def look(_: Deadline) -> str:
-            return self._leader(cluster)
-
-        found = seen(look, equal_to(self.candidate), within, "Another database member must lead")
+        reason = "Another database member must lead"
+        found = seen(lambda _: self._leader(cluster), equal_to(self.candidate), within, reason)
         return f"{found} leads instead of {self.leader}"
 
     def _leader(self, cluster: Cluster) -> str:
