@@ -89,11 +89,6 @@ class Redis(Answering, Store):
         names = [name for name, entry in self.system.profile.entries.items() if entry is self.sentinel]
         return self.system.the(Sentinels, names[0])
 
-    @property
-    def way_host(self) -> str:
-        """The name of its first way in, as the observer resolves it."""
-        return f"{self.entry.way_in}.{self.system.namespace}"
-
     def key(self, name: str) -> str:
         """One of the suite's own."""
         return f"{self.entry.key_prefix}{shards.TAG if self.entry.cluster else ''}{name}"
