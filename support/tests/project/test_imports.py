@@ -44,8 +44,8 @@ _FOR_MANAGERS = "holdfast/plugin/postgres.py"
 _MAY_NAME_STORES = {
     _FOR_MANAGERS: "is public",
     "holdfast/observer/observer.py": "sends RESP queries to the agent",
-    "holdfast/observer/agent/queries.py": "answers them; RESP is a wire protocol, as HTTP and gRPC are",
-    "holdfast/observer/agent/resp.py": "the RESP client",
+    "holdfast/observer/agent/queries.py": "keeps the short names of the queries of earlier releases",
+    "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",
 }
 _IMPURE = {"asyncio", "httpx", "io", "os", "pathlib", "random", "socket", "subprocess", "sys", "threading", "time"}
 _FILE = 400  # lines
