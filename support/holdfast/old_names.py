@@ -91,11 +91,12 @@ class _AliasLoader:
     """Loads a module that has moved, or whose names all have."""
 
     def create_module(self, spec: ModuleSpec) -> ModuleType:
-        return _ModuleWithOldNames(spec.name)
+        return ModuleType(spec.name)
 
     def exec_module(self, module: ModuleType) -> None:
         # Imported now: `inspect` asks every module for attributes, also in the middle of another import.
         today = import_module(module_today(module.__name__))
+        module.__class__ = _ModuleWithOldNames
         if not _is_support(module.__name__):  # those stay stand-ins: some of their names mean something else today
             sys.modules[module.__name__] = today
 
