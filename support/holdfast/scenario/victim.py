@@ -114,9 +114,6 @@ class Victim:
         return f"no step can make sure that {self.name} {refused}; possible is that it {' or '.join(self.fates())}"
 
 
-keep = remember
-
-
 def hits_of_words(world: World, /, **arguments: Any) -> Hits:
     """Describes a step that does what its words mean: a victim with what happens to it, or an action.
 
