@@ -1,4 +1,4 @@
-@needs.database.failover @needs.database.leader
+@needs.database.failover
 Feature: Automatic failover of any database
 
   When the leading database is lost, one of its copies takes over by itself, and
@@ -11,7 +11,7 @@ Feature: Automatic failover of any database
 
   Rule: Data can be saved again soon after the loss of the leader, and nothing confirmed is lost
 
-    @DB-102 @DB-104 @critical @disruptive
+    @DB-102 @DB-104 @critical @disruptive @needs.database.leader
     Scenario Outline: Data can be saved again soon after the leading database <loss>
       When the leading database <loss>
       Then the database accepts new data again within 30 seconds
@@ -23,7 +23,7 @@ Feature: Automatic failover of any database
         | crashes                   |
         | is killed without warning |
 
-    @DB-103 @DB-104 @DB-105 @critical @disruptive @needs.freezing
+    @DB-103 @DB-104 @DB-105 @critical @disruptive @needs.database.leader @needs.freezing
     Scenario: Another database takes over when the leader hangs, and only one leads
       When the leading database freezes for up to 60 seconds
       Then the database accepts new data again within 30 seconds
@@ -41,7 +41,7 @@ Feature: Automatic failover of any database
 
   Rule: A planned change or a lost copy interrupts nobody for more than a few seconds
 
-    @DB-106 @disruptive @needs.database.switchover
+    @DB-106 @disruptive @needs.database.leader @needs.database.switchover
     Scenario: Data can be saved again within five seconds after a planned change of leader
       When the leading database hands over to a copy
       Then the database accepts new data again within 5 seconds
@@ -49,9 +49,30 @@ Feature: Automatic failover of any database
       And the database is complete again within 120 seconds
       And the data that the database has confirmed is still there
 
-    @DB-107 @disruptive @needs.freezing
+    @DB-107 @disruptive @needs.database.leader @needs.freezing
     Scenario: Data can be saved again within ten seconds after a copy hangs
       When the first copy of the database freezes for up to 40 seconds
       Then the database accepts new data again within 10 seconds
+      And the database is complete again within 120 seconds
+      And the data that the database has confirmed is still there
+
+  Rule: Where no database leads, the others carry on when one is lost, and nothing confirmed is lost
+
+    @DB-108 @DB-104 @critical @disruptive @needs.database.no_leader
+    Scenario Outline: Data can be saved again soon after one of several equal databases <loss>
+      When one database <loss>
+      Then the database accepts new data again within 30 seconds
+      And the database is complete again within 120 seconds
+      And the data that the database has confirmed is still there
+
+      Examples: Ways to lose one of them
+        | loss                      |
+        | crashes                   |
+        | is killed without warning |
+
+    @DB-108 @DB-104 @critical @disruptive @needs.database.no_leader @needs.freezing
+    Scenario: Data can be saved again soon after one of several equal databases hangs
+      When one database freezes for up to 60 seconds
+      Then the database accepts new data again within 30 seconds
       And the database is complete again within 120 seconds
       And the data that the database has confirmed is still there

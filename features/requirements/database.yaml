@@ -1,4 +1,4 @@
-# Any database with a leader and copies, whatever its technology: catalogue of promises. They are for the kinds of stores
+# Any database of several members, whatever its technology: catalogue of promises. They are for the kinds of stores
 # that have no folder of features of their own (support/docs/extending.md). The keys are those of postgres.yaml.
 
 requirements:
@@ -55,3 +55,11 @@ requirements:
   evidence: as DB-102
   limit: 10 s
   harm: disruptive
+- id: DB-108
+  capability: Failover
+  title: Where no database leads, data can be saved again within 30 seconds after one of them is killed or hangs.
+  priority: P0
+  evidence: writers inside the cluster
+  limit: 30 s, seen by the writers as a lower and an upper bound
+  harm: disruptive
+  judged_by: [accepts new data again]

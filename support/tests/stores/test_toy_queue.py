@@ -1,0 +1,177 @@
+"""A plugin store with the noun "queue" and no leader, on a real Redis Stream: its history, its drain, its words."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+import yaml
+
+from holdfast.base.errors import Refusal, Skipped
+from holdfast.base.limits import Limits
+from holdfast.base.waiting import Unknown
+from holdfast.scenario.incident import WorkloadIncident
+from holdfast.stores import failover, ledger
+from holdfast.stores.base import BaseStore, ReadPlace
+from holdfast.stores.led import Leadership
+from holdfast.stores.partitions import PartitionedStore
+from holdfast.stores.store import Kind
+from holdfast.verdicts.ledger import StoredRow
+from support.tests.stores.lab import ADDRESSES, NearObserver, free_port, listening
+
+TOYS = Path(__file__).with_name("toys")
+
+
+@pytest.fixture
+def toy(monkeypatch):
+    monkeypatch.syspath_prepend(TOYS)
+    from toy_queue import kind
+
+    return kind
+
+
+@pytest.fixture
+def world(toy, monkeypatch):
+    """A scenario after its fault: 30 messages were written, and a consumer has asked 11 times."""
+    host, port = ADDRESSES[0], free_port()
+    with listening(["redis-server", "--bind", host, "--port", str(port), "--save", ""], host, port):
+        entry = toy.StreamSection.model_validate({"statefulset": "jobs", "port": port})
+        system = SimpleNamespace(profile=SimpleNamespace(entry=lambda _: entry), observer=NearObserver(), run="run")
+        system.parts = SimpleNamespace(ready_pods=lambda _: [SimpleNamespace(name="jobs-0", ip=host)])
+        store = toy.Stream(system, "queue")
+        system.store = {"queue": store}.get
+        traffic = store.write()
+        written = [traffic.run.attempt("producer") for _ in range(30)]
+        for _ in range(11):
+            traffic.run.attempt("consumer")
+        traffic.run.marks = {"before": written[14].end}
+        made = SimpleNamespace(installation=system, suite=SimpleNamespace(limits=Limits()), traffic=traffic)
+        made.eventually = lambda look, *_: look(None)
+        made.incident = store.incident(made)
+        made.incident.injection = SimpleNamespace(before="before", after="", ended="", fault=SimpleNamespace(seconds=0))
+        monkeypatch.setattr(WorkloadIncident, "stop_all", lambda _: None)
+        monkeypatch.setattr(ledger, "NEEDED", 15)
+        monkeypatch.setattr(ledger.judge, "__defaults__", (ledger.EXACTLY_ONCE, 15, 15))
+        yield made
+
+
+def rewrite(world, change):
+    """Changes the list of messages that no consumer has been delivered."""
+    stream = world.traffic.ledger
+    with world.installation.store("queue").server() as server:
+        waiting = server.xrange(stream, f"({server.xinfo_groups(stream)[0]['last-delivered-id']}")
+        server.xdel(stream, *(entry_id for entry_id, _ in waiting))
+        for _, fields in change(waiting):
+            server.xadd(stream, fields)
+
+
+def test_a_redelivery_is_kept_and_the_drain_is_read_once(world):
+    assert ledger.confirmed_data(world, "queue").found == []
+    assert ledger.confirmed_data(world, "queue").found == []
+    read = ledger.read_everywhere(world.incident, "queue")
+    assert read.verdicts[0].duplicates == ["producer-000000", "producer-000010"]
+    assert ledger.keeps_what_was_confirmed(world.incident, "queue").complaints(read), "it is not exactly once"
+
+
+def test_a_reversed_queue_is_broken(world):
+    rewrite(world, reversed)
+    (complaint,) = ledger.confirmed_data(world, "queue").found
+    assert complaint.startswith("the queue: 18 confirmed writes are out of order")
+
+
+def test_a_lost_message_is_broken(world):
+    rewrite(world, lambda waiting: waiting[1:])
+    assert ledger.confirmed_data(world, "queue").found[0] == "confirmed writes missing after the failure: 1"
+
+
+def test_a_drain_that_broke_off_is_unknown_and_not_tried_again(world, monkeypatch):
+    store = world.installation.store("queue")
+    (whole,) = store.read_places(world.traffic)
+
+    def half():
+        yield next(whole.read())
+        raise Unknown("the connection was closed")
+
+    monkeypatch.setattr(store, "read_places", lambda _: [ReadPlace(whole.name, half, drains=True)])
+    for reason in ("the connection was closed", "draining the queue broke off"):
+        with pytest.raises(Unknown, match=reason):
+            ledger.confirmed_data(world, "queue")
+
+
+def test_a_fault_that_needs_a_leader_is_skipped(world):
+    with pytest.raises(Skipped, match="the queue has no leader"):
+        failover.begin(world, "queue")
+
+
+def test_partitions_are_one_place_with_an_order_each():
+    place = ReadPlace.of_partitions("log", {name: lambda: [StoredRow("a", 0, "x")] for name in ("p0", "p1")})
+    assert [row.partition for row in place.read()] == ["p0", "p1"]
+
+
+def test_faults_aim_at_the_first_partition_and_guards_at_the_leaders_of_all():
+    pods = [SimpleNamespace(name=f"log-{number}") for number in range(3)]
+
+    class Log(PartitionedStore):
+        risks = write = None
+
+        def leaderships(self, deadline):
+            return {"p0": Leadership("", [], 2, [], pods[0], 4), "p1": Leadership("", [], 2, ["behind"], pods[1], 7)}
+
+    log = Log(SimpleNamespace(profile=SimpleNamespace(entry=lambda _: SimpleNamespace(noun="log"))), "log")
+    incident = log.incident(SimpleNamespace(traffic=None))
+    assert (incident.leader, incident.partition, incident.term) == (pods[0], "p0", 4)
+    assert log.unsettled(None) == ["p1: behind"]
+    assert [log.has_primary_among([pod]) for pod in pods] == [True, True, False]
+
+
+@pytest.mark.parametrize(
+    ("section", "store", "remedy"),
+    [
+        ({"noun": "message queue"}, {}, "one word"),
+        ({"noun": "web"}, {}, "no key of a profile"),
+        ({"has_leader": True}, {}, "derive Other from Store"),
+        ({}, {"read_places": BaseStore.read_places}, "`stored` or `read_places`"),
+    ],
+)
+def test_a_kind_whose_parts_do_not_fit_is_refused(toy, section, store, remedy):
+    with pytest.raises(Refusal, match=remedy):
+        Kind("Other", type("Other", (toy.StreamSection,), section), type("Other", (toy.Stream,), store))
+
+
+FEATURE = """Feature: Jobs
+  @disruptive @needs.queue.no_leader
+  Scenario: No job is lost
+    Given data is being saved in the queue all the time
+    When one queue server crashes
+    Then the queue accepts new data again within 30 seconds
+    And the queue is complete again within 120 seconds
+    And the data that the queue has confirmed is still there
+
+  @disruptive @needs.queue.leader
+  Scenario: One leads
+    Given data is being saved in the queue all the time
+    When the leading queue server freezes for up to 60 seconds
+    Then another queue server leads
+    And there was never more than one leading queue server
+"""
+
+
+def test_a_new_noun_has_its_sentences_and_tags_and_is_refused_without_a_feature(tmp_path):
+    profile = {"promises": ["queue"], "cluster": {"namespace": "jobs"}, "stream": {"jobs": {"statefulset": "jobs"}}}
+    (tmp_path / "holdfast.yaml").write_text(yaml.safe_dump(profile | {"observer": {"image": "holdfast/observer:1"}}))
+    own = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
+    env = own | {"PYTHONPATH": str(TOYS), "KUBECONFIG": str(tmp_path / "none")}
+
+    def dry_run():
+        words = [Path(sys.executable).with_name("holdfast"), "test", "--dry-run"]
+        return subprocess.run(words, cwd=tmp_path, env=env, capture_output=True, text=True, check=False)
+
+    refused = dry_run()
+    assert refused.returncode != 0
+    assert "there is no feature for a queue" in refused.stdout + refused.stderr
+    (tmp_path / "features/queue").mkdir(parents=True)
+    (tmp_path / "features/queue/jobs.feature").write_text(FEATURE)
+    accepted = dry_run()
+    assert accepted.returncode == 0, accepted.stdout + accepted.stderr

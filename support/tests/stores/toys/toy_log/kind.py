@@ -1,0 +1,81 @@
+"""The kind `peers`. It knows of no leader, and every member confirms writes."""
+
+import base64
+
+from holdfast.base.waiting import Unknown
+from holdfast.observer.plan import ProbePlan, StoreProbe
+from holdfast.profiles.stores import StoreSection
+from holdfast.scenario.traffic import LONGEST_S, Writers, new_ledger
+from holdfast.stores.base import BaseStore
+from holdfast.stores.store import Kind
+from holdfast.verdicts.checkers import AtLeastOnce, Converged, Unique
+from holdfast.verdicts.ledger import row_of_note
+from holdfast.verdicts.order import InOrder
+from toy_log.probe import encoded
+
+
+class PeersSection(StoreSection):
+    """An etcd cluster, used as a log."""
+
+    by_pod, has_leader = True, False
+
+    port: int = 2379
+    """the client port of every member"""
+    service: str
+    """the headless Service"""
+    reversed: bool = False
+    """whether members list the newest entry first, which breaks the promise of order"""
+    unique: bool = False
+    """whether it promises that nothing is delivered twice, which its consumer breaks"""
+
+
+class Peers(BaseStore):
+    @property
+    def checkers(self):
+        return [AtLeastOnce(), InOrder(), Converged(), *([Unique()] if self.entry.unique else [])]
+
+    def unsettled(self, deadline):
+        silent = []
+        for pod in self.holders():
+            try:
+                self._ask(pod, "kv/range", key=encoded("/holdfast/"))
+            except Unknown as error:
+                silent.append(str(error))
+        return silent
+
+    def risks(self, deadline):
+        return self.not_persistent()
+
+    def write(self):
+        """A writer on each member. Downtime is judged by that of the last one, which `member_to_lose` spares."""
+        ledger, pods = new_ledger(self.system), sorted(self.ready_pods(), key=lambda pod: pod.name, reverse=True)
+        lease = self._ask(pods[0], "lease/grant", TTL=3600)["ID"]
+        self.system.clean_up("remove the log", lambda: self._ask(pods[0], "lease/revoke", ID=lease))
+
+        def probe(name, pod, rate, *, consumes=False):
+            member = f"{pod.name}.{self.entry.service}.{self.system.namespace}"
+            settings = {"member": member, "port": self.entry.port, "prefix": f"/holdfast/{ledger}/", "lease": lease}
+            return StoreProbe("toy_log.probe", name, rate, ledger, settings | {"consumes": consumes})
+
+        writers = [probe(f"to-{pod.name}", pod, 5 if number else 20) for number, pod in enumerate(pods)]
+        run = self.system.observer.start(ProbePlan([*writers, probe("reader", pods[0], 1, consumes=True)], LONGEST_S))
+        first, *others = (writer.name for writer in writers)
+        return Writers(run, ledger, first, members=self, more_writers=others, consumers=["reader"], most=0)
+
+    def stored(self, pod, traffic):
+        prefix = f"/holdfast/{traffic.ledger}/"
+        order = {"sort_target": "MOD", "sort_order": "DESCEND" if self.entry.reversed else "ASCEND"}
+        answer = self._ask(pod, "kv/range", key=encoded(prefix), range_end=encoded(f"{prefix}~"), **order)
+        for entry in answer.get("kvs", []):
+            *_, client, seq = base64.b64decode(entry["key"]).decode().split("/")
+            yield row_of_note(traffic.ledger, client, int(seq), base64.b64decode(entry["value"]).decode())
+
+    def _ask(self, pod, path, **body):
+        url = f"http://{pod.ip}:{self.entry.port}/v3/{path}"
+        answer = self.system.observer.ask_http(url, method="POST", json=body, within=5.0)
+        if answer.status != 200:
+            raise Unknown(f"{pod.name} does not answer: {answer.error or answer.text.strip()}")
+        return answer.json()
+
+
+KIND = Kind("etcd as a log", PeersSection, Peers)

@@ -1,0 +1,1 @@
+"""A Redis Stream as a queue with a consumer group."""

@@ -1,0 +1,56 @@
+"""The kind `stream`, which features call a queue. It asks its server directly, so it runs in no cluster."""
+
+from redis import Redis
+
+from holdfast.observer.agent.ledger_ids import read_note
+from holdfast.observer.plan import ProbePlan, StoreProbe
+from holdfast.profiles.stores import StoreSection
+from holdfast.scenario.traffic import LONGEST_S, Writers, new_ledger
+from holdfast.stores.base import BaseStore, ReadPlace
+from holdfast.stores.store import Kind
+from holdfast.verdicts.checkers import AtLeastOnce
+from holdfast.verdicts.ledger import StoredRow
+from holdfast.verdicts.order import InOrder
+
+
+class StreamSection(StoreSection):
+    """A Redis with one stream."""
+
+    noun, has_leader = "queue", False
+
+
+class Stream(BaseStore):
+    checkers = (AtLeastOnce(final_acks=True), InOrder())
+
+    def server(self):
+        return Redis(host=self.member_to_lose().ip, port=self.entry.port, decode_responses=True, protocol=2)
+
+    def unsettled(self, deadline):
+        with self.server() as server:
+            return [] if server.ping() else ["it does not answer"]
+
+    def risks(self, deadline):
+        return []
+
+    def write(self):
+        ledger, settings = new_ledger(self.system), {"host": self.member_to_lose().ip, "port": self.entry.port}
+        with self.server() as server:
+            server.xgroup_create(ledger, "group", "0", mkstream=True)
+        probes = [StoreProbe("toy_queue.probe", name, 20, ledger, settings) for name in ("producer", "consumer")]
+        run = self.system.observer.start(ProbePlan(probes, LONGEST_S))
+        return Writers(run, ledger, "producer", consumers=["consumer"])
+
+    def read_places(self, traffic):
+        def drain():
+            with self.server() as server:
+                for start in ("0", ">"):  # what was delivered and not acknowledged, then what was never delivered
+                    for _, entries in server.xreadgroup("group", "me", {traffic.ledger: start}):
+                        for entry_id, fields in entries:
+                            server.xack(traffic.ledger, "group", entry_id)
+                            note = read_note(fields["note"])
+                            yield StoredRow(note.client, note.seq, note.checksum)
+
+        return [ReadPlace("the queue", drain, drains=True)]
+
+
+KIND = Kind("Redis Streams", StreamSection, Stream, requires=("redis",))
