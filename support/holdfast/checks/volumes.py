@@ -19,7 +19,7 @@ from holdfast.scenario import workloads
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.mounts import mount_point
 from holdfast.scenario.workloads import Pod, read_pod
-from holdfast.stores.store import store_of
+from holdfast.stores.base import any_store_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,7 +128,7 @@ def _lost(system: Installation, claims: Mapping[str, Json]) -> list[str]:
     going = [name for name, body in claims.items() if name in names and "deletionTimestamp" in body["metadata"]]
     return [
         *few,
-        *store_of(system, DATABASE).not_persistent(),
+        *any_store_of(system, DATABASE).not_persistent(),
         *shared,
         *(f"claim {name} is being removed" for name in going),
     ]

@@ -38,8 +38,8 @@ _DELETING = {
 }
 _FORETOLD = {
     Stops.FAULTS: "The {} would not come back by itself",
-    Stops.PRIMARY: "Confirmed data could be lost with the leader of the {}",
-    Stops.PARTITION: "Confirmed data would be lost if the leader of the {} were cut off from the others",
+    Stops.PRIMARY: "Confirmed data could be lost with {1} of the {0}",
+    Stops.PARTITION: "Confirmed data would be lost if {1} of the {0} were cut off from the others",
     Stops.OUTAGE: "The {} would lose its data if all of it were stopped",
 }
 
@@ -73,7 +73,8 @@ def refusal(world: World, store: Workload, found: Sequence[Finding], spared: str
     """
     stop, seen = found[0].rule.stops, "; ".join(found)
     remedy = " ".join([*fixes(found), *([] if stop is Stops.FAULTS else [_CONSENT])])
-    foretold = _FORETOLD[stop].format(store.name)
+    leaderless = isinstance(store.entry, StoreSection) and not store.entry.has_leader
+    foretold = _FORETOLD[stop].format(store.name, "a member" if leaderless else "the leader")
     own = any(promise in (world.tags or ()) for one in found for promise in one.promises)
     if own and stop in (Stops.PARTITION, Stops.OUTAGE):
         return Broken(f"{foretold}, so {spared}.\nSeen:      {seen}\nRemedy:    {remedy}")

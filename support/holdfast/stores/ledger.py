@@ -106,6 +106,8 @@ def _kept(traffic: Traffic, place: ReadPlace) -> ReadPlace:
         except Broken as unread:  # the store is complete again, so the trouble may be ours
             raise Unknown(str(unread)) from unread
         return replace(place, read=lambda: rows)
+    if traffic.abandoned and traffic.consumers:
+        raise Unknown(f"the observer was lost, so it is not known what its consumers have taken from {place.name}")
     if place.name not in traffic.drained:
         traffic.drained[place.name] = None
         traffic.drained[place.name] = list(place.read())

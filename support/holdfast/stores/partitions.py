@@ -32,13 +32,14 @@ class PartitionedStore(Store):
         each = self.leaderships(deadline)
         if not each:
             return Leadership("no partition", [f"the {self.name} reports no partition"], 0, [])
-        first = next(iter(each))
+        first, silences = next(iter(each)), [state.silent for state in each.values() if state.silent is not None]
         return replace(
             each[first],
             seen="; ".join(f"{partition}: {state}" for partition, state in each.items()),
             disputes=[f"{partition}: {text}" for partition, state in each.items() for text in state.disputes],
             gaps=[f"{partition}: {text}" for partition, state in each.items() for text in state.gaps],
             partition=first,
+            silent=sorted({name for names in silences for name in names}) if len(silences) == len(each) else None,
         )
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:

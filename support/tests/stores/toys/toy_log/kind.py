@@ -8,7 +8,7 @@ from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.traffic import LONGEST_S, Writers, new_ledger
 from holdfast.stores.base import BaseStore
 from holdfast.stores.store import Kind
-from holdfast.verdicts.checkers import AtLeastOnce, Converged, Unique
+from holdfast.verdicts.checkers import AtLeastOnce, Converged
 from holdfast.verdicts.ledger import row_of_note
 from holdfast.verdicts.order import InOrder
 from toy_log.probe import encoded
@@ -25,14 +25,12 @@ class PeersSection(StoreSection):
     """the headless Service"""
     reversed: bool = False
     """whether members list the newest entry first, which breaks the promise of order"""
-    unique: bool = False
-    """whether it promises that nothing is delivered twice, which its consumer breaks"""
 
 
 class Peers(BaseStore):
     @property
     def checkers(self):
-        return [AtLeastOnce(), InOrder(), Converged(), *([Unique()] if self.entry.unique else [])]
+        return [AtLeastOnce(), InOrder(), Converged()]
 
     def unsettled(self, deadline):
         silent = []
