@@ -23,9 +23,9 @@ from holdfast.profiles import Profile
 from holdfast.runner import profile_trial
 from holdfast.runner.profile_check import Checked
 from holdfast.runner.profile_trial import observer_for, tried
+from holdfast.stores.led import LedStore
 from support.tests.checks.web.test_any_website import SPACE, Home
 from support.tests.checks.web.test_pages import pages
-from support.tests.controls.control import fake
 from support.tests.fakes.certificates import served
 from support.tests.fakes.kubelet_fake import api_before, real_agent
 from support.tests.fakes.nodes_fake import Nodes
@@ -101,8 +101,8 @@ def test_who_comes_too_late_is_counted_and_not_called_well(observer: Observer, m
 
 def store(monkeypatch: pytest.MonkeyPatch, try_out: Any, *risks: str) -> None:
     found = as_findings(risks, rules.UNSAFE_SETTING, "PG-104")
-    made = fake(try_out=try_out, leading=lambda: "orders-0", findings=lambda _: found)
-    monkeypatch.setattr(profile_trial, "store_of", lambda *_: made)
+    made = mock.Mock(LedStore, try_out=try_out, leading=lambda: "orders-0", findings=lambda _: found)
+    monkeypatch.setattr(profile_trial, "any_store_of", lambda *_: made)
 
 
 @pytest.mark.parametrize("risks", [(), ("fsync is off",)])

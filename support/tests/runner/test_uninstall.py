@@ -392,6 +392,6 @@ def test_no_table_is_dropped_under_a_harmless_run_of_an_earlier_release(
     team(api, "shop")
     earlier(api, "shop")
     api.probing = 1
-    monkeypatch.setattr(data, "store_of", lambda *_: pytest.fail("the store was asked"))
+    monkeypatch.setattr(data, "any_store_of", lambda *_: pytest.fail("the store was asked"))
     stores = {"promises": ["redis"], "cluster": {"namespace": "shop"}, "redis": {"cache": {"statefulset": "cache"}}}
     assert "table and keys, if there are any, because a run of an" in run(api, Profile.model_validate(stores))[1]

@@ -2,15 +2,21 @@
 
 import base64
 
-from holdfast.base.waiting import Unknown
-from holdfast.observer.plan import ProbePlan, StoreProbe
-from holdfast.profiles.stores import StoreSection
-from holdfast.scenario.traffic import LONGEST_S, Writers, new_ledger
-from holdfast.stores.base import BaseStore
-from holdfast.stores.store import Kind
-from holdfast.verdicts.checkers import AtLeastOnce, Converged
-from holdfast.verdicts.ledger import row_of_note
-from holdfast.verdicts.order import InOrder
+from holdfast.plugin.store import (
+    LONGEST_S,
+    AtLeastOnce,
+    BaseStore,
+    Converged,
+    InOrder,
+    Kind,
+    ProbePlan,
+    StoreProbe,
+    StoreSection,
+    Unknown,
+    Writers,
+    new_ledger,
+    row_of_note,
+)
 from toy_log.probe import encoded
 
 

@@ -3,9 +3,7 @@
 import base64
 import json
 
-from holdfast.observer.agent.probes import LedgerProbe
-from holdfast.observer.agent.result import Consumed, Result
-from holdfast.observer.agent.web import exchange
+from holdfast.plugin.probe import Consumed, LedgerProbe, Result, exchange
 
 _NEWEST = 20  # entries that the consumer fetches each time, most of them again
 

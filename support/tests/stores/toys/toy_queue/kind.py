@@ -2,15 +2,21 @@
 
 from redis import Redis
 
-from holdfast.observer.agent.ledger_ids import read_note
-from holdfast.observer.plan import ProbePlan, StoreProbe
-from holdfast.profiles.stores import StoreSection
-from holdfast.scenario.traffic import LONGEST_S, Writers, new_ledger
-from holdfast.stores.base import BaseStore, ReadPlace
-from holdfast.stores.store import Kind
-from holdfast.verdicts.checkers import AtLeastOnce
-from holdfast.verdicts.ledger import StoredRow
-from holdfast.verdicts.order import InOrder
+from holdfast.plugin.probe import read_note
+from holdfast.plugin.store import (
+    LONGEST_S,
+    AtLeastOnce,
+    BaseStore,
+    InOrder,
+    Kind,
+    ProbePlan,
+    ReadPlace,
+    StoredRow,
+    StoreProbe,
+    StoreSection,
+    Writers,
+    new_ledger,
+)
 
 
 class StreamSection(StoreSection):

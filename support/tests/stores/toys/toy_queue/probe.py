@@ -2,8 +2,7 @@
 
 from redis.asyncio import Redis
 
-from holdfast.observer.agent.probes import LedgerProbe
-from holdfast.observer.agent.result import Consumed, Result
+from holdfast.plugin.probe import Consumed, LedgerProbe, Result
 
 
 def position_of(entry_id):
