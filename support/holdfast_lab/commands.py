@@ -71,7 +71,7 @@ def run_kubectl(options: Namespace) -> int:
 
 
 def own_platform() -> LabProvider:
-    """The platform that `up` and `down` work on, whatever the other commands are pointed at."""
+    """Returns the platform that `up` and `down` work on, whatever the other commands are pointed at."""
     wanted = choice.wanted_platform()
     if wanted == EXISTING:
         raise Refusal(
@@ -85,9 +85,9 @@ def own_platform() -> LabProvider:
 
 
 def elsewhere(platform: LabProvider) -> str:
-    """Where other commands go if not to the cluster of this platform, and how to choose that; empty if they do.
+    """Says where other commands go, unless they go to this platform's cluster, and how to choose that one.
 
-    Also before that cluster is made; what would be refused now may then still come to be.
+    Before that cluster is made, a refusal is not reported: making the cluster may remove its cause.
     """
     try:
         where = choice.chosen(made=True)

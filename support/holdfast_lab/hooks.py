@@ -56,8 +56,9 @@ class LabHooks(RunHooks):
 def _folders(arguments: Sequence[str]) -> set[str]:
     """The folders of the features of which behave will choose scenarios with these arguments."""
     config = selection.settings_of(arguments)
-    found = [*features_of(), *selection.named_features(arguments)]
-    return {rerun.OWN if is_own(file) else system_of(str(file)) for file, one in found if chosen_tags([one], config)}
+    features = [*features_of(), *selection.named_features(arguments)]
+    chosen = (file for file, feature in features if chosen_tags([feature], config))
+    return {rerun.OWN if is_own(file) else system_of(str(file)) for file in chosen}
 
 
 def _profiles(where: choice.Choice) -> Mapping[str, Profile]:
@@ -69,16 +70,17 @@ def _profiles(where: choice.Choice) -> Mapping[str, Profile]:
 
 def _needed(where: choice.Choice, folders: Set[str]) -> list[systems.ExampleSystem]:
     """The reference systems and set-ups that promise one of these folders of features."""
-    promising = {name: one for name, one in _profiles(where).items() if folders & {*one.promises, rerun.OWN}}
-    named = [word for name, one in promising.items() for word in (name, *one.promises)]
-    namespaces = {one.cluster.namespace for one in promising.values()}
-    if namespaces - {one.namespace for one in systems.among(named)}:
+    profiles = _profiles(where).items()
+    promising = {name: profile for name, profile in profiles if folders & {*profile.promises, rerun.OWN}}
+    named = [word for name, profile in promising.items() for word in (name, *profile.promises)]
+    namespaces = {profile.cluster.namespace for profile in promising.values()}
+    if namespaces - {system.namespace for system in systems.among(named)}:
         with suppress(Refusal, ApiError):  # a set-up that a user's profile describes must not be put to sleep
             named += [name for name, home in systems.delivered(where.connect()).items() if home in namespaces]
     return systems.among(named)
 
 
 def _install_renderer() -> None:
-    """What fails here is tried again, and told, when the report is built."""
+    """Installs the report's renderer early. A failure is tried again, and reported, when the report is built."""
     with suppress(Refusal):
         report.install()

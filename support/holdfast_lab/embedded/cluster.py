@@ -34,18 +34,18 @@ _IMPORTS = 3
 class EmbeddedCluster:
     """The cluster on the nodes. Every method can be called again after an interruption."""
 
-    machines: NodeContainers
+    containers: NodeContainers
 
     @property
     def first(self) -> EmbeddedNode:
-        return self.machines.nodes[0]
+        return self.containers.nodes[0]
 
     def kubectl(self, *args: str, stdin: str | None = None, within: float = SOON, check: bool = True) -> str:
         """Run kubectl on this host with the cluster's kubeconfig."""
-        command = ["kubectl", "--kubeconfig", str(self.machines.folders.kubeconfig), *args]
+        command = ["kubectl", "--kubeconfig", str(self.containers.folders.kubeconfig), *args]
         done = subprocess.run(
             command,
-            executable=self.machines.bin / "kubectl",
+            executable=self.containers.bin / "kubectl",
             input=stdin,
             capture_output=True,
             text=True,
@@ -57,28 +57,28 @@ class EmbeddedCluster:
         return done.stdout
 
     def _in(self, node: EmbeddedNode, *command: str, within: float | None = SOON) -> str:
-        return self.machines.podman.exec(node.name, command, within=within and patiently(within))
+        return self.containers.podman.exec(node.name, command, within=within and patiently(within))
 
     def _write(self, node: EmbeddedNode, name: str, text: str) -> None:
         """Write a file below the node's /etc/kubernetes, which is a folder of ours."""
-        path = self.machines.folders.node(node) / "kubernetes" / name
+        path = self.containers.folders.node(node) / "kubernetes" / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
         path.chmod(0o600)
 
     def _joined(self, node: EmbeddedNode) -> bool:
-        return (self.machines.folders.node(node) / "kubernetes" / "kubelet.conf").exists()
+        return (self.containers.folders.node(node) / "kubernetes" / "kubelet.conf").exists()
 
     def load(self, archives: Sequence[ImageArchive]) -> list[str]:
         """Import archives into the nodes that lack them; returns the names of nodes that took one."""
-        with ThreadPoolExecutor(max_workers=len(self.machines.nodes)) as pool:
-            took = pool.map(lambda node: self._load(node, archives), self.machines.nodes)
+        with ThreadPoolExecutor(max_workers=len(self.containers.nodes)) as pool:
+            took = pool.map(lambda node: self._load(node, archives), self.containers.nodes)
         return [name for name in took if name]
 
     def _load(self, node: EmbeddedNode, archives: Sequence[ImageArchive]) -> str:
         took = ""
         for archive in archives:
-            mark = self.machines.folders.node(node) / "containerd" / seed.mark(archive)
+            mark = self.containers.folders.node(node) / "containerd" / seed.mark(archive)
             if not mark.exists():
                 self._wait_for_containerd(node)
                 for other in seed.outdated_by(archive, mark.parent):
@@ -90,7 +90,7 @@ class EmbeddedCluster:
 
     def _import(self, node: EmbeddedNode, archive: ImageArchive) -> None:
         """containerd may collect a layer of a replaced image that this one was about to use: then all are sent."""
-        thin = thin_archive.for_store(archive.path, self.machines.folders.node(node) / "containerd")
+        thin = thin_archive.for_store(archive.path, self.containers.folders.node(node) / "containerd")
         for attempt in range(1, _IMPORTS + 1):
             try:
                 with thin if attempt == 1 else nullcontext(archive.path.name) as name:
@@ -107,11 +107,11 @@ class EmbeddedCluster:
 
     def _wait_for_containerd(self, node: EmbeddedNode) -> None:
         deadline = time.monotonic() + patiently(SOON)
-        while self.machines.podman("exec", node.name, "ctr", "version", check=False) == "":
+        while self.containers.podman("exec", node.name, "ctr", "version", check=False) == "":
             if time.monotonic() > deadline:
                 raise Refusal(
                     f"containerd does not answer on {node.name}.",
-                    f"Look at {self.machines.folders.node(node) / 'log'}, then run `holdfast up` again.",
+                    f"Look at {self.containers.folders.node(node) / 'log'}, then run `holdfast up` again.",
                     ExitCode.PLATFORM_FAILED,
                 )
             SYSTEM_CLOCK.sleep(0.1)  # seconds; containerd needs about one to start
@@ -122,24 +122,24 @@ class EmbeddedCluster:
             settings = list(
                 yaml.safe_load_all(kubeadm.init_settings(self.first, self._token(), route.kubernetes, route.etcd))
             )
-            settings[-1] = kubeadm.kubelet_settings(len(self.machines.nodes))
+            settings[-1] = kubeadm.kubelet_settings(len(self.containers.nodes))
             self._write(self.first, "init.yaml", yaml.safe_dump_all(settings))
             patches = yaml.safe_load((HERE / "node" / "patches.yaml").read_text())
-            patches["kubeletconfiguration+strategic.yaml"] = kubeadm.kubelet_patch(len(self.machines.nodes))
+            patches["kubeletconfiguration+strategic.yaml"] = kubeadm.kubelet_patch(len(self.containers.nodes))
             for name, patch in patches.items():
                 self._write(self.first, f"patches/{name}", yaml.safe_dump(patch))
             self._wait_for_containerd(self.first)
             flags = ["--ignore-preflight-errors=all", "--skip-phases=preflight,addon/kube-proxy,addon/coredns"]
             self._in(self.first, "kubeadm", "init", "--config", "/etc/kubernetes/init.yaml", *flags, within=3 * SOON)
-        kubeconfig = self.machines.folders.kubeconfig
-        admin = self.machines.folders.node(self.first) / "kubernetes" / "admin.conf"
+        kubeconfig = self.containers.folders.kubeconfig
+        admin = self.containers.folders.node(self.first) / "kubernetes" / "admin.conf"
         kubeconfig.write_text(admin.read_text().replace("kubernetes-admin@holdfast", "holdfast"))
         kubeconfig.chmod(0o600)
         self._proxy(self.first)
 
     def _token(self) -> str:
         """The bootstrap token, made once per cluster and kept beside the kubeconfig."""
-        path = self.machines.folders.state / "bootstrap-token"
+        path = self.containers.folders.state / "bootstrap-token"
         if not path.exists():
             path.write_text(f"{secrets.token_hex(3)}.{secrets.token_hex(8)}")  # kubeadm's format
             path.chmod(0o600)
@@ -151,7 +151,7 @@ class EmbeddedCluster:
 
     def join(self) -> None:
         """Add the other nodes, all at once."""
-        others = [node for node in self.machines.nodes[1:] if not self._joined(node)]
+        others = [node for node in self.containers.nodes[1:] if not self._joined(node)]
         if others:
             key = self._in(
                 self.first, "sh", "-c",
@@ -169,7 +169,7 @@ class EmbeddedCluster:
 
     def label_zones(self) -> None:
         """Puts each node into a zone of its own, as a cloud provider would; once all are registered."""
-        for node in self.machines.nodes:
+        for node in self.containers.nodes:
             self.kubectl("label", "--overwrite", "node", node.name, f"topology.kubernetes.io/zone={node.zone}")
 
     def grant(self) -> None:
@@ -210,7 +210,7 @@ class EmbeddedCluster:
             if time.monotonic() > deadline:
                 raise Refusal(
                     f"The API server did not answer within {within:.0f} s.",
-                    f"Look at {self.machines.folders.node(self.first) / 'log' / 'pods'}, then run `holdfast up` again.",
+                    f"Look at {self.containers.folders.node(self.first) / 'log/pods'}, then run `holdfast up` again.",
                     ExitCode.PLATFORM_FAILED,
                 )
             SYSTEM_CLOCK.sleep(0.2)  # poll interval
@@ -242,4 +242,4 @@ class EmbeddedCluster:
             )
         except (CommandFailed, subprocess.TimeoutExpired):
             return ["the API server"]
-        return readiness.missing(json.loads(listed)["items"], [node.name for node in self.machines.nodes], since)
+        return readiness.missing(json.loads(listed)["items"], [node.name for node in self.containers.nodes], since)

@@ -11,32 +11,32 @@ from holdfast_lab.embedded.nodes import NodeContainers
 
 @dataclass(frozen=True)
 class PodmanEngine:
-    machines: NodeContainers
+    containers: NodeContainers
     platform: str = "embedded"
 
     def _nodes(self, names: Sequence[str]) -> list[EmbeddedNode]:
-        return [node for node in self.machines.nodes if node.name in names]
+        return [node for node in self.containers.nodes if node.name in names]
 
     def names(self) -> Sequence[str]:
-        return [node.name for node in self.machines.nodes]
+        return [node.name for node in self.containers.nodes]
 
     def running(self) -> Collection[str]:
-        return [node.name for node in self.machines.running()]
+        return [node.name for node in self.containers.running()]
 
     def frozen(self) -> Collection[str]:
-        return [container.name for container in self.machines.podman.containers() if container.state == "paused"]
+        return [container.name for container in self.containers.podman.containers() if container.state == "paused"]
 
     def kill(self, names: Sequence[str]) -> None:
-        self.machines.kill(self._nodes(names))
+        self.containers.kill(self._nodes(names))
 
     def start(self, names: Sequence[str]) -> None:
-        self.machines.start(self._nodes(names))
+        self.containers.start(self._nodes(names))
 
     def pause(self, name: str) -> None:
-        self.machines.podman("pause", name)
+        self.containers.podman("pause", name)
 
     def unpause(self, name: str) -> None:
-        self.machines.podman("unpause", name, check=False)
+        self.containers.podman("unpause", name, check=False)
 
     def execute(self, name: str, script: str, *, detached: bool = False) -> str:
-        return self.machines.podman("exec", *(["--detach"] if detached else []), name, "sh", "-c", script)
+        return self.containers.podman("exec", *(["--detach"] if detached else []), name, "sh", "-c", script)

@@ -116,10 +116,10 @@ class EmbeddedProvider:
         wanted = {"made_of": self._made_of(self.route), "add_ons": self._add_ons(), "nodes": nodes, "complete": True}
         if any(facts.get(name) != value for name, value in wanted.items()):
             return False
-        machines = self._containers()
-        if len(machines.running()) != nodes or not network.is_up():
+        containers = self._containers()
+        if len(containers.running()) != nodes or not network.is_up():
             return False
-        cluster = EmbeddedCluster(machines)
+        cluster = EmbeddedCluster(containers)
         return cluster.answers() and not cluster.not_ready()
 
     def _clear_if_outdated(self, nodes: int, route: InstallRoute) -> None:
@@ -140,21 +140,21 @@ class EmbeddedProvider:
         again = bool(self._facts().get("complete"))
         same = again and self._facts().get("add_ons") == self._add_ons()
         self._remember(nodes, root, route, complete=again)
-        machines = self._containers(nodes)
-        cluster = EmbeddedCluster(machines)
+        containers = self._containers(nodes)
+        cluster = EmbeddedCluster(containers)
         network.up()
         (RUN_DIR / "owner").write_text(str(self.folders.state))
         if not again:
             with self.steps.step("copying images to the nodes", usually_s=15):
                 store = seed.seed(archives, root, self.folders, like=own)
-                for node in machines.nodes:
+                for node in containers.nodes:
                     seed.plant(store, self.folders.node(node) / "containerd")
         started, last_write = time.time(), self._last_etcd_write()
         with self.steps.step("starting the nodes", usually_s=2):
-            machines_ran = bool(machines.running())
-            if not machines_ran:
-                machines.forget()  # after a power cut podman remembers what is no more
-            machines.start(machines.nodes)
+            nodes_ran = bool(containers.running())
+            if not nodes_ran:
+                containers.forget()  # after a power cut podman remembers what is no more
+            containers.start(containers.nodes)
             cluster.load(archives)
         with self.steps.step("setting up the control plane", usually_s=1 if again else 10):
             cluster.init(route)
@@ -166,12 +166,12 @@ class EmbeddedProvider:
             if not same:
                 cluster.add_ons(route, self._own_add_ons())
         with self.steps.step("waiting until all nodes and add-ons are ready", usually_s=15):
-            cluster.wait_until_ready(since=0.0 if machines_ran else started)
+            cluster.wait_until_ready(since=0.0 if nodes_ran else started)
             cluster.label_zones()
         if again and not same and platform_images.has_metrics(self.folders):
             with self.steps.step("waiting for the first metrics", usually_s=25):
                 cluster.wait_for_metrics()
-        if again and not machines_ran:  # what ended together with its node has not failed by itself
+        if again and not nodes_ran:  # what ended together with its node has not failed by itself
             client = Client.connect(self.kubeconfig, None)
             client.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}})
             fault_log.remember(client, "all machines", started - last_write, clock=lambda: last_write)
@@ -221,16 +221,16 @@ class EmbeddedProvider:
         facts = self._facts()
         if not facts:
             return ClusterStatus(self.name, running=False, summary="there is no cluster; `holdfast up` makes one")
-        machines = self._containers()
-        running = machines.running()
-        since = {container.name: container.started for container in machines.podman.containers()}
+        containers = self._containers()
+        running = containers.running()
+        since = {container.name: container.started for container in containers.podman.containers()}
         nodes = [
-            NodeState(node.name, node in running, node.address, since.get(node.name, 0.0)) for node in machines.nodes
+            NodeState(node.name, node in running, node.address, since.get(node.name, 0.0)) for node in containers.nodes
         ]
         missing = ["all nodes are off"]
         if running:
             missing = (
-                EmbeddedCluster(machines).not_ready()
+                EmbeddedCluster(containers).not_ready()
                 if self.route.is_there()
                 else ["its programs are not in the cache"]
             )

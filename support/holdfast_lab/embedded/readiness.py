@@ -8,11 +8,11 @@ from holdfast_lab.embedded import addons
 from holdfast_lab.freshness import Object, condition, pod_ready, seconds
 
 
-def missing(items: Sequence[Object], machines: Sequence[str], since: float) -> list[str]:
+def missing(items: Sequence[Object], nodes: Sequence[str], since: float) -> list[str]:
     """Names of nodes and add-ons that are not ready, or were last ready before `since` (seconds, wall clock)."""
     own = [item for item in items if item["metadata"].get("namespace") in addons.NAMESPACES]
     ready = {item["metadata"]["name"] for item in items if item["kind"] == "Node" and _node_ready(item, since)}
-    lacking = [f"node {name}" for name in machines if name not in ready]
+    lacking = [f"node {name}" for name in nodes if name not in ready]
     workloads = [item for item in own if item["kind"] in ("Deployment", "DaemonSet")]
     if len(workloads) < addons.WORKLOADS:
         lacking.append("add-ons")

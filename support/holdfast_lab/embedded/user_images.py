@@ -25,7 +25,7 @@ def load(file: Path, platform: EmbeddedProvider) -> None:
         tempfile.NamedTemporaryFile(dir=platform.folders.archives, prefix=".user-") as copy,
     ):
         shutil.copyfile(file, copy.name)
-        for node in cluster.machines.nodes:
+        for node in cluster.containers.nodes:
             cluster.import_file(node, Path(copy.name).name)
 
 
