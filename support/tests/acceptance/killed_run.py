@@ -11,7 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.reachability import Way
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import ProcessesKilled
-from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
+from holdfast.faults.nodes import NodeFault
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.policies import PolicyPartition
 from holdfast.faults.processes import Place, ProcessesFrozen
@@ -44,9 +44,9 @@ FAULTS: Mapping[str, Callable[[float], Fault]] = {
         [Place(_SHOP, "redis-sentinel-2", "sentinel")], _WATCHER, [_WAY], _CACHE, [], seconds
     ),
     "volume-full": lambda seconds: VolumeFull(STORE, VOLUME, seconds),
-    "machine-freeze": lambda seconds: NodeFrozen(EmbeddedProvider().node_faults, MACHINE, seconds),
-    "machine-cut-off": lambda seconds: NodeCutOff(EmbeddedProvider().node_faults, MACHINE, seconds),
-    "machine-power-off": lambda seconds: NodePowerOff(EmbeddedProvider().node_faults, MACHINE, seconds),
+    "machine-freeze": lambda seconds: NodeFault(EmbeddedProvider().node_faults, MACHINE, seconds, "freeze"),
+    "machine-cut-off": lambda seconds: NodeFault(EmbeddedProvider().node_faults, MACHINE, seconds, "cut-off"),
+    "machine-power-off": lambda seconds: NodeFault(EmbeddedProvider().node_faults, MACHINE, seconds, "power-off"),
 }
 
 

@@ -17,7 +17,7 @@ from holdfast.base.errors import Refusal
 from holdfast.base.limits import Limits
 from holdfast.faults.base import Fault, FaultRunner
 from holdfast.faults.crashes import PodsKilled
-from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
+from holdfast.faults.nodes import NodeFault, Way
 from holdfast.faults.pods import PodDeleted, PodsEvicted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
@@ -75,12 +75,12 @@ def frozen(*numbers: int, seconds: float = 45) -> Fault:
 
 
 def powerless(machine: str, seconds: float = 45) -> Fault:
-    return NodePowerOff(EmbeddedProvider().node_faults, machine, seconds)
+    return NodeFault(EmbeddedProvider().node_faults, machine, seconds, "power-off")
 
 
-def kept_from(way: Callable[..., Fault]) -> Callable[[], Fault]:
+def kept_from(way: Way) -> Callable[[], Fault]:
     """The machine of the control plane, hit in one of the other ways."""
-    return lambda: way(EmbeddedProvider().node_faults, "holdfast-1", 9)
+    return lambda: NodeFault(EmbeddedProvider().node_faults, "holdfast-1", 9, way)
 
 
 @dataclass(frozen=True)
@@ -206,8 +206,8 @@ CASES = [
     # Machines
     Case("machine not allowed", "node faults", fault=lambda: powerless("holdfast-2"), destructive=False),
     Case("control plane without power", "carries the control plane", fault=lambda: powerless("holdfast-1")),
-    Case("control plane cut off", "carries the control plane", fault=kept_from(NodeCutOff)),
-    Case("control plane frozen", "carries the control plane", fault=kept_from(NodeFrozen)),
+    Case("control plane cut off", "carries the control plane", fault=kept_from("cut-off")),
+    Case("control plane frozen", "carries the control plane", fault=kept_from("freeze")),
     Case("no such node", "no node holdfast-9", fault=lambda: powerless("holdfast-9")),
 ]
 

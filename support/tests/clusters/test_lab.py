@@ -35,7 +35,7 @@ report.build_run = lambda folder, **_: folder  # Allure takes seconds
 raise SystemExit(cli.main(["test", "features"]))
 """
 _TEAM = {
-    "holdfast.yaml": "{promises: [], cluster: {namespace: orders, context: far}}",
+    "holdfast.yaml": "promises: []\ncluster: {namespace: orders, context: far}\nobserver: {image: holdfast/observer:1}",
     "features/own.feature": "Feature: Ours\n  Scenario: It runs\n    Then the cluster is called far\n",
     "steps/own_steps.py": (
         "from holdfast import then\n\n"

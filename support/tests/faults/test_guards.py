@@ -12,7 +12,7 @@ from holdfast.clusters.base import NodeFaults
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import RUSH, Guards
 from holdfast.faults.intents import ByItself, Intent
-from holdfast.faults.nodes import NodeFault, NodePowerOff
+from holdfast.faults.nodes import NodeFault
 from holdfast.faults.pods import PodDeleted
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, machine, ready_pod, shop
 
@@ -122,7 +122,7 @@ class UntouchedNodes:
 
 def power_off(name: str) -> NodeFault:
     nodes: NodeFaults = UntouchedNodes()  # type: ignore[assignment]
-    return NodePowerOff(nodes, name, 30)
+    return NodeFault(nodes, name, 30, "power-off")
 
 
 @pytest.mark.parametrize(("name", "word"), [("one", "carries the control plane"), ("four", "There is no node four")])

@@ -13,7 +13,7 @@ from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.faults.halt import halt
 from holdfast.faults.intents import ByPatch, InContainer, read_all
-from holdfast.faults.nodes import ClusterPowerOff, NodeCutOff, NodePowerOff
+from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
@@ -170,7 +170,7 @@ class OnPlatform:
 def test_a_machine_is_taken_and_given_back_by_the_platform() -> None:
     cluster, nodes = shop(), Nodes()
     faults = runner(cluster)
-    injection = faults.inject(NodePowerOff(nodes, "two", 45))  # type: ignore[arg-type]
+    injection = faults.inject(NodeFault(nodes, "two", 45, "power-off"))  # type: ignore[arg-type]
     assert "power-off seen" in injection.proof
     faults.end(injection)
     assert nodes.calls == ["power_off two 45", "power_on two"]
@@ -181,7 +181,7 @@ def test_halt_ends_every_open_fault_and_says_so() -> None:
     cluster.answer = stopping("T")  # type: ignore[assignment]
     faults = runner(cluster)
     faults.inject(ProcessesFrozen([PLACE], [SERVER], 45))
-    faults.inject(NodeCutOff(nodes, "three", 45), alongside=True)  # type: ignore[arg-type]
+    faults.inject(NodeFault(nodes, "three", 45, "cut-off"), alongside=True)  # type: ignore[arg-type]
     told = halt(cluster.as_cluster(), OnPlatform(nodes))  # type: ignore[arg-type]
     assert len(told) == 2
     assert "db-0 goes on" in told[1]
@@ -191,7 +191,7 @@ def test_halt_ends_every_open_fault_and_says_so() -> None:
 
 def test_halt_keeps_what_it_cannot_end() -> None:
     cluster, nodes = shop(), Nodes()
-    runner(cluster).inject(NodePowerOff(nodes, "two", 45))  # type: ignore[arg-type]
+    runner(cluster).inject(NodeFault(nodes, "two", 45, "power-off"))  # type: ignore[arg-type]
     (told,) = halt(cluster.as_cluster(), OnPlatform(None))  # type: ignore[arg-type]
     assert "no command power_on" in told
     assert len(read_all(cluster.as_cluster())) == 1

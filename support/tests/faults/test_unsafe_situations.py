@@ -17,7 +17,7 @@ from holdfast.faults.base import Fault, FaultRunner
 from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.intents import ByItself, Intent
 from holdfast.faults.lease import LABEL, RunLease
-from holdfast.faults.nodes import NodeCutOff, NodeFrozen, NodePowerOff
+from holdfast.faults.nodes import NodeFault
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
@@ -95,7 +95,7 @@ def frozen(*numbers: int, seconds: float = 45) -> Fault:
 
 
 def powerless(machine: str, seconds: float = 45) -> Fault:
-    return NodePowerOff(Untouched(), machine, seconds)  # type: ignore[arg-type]
+    return NodeFault(Untouched(), machine, seconds, "power-off")  # type: ignore[arg-type]
 
 
 def spoil_pod(**status: Any) -> Spoil:
@@ -301,8 +301,8 @@ CASES = [
     Case("machine not allowed", "does not allow node faults", fault=powerless("two"), destructive=False),
     Case("another machine cordoned", "three is not ready", lambda api: cordon(api, "three"), powerless("two")),
     Case("control plane without power", "carries the control plane", fault=powerless("one")),
-    Case("control plane cut off", "control plane", fault=NodeCutOff(Untouched(), "one", 9)),  # type: ignore[arg-type]
-    Case("control plane frozen", "control plane", fault=NodeFrozen(Untouched(), "one", 9)),  # type: ignore[arg-type]
+    Case("control plane cut off", "control plane", fault=NodeFault(Untouched(), "one", 9, "cut-off")),  # type: ignore[arg-type]
+    Case("control plane frozen", "control plane", fault=NodeFault(Untouched(), "one", 9, "freeze")),  # type: ignore[arg-type]
     Case("no such machine", "There is no node four", fault=powerless("four")),
     Case(
         "another machine away",

@@ -14,7 +14,7 @@ from holdfast.faults import guards, janitor
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
 from holdfast.faults.load import Rush
-from holdfast.faults.nodes import ClusterPowerOff, NodePowerOff
+from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.pods import PodDeleted, PodsDeleted, PodsEvicted
 from holdfast.faults.policies import PolicyPartition
 from holdfast.faults.processes import Place, ProcessesFrozen
@@ -57,7 +57,7 @@ FAULTS: list[Fault] = [
     ReplicasSet(SYSTEM, "django", 3),
     PolicyPartition([PLACE], {}, [], {}, [], 9),
     Rush(SYSTEM, MagicMock()),
-    NodePowerOff(MagicMock(), "two", 9),
+    NodeFault(MagicMock(), "two", 9, "power-off"),
     ClusterPowerOff(MagicMock(), 9),
 ]
 
