@@ -90,20 +90,6 @@ class NodeFault:
         return _Calls(faults.freeze, faults.unfreeze, "unfreeze", lambda machine: not faults.is_frozen(machine))
 
 
-def NodePowerOff(node_faults: NodeFaults, machine: str, seconds: float) -> NodeFault:  # noqa: N802 (reads as a kind)
-    return NodeFault(node_faults, machine, seconds, "power-off")
-
-
-def NodeCutOff(node_faults: NodeFaults, machine: str, seconds: float) -> NodeFault:  # noqa: N802 (reads as a kind)
-    """The node is cut off from the others; what is on it goes on running."""
-    return NodeFault(node_faults, machine, seconds, "cut-off")
-
-
-def NodeFrozen(node_faults: NodeFaults, machine: str, seconds: float) -> NodeFault:  # noqa: N802 (reads as a kind)
-    """Every process of the node stands still."""
-    return NodeFault(node_faults, machine, seconds, "freeze")
-
-
 def noticed(cluster: Cluster, machine: str, *, ready: bool, within: float) -> None:
     """Waits until the node's Ready condition equals `ready`. Raises FaultFailed."""
 
