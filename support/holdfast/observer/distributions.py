@@ -21,8 +21,8 @@ from packaging.utils import canonicalize_name
 from holdfast.base.errors import ExitCode, Refusal
 
 _NATIVE = re.compile(r"\.(so(\.\d+)*|pyd|dylib|dll)$")
-# Outside site-packages, or of no use at run time.
-_UNUSED = re.compile(r"^\.\./|^/|(^|/)(tests|__pycache__)/|\.(pyc|pyi|pth|pyx|pxd|c|h|cpp)$")
+# Outside site-packages, or of no use at run time. Scripts lie in bin/ after an installation with --target.
+_UNUSED = re.compile(r"^(\.\.|bin|)/|(^|/)(tests|__pycache__)/|\.(pyc|pyi|pth|pyx|pxd|c|h|cpp)$")
 _METADATA = ("/METADATA", "/entry_points.txt")  # of a dist-info; its other files differ from one installer to the next
 
 

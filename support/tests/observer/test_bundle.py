@@ -179,6 +179,8 @@ def test_only_other_packages_make_another_observer(toy, install):
         name(TOYS)
     install("client")
     first = name(TOYS)
+    install("client", files={"bin/client": "#!/suite/python"})  # as in the pod of --in-cluster
+    assert name(TOYS) == first
     install("client", files={"client.py": "patched = True"})
     assert len({name([]), first, name(TOYS)}) == 3
 
