@@ -16,7 +16,7 @@ from urllib.response import addinfourl
 
 import httpx
 
-Cookies = dict[str, dict[str, str]]  # by domain and path, as in shop.example/cart; a leading dot includes subdomains
+Cookies = dict[str, dict[str, str]]  # by domain and path, as in example.org/cart; a leading dot includes subdomains
 
 _POLICY = DefaultCookiePolicy(strict_ns_domain=DefaultCookiePolicy.DomainStrictNonDomain)
 _DOMAIN = re.compile(r";\s*domain\s*=\s*\.?([^;\s]*)[^;]*", re.IGNORECASE)

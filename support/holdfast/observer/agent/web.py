@@ -125,7 +125,7 @@ def _request(protocol: h11.Connection, method: str, url: str, headers: Mapping[s
     fields |= {name.lower(): str(value) for name, value in headers.items()}
     if body is not None:
         fields["content-length"] = str(len(body))
-    encoded = [(name, value.encode("latin-1").strip()) for name, value in fields.items()]
+    encoded = [(name.encode(), value.encode("latin-1").strip()) for name, value in fields.items()]
     head = protocol.send(h11.Request(method=method, target=target, headers=encoded))
     return head + (body or b"")
 
