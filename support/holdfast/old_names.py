@@ -32,6 +32,8 @@ def module_today(name: str) -> str:
 
 def name_today(module: str, name: str) -> tuple[str, str]:
     """Follows every move of a module-level name, and imports its module. The result need not exist."""
+    if module == _SUPPORT:  # outside a checkout there is no such package, or it is a team's
+        return module, name
     today = module_today(module)
     new = NAMES.get(module, {}).get(name) if _is_support(module) else None
     if not new and name not in vars(import_module(today)):

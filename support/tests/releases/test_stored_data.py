@@ -162,7 +162,7 @@ def test_a_later_run_is_compared_with_the_outcomes_of_16cc32e4(tmp_path: Path) -
     assert (changes.trouble, changes.compared) == ("", len(stored))
     assert {change.words.split()[0] for change in changes.found} == {"Newly"}
     kept = json.loads((tmp_path / "reports/latest/outcomes.json").read_text())["scenarios"]
-    assert {key: outcomes[:1] for key, outcomes in kept.items()} == stored
+    assert list(differences(stored, {key: outcomes[:1] for key, outcomes in kept.items()})) == []
 
 
 def test_red_results_are_run_again(old: Path, tmp_path: Path) -> None:

@@ -15,7 +15,7 @@ from holdfast.base.releases import table
 from holdfast.old_names import module_today
 from holdfast.profiles import load_profile
 from holdfast.upgrade import upgrade
-from support.tests.releases.frozen import CHECKOUT, python, unpack, with_todays_library
+from support.tests.releases.frozen import CHECKOUT, installed, python, unpack, with_todays_library
 
 OLD = """\
 # Grüße: "all sources are asked who leads the database" @needs.fences
@@ -144,11 +144,12 @@ def test_a_rewritten_profile_means_the_same_and_keeps_its_comments(
 
 def test_old_steps_work_with_rewritten_imports(old: Path, wheel: Path, tmp_path: Path) -> None:
     home = unpack(old.name, tmp_path)
-    _, said = upgraded(home / "steps", home / "environment.py")
+    ran = installed(wheel, home, "-P", "-m", "holdfast.cli", "upgrade", "steps", "environment.py")
+    assert "files rewritten" in ran.stdout, ran.stderr
     files = [home / "environment.py", *home.glob("steps/*.py")]
     modules = re.findall(r"^from (\S+) import", "".join(file.read_text() for file in files), re.MULTILINE)
     left = [module for module in modules if module.startswith("support") or module_today(module) != module]
-    assert len(left) <= said.count("not rewritten") < len(files)
+    assert len(left) == ran.stdout.count("not rewritten") < len(files)
     ran = python(with_todays_library(home, wheel), "-m", "behave", "--dry-run")
     assert "All sentences exist." in ran.stdout, ran.stdout[-3000:] + ran.stderr
 
