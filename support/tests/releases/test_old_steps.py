@@ -103,7 +103,7 @@ def test_old_steps_are_green_over_a_sound_fake_and_red_over_a_broken_one(
     )
     formatter = "support.evidence.formatter:HoldfastFormatter"
     variables = {"HOLDFAST_RUN_DIR": str(tmp_path), "PYTHONPATH": f"{home}:{home / 'support'}"}
-    ran = python(tmp_path, "-m", "behave", "-f", formatter, "-o", "unused", **variables)
+    ran = python(tmp_path, "-m", "behave", "features", "-f", formatter, "-o", "unused", **variables)
     results = [json.loads(file.read_text()) for file in tmp_path.glob("results/*-result.json")]
     assert len(results) >= 2 * CONTROLS[old.name], ran.stdout[-3000:] + ran.stderr
     wanted = {"well": "passed", "broken": "failed"}
