@@ -31,6 +31,7 @@ from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, pr
 from holdfast.profiles.stores import nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.report.labels import system_of
+from holdfast.runner.own_steps import prefer_own_steps
 from holdfast.scenario import disturbances, incident, refusals
 from holdfast.scenario.victim import Victim, merged
 from holdfast.stores import words as store_words
@@ -356,6 +357,7 @@ def load(features: Iterable[str | Path] | None = None) -> None:
 
 def _load(scope: Scope) -> None:
     register(scope)
+    prefer_own_steps()
     _STATE.files = _step_files(scope)
     names: dict[str, object] = {"use_step_matcher": behave.use_step_matcher}
     setup_step_decorators(names)  # what behave gives to a step file without an import

@@ -69,6 +69,7 @@ class Victim:
     losses: Mapping[str, Loss] = field(default_factory=dict)
     troubles: Mapping[str, Trouble] = field(default_factory=dict)
     aim: Aim | None = None  # where it is some pods: their packets can be dropped and delayed, too
+    yields: bool = False  # set for a name that a release adds: a team's pattern that covers its sentences goes first
 
     def lose(self, world: World, loss: str) -> None:
         """Lets it happen once. Raises Unknown with what is possible when this is not."""
@@ -144,5 +145,5 @@ def merged(victims: Iterable[Victim]) -> list[Victim]:
     for one in victims:
         known = found.get(one.name, one)
         losses, troubles = {**known.losses, **one.losses}, {**known.troubles, **one.troubles}
-        found[one.name] = Victim(one.name, losses, troubles, one.aim or known.aim)
+        found[one.name] = replace(one, losses=losses, troubles=troubles, aim=one.aim or known.aim)
     return list(found.values())

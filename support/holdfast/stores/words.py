@@ -57,7 +57,7 @@ def victims(noun: str) -> list[Victim]:
         ),
         Victim(f"every copy of the {noun}", troubles=frozen(Whom.REPLICAS)),
         Victim(f"every {member}", troubles=frozen(Whom.ALL)),
-        Victim(f"one {member}", killed(Whom.ONE), frozen(Whom.ONE)),
+        Victim(f"one {member}", killed(Whom.ONE), frozen(Whom.ONE), yields=True),
     ]
     if noun == CACHE:  # teams have steps such as "the cache crashes", which a victim of that name would make ambiguous
         return of_any_store

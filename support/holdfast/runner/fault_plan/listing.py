@@ -130,7 +130,7 @@ def _plan(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]]) ->
         when = " (only with --tags @nightly)" if "nightly" in tags else ""
         for step in (one for one in scenario.all_steps if one.step_type != "then"):
             sentence = worded_for(subject, suite.profile, step.name)
-            match = find(step.step_type, sentence)
+            match = find(step.step_type, sentence, step.filename)
             if match and not is_disruptive(match.func):
                 continue
             harmless = False
@@ -148,15 +148,16 @@ def _plan(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]]) ->
     return plan
 
 
-def _may_break(scenario: Any, subject: Subject, world: World, find: Callable[[str, str], Any]) -> bool:
+def _may_break(scenario: Any, subject: Subject, world: World, find: Callable[[str, str, str], Any]) -> bool:
     """Whether a scenario without a disruptive Given or When has a step that is not known to inject nothing."""
-    matches = (find(step.step_type, worded_for(subject, world.suite.profile, step.name)) for step in scenario.all_steps)
+    worded = partial(worded_for, subject, world.suite.profile)
+    matches = (find(step.step_type, worded(step.name), step.filename) for step in scenario.all_steps)
     return any(sentences.located(match, world) is None for match in matches)
 
 
-def _match(kind: str, sentence: str) -> Any:
+def _match(kind: str, sentence: str, file: str) -> Any:
     """Of a shipped step or one of a system; None for a workspace's own."""
-    steps = (SimpleNamespace(step_type=kind, name=one) for one in (sentence, *respelt(sentence)))
+    steps = (SimpleNamespace(step_type=kind, name=one, filename=file) for one in (sentence, *respelt(sentence)))
     return next(filter(None, map(registry.find_match, steps)), None)
 
 

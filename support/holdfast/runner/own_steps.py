@@ -1,0 +1,63 @@
+"""Lets a team's step win over a shipped sentence, so that a release can add sentences without breaking a feature."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from behave.matchers import make_step_matcher
+from behave.step_registry import AmbiguousStep, StepRegistry, registry
+
+from holdfast.base.paths import shipped_dir
+
+
+class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
+    """Outside the shipped features, a step of a team or a plugin takes the place of a shipped one with its wording.
+
+    One whose pattern merely covers a shipped sentence, too, loses as it does in behave, unless the victim `yields`.
+    """
+
+    def add_step_definition(self, keyword: str, step_text: str, func: Callable[..., None]) -> None:
+        """Raises AmbiguousStep only between two shipped steps, or two others."""
+        try:
+            super().add_step_definition(keyword, step_text, func)
+        except AmbiguousStep:
+            known, added = self.steps[keyword.lower()], make_step_matcher(func, step_text, keyword.lower())
+            if _is_shipped(added):
+                raise
+            others = StepRegistry()
+            others.steps[keyword.lower()] = own = [one for one in known if not _is_shipped(one)]
+            before = len(own)
+            others.add_step_definition(keyword, step_text, func)
+            for definition in own[before:]:  # none if its module is imported a second time
+                definition.replaces = True
+                known.append(definition)
+
+    def find_step_definition(self, step: Any) -> Any:
+        """The definition that runs this step, or None."""
+        first = super().find_step_definition(step)
+        if first is None or not _is_shipped(first) or _lies_in("features", getattr(step, "filename", "")):
+            return first
+        yields = any(getattr(one.value, "yields", False) for one in first.match(step.name).arguments or ())
+        known = (*self.steps[step.step_type], *self.steps["step"])
+        rivals = (one for one in known if (yields or hasattr(one, "replaces")) and one.match(step.name))
+        return next((one for one in rivals if not _is_shipped(one)), first)
+
+    def find_match(self, step: Any) -> Any:
+        """That definition's function with the step's arguments, or None."""
+        definition = self.find_step_definition(step)
+        return definition and definition.match(step.name)
+
+
+def prefer_own_steps() -> None:
+    """Changes behave's one registry in place, because its decorators and its runner are bound to that object."""
+    registry.__class__ = _OwnStepsFirst
+
+
+def _is_shipped(definition: Any) -> bool:
+    return _lies_in("steps", definition.location.filename)
+
+
+def _lies_in(folder: str, file: str) -> bool:
+    return bool(file) and Path(file).resolve().is_relative_to((shipped_dir() / folder).resolve())
