@@ -46,10 +46,13 @@ def execute(
     deadline = Deadline(within + transport.travel_s)
     stream = _open(transport, namespace, pod, command, container, stdin is not None, min(api_call_s(), within))
     try:
+        cut_short = False
         if stdin is not None:
-            with contextlib.suppress(ConnectionError):  # it ended without reading all of it
-                stream.send(stdin, deadline, last=True)
-        while stream.receive(deadline):
+            try:
+                stream.send(stdin, deadline, last=True, until=_RESULT)
+            except ConnectionError:  # it ended without reading all of it, and a clogged server may never hang up
+                cut_short = True
+        while not (cut_short and stream.received[_RESULT]) and stream.receive(deadline):
             pass
     except OSError as error:
         if stream.received[_RESULT]:  # the last that comes: the server may hang up before its end is answered

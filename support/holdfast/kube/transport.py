@@ -193,12 +193,12 @@ def _is_status_object(data: bytes) -> bool:
 def _refused(status: int, data: bytes, retry_after: str | None = None) -> ApiError:
     try:
         body: Json = json.loads(data)
-    except ValueError:  # the API server throttles in plain text
+        details = body.get("details")
+        listed = (details.get("causes") or []) if isinstance(details, dict) else []
+        causes = {str(cause.get("reason")): str(cause.get("message", "")) for cause in listed}
+    except (ValueError, AttributeError):  # the API server throttles in plain text, and a gateway has its own JSON
         reason = "TooManyRequests" if status == 429 else "no Kubernetes answer"
-        body = {"reason": reason, "message": data[:200].decode(errors="replace").strip() or "no text"}
-    details = body.get("details")
-    listed = (details.get("causes") or []) if isinstance(details, dict) else []
-    causes = {str(cause.get("reason")): str(cause.get("message", "")) for cause in listed}
+        body, causes = {"reason": reason, "message": data[:200].decode(errors="replace").strip() or "no text"}, {}
     error = error_for(status, str(body.get("reason") or "refused"), str(body.get("message") or body), causes)
     error.retry_after = float(retry_after) if retry_after and retry_after.isdecimal() else 0.0
     return error

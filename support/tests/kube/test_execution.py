@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from websocket import ABNF, frame_buffer
 
 from holdfast.kube import ApiError, Cluster, ExecResult, Unreachable
 from support.tests.fakes.small_api import FOREVER, SUCCESS, Frame, SmallApi, small_api
@@ -59,3 +61,46 @@ def test_a_refused_command_tells_the_servers_reason(api: SmallApi, tmp_path: Pat
     api.accepts = set()
     with pytest.raises(ApiError, match="Unauthorized"):
         cluster.exec("shop", "pod", ["tell"])
+
+
+MUCH = b"x" * 16_000_000  # more than the buffers of both sockets hold
+
+
+@pytest.mark.parametrize("closes", [True, False])
+def test_a_command_that_ignores_its_input_is_not_waited_for(api, tmp_path, closes):
+    cluster, over = Cluster.connect(api.write_kubeconfig(tmp_path, {"token": "good"}), None), threading.Event()
+
+    def deaf(handler):
+        handler._upgrade()
+        handler.wfile.write(bytes([0x82, 1 + len(FAILED[1]), FAILED[0]]) + FAILED[1] + b"\x88\x00" * closes)
+        timed_out.append(not over.wait(20))
+
+    timed_out = []
+    api.upsets.append(deaf)
+    assert cluster.exec("shop", "pod", ["tell"], stdin=MUCH, within=60).code == 3
+    assert timed_out == []
+    over.set()
+
+
+def test_output_is_read_while_the_input_is_written(api, tmp_path):
+    cluster = Cluster.connect(api.write_kubeconfig(tmp_path, {"token": "good"}), None)
+
+    def cat(handler):
+        handler._upgrade()
+        frames = frame_buffer(handler.rfile.read, skip_utf8_validation=True)
+        while (data := frames.recv_frame().data)[0] == 0:
+            handler.wfile.write(ABNF(1, 0, 0, 0, ABNF.OPCODE_BINARY, 0, b"\1" + data[1:]).format())
+        handler._tell([SUCCESS])
+
+    api.upsets.append(cat)
+    assert len(cluster.exec("shop", "pod", ["cat"], stdin=MUCH, within=60).stdout) == len(MUCH)
+
+
+def test_the_token_follows_no_redirect(api, tmp_path):
+    cluster = Cluster.connect(api.write_kubeconfig(tmp_path, {"token": "good"}), None)
+    with small_api() as other:
+        answer = f"HTTP/1.1 302 Found\r\nLocation: ws://127.0.0.1:{other.port}/exec\r\nContent-Length: 0\r\n\r\n"
+        api.upsets.append(lambda handler: handler.wfile.write(answer.encode()))
+        with pytest.raises(ApiError, match="opened no stream"):
+            cluster.exec("shop", "pod", ["tell"])
+        assert other.seen == []

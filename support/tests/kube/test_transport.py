@@ -138,3 +138,10 @@ def test_a_far_server_is_announced_and_its_distance_added_to_each_call(api, kube
 def test_the_package_is_not_imported_before_a_cluster_is_needed():
     code = "import sys, holdfast.kube, holdfast.kube.quantities; print('kubernetes' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True).stdout == "False\n"
+
+
+@pytest.mark.parametrize("body", ["no way", ["no way"], {"details": {"causes": ["no way"]}}])
+def test_a_gateways_own_json_is_an_api_error(api, cluster, body):
+    api.upsets += [lambda handler: handler._answer(502, body)]
+    with pytest.raises(ApiError, match=r"\(502\): .*no way"):
+        CALLS["get"](cluster)
