@@ -151,6 +151,7 @@ def eventually(
     while not deadline.over:
         look.once(deadline)
         if look.right_for >= lasting:
+            look.refuse_late(reason, within)
             if look.elapsed > _SLOW_SHARE * within:
                 remark(f"{reason}: took {look.elapsed:.1f} s of {within:g} s")
             return look.last
@@ -159,14 +160,14 @@ def eventually(
         wait(Deadline(deadline.left(at_most=lasting - look.right_for), clock))  # not beyond the end of `lasting`
     look.once(Deadline(_LAST_LOOK, clock))
     if look.right_for >= lasting:
-        if look.elapsed > within + _LATEST_LOOK:
-            raise Unknown(
-                f"{reason}: it was right after {look.elapsed:.1f} s, but no poll ended in time ({within:g} s)"
-            )
+        look.refuse_late(reason, within)
         remark(f"{reason}: was only right at the last look, after {look.elapsed:.1f} s of {within:g} s")
         return look.last
     if is_own_trouble(look.error) and look.seen_at < within - _LATEST_LOOK:
         raise Unknown(f"{reason}: nothing could be observed after {look.seen_at:.1f} s.\nLast error: {look.error}")
+    if look.right_for >= 0 and look.interruption:
+        why = f"it was right for the last {look.right_for:.1f} s, and could not be observed before that"
+        raise Unknown(f"{reason}: {why}.\nLast error: {look.interruption}")
     raise look.failure(reason, f"waited {look.elapsed:.1f} s")
 
 
@@ -244,6 +245,7 @@ class _Poller(Generic[T]):
         self._right_since = float("inf")  # on that clock
         self._good: list[T] = []  # the last good observation, or nothing
         self.error: Exception | None = None
+        self.interruption: Exception | None = None  # own trouble since the last poll that did not match
         self.seen_at = float("inf")  # seconds from the start to the end of the last good observation
         self.hopeless = False  # whether a complaint was Final
         self.timeline = Timeline()
@@ -269,6 +271,7 @@ class _Poller(Generic[T]):
             if isinstance(error, AccessDenied) and error.certain:
                 raise
             self.error, self._right_since = error, float("inf")
+            self.interruption = error if is_own_trouble(error) else None
             self.timeline.add(self.elapsed, f"({error})")
             return
         self.error, self.seen_at = None, self.elapsed
@@ -280,6 +283,13 @@ class _Poller(Generic[T]):
         else:
             right = self._matcher.matches(self.last)
         self._right_since = min(self._right_since, self._clock.now()) if right else float("inf")
+        self.interruption = self.interruption if right else None
+
+    def refuse_late(self, reason: str, within: float) -> None:
+        """Raises Unknown if the poll that matched has ended too late to say anything about the deadline."""
+        if self.elapsed > within + _LATEST_LOOK:
+            why = f"it was right after {self.elapsed:.1f} s, but no poll ended in time ({within:g} s)"
+            raise Unknown(f"{reason}: {why}")
 
     def failure(self, reason: str, duration: str) -> Exception:
         if isinstance(self.error, AccessDenied):

@@ -189,3 +189,27 @@ def test_an_old_sight_breaks_no_promise_if_the_api_server_was_away_since(
 
     with pytest.raises(verdict):
         eventually(observe, equal_to("green"), 30, "The light is not green", retrying=(NotYet,), clock=clock)
+
+
+def test_a_poll_that_was_held_up_far_beyond_the_deadline_keeps_no_promise() -> None:
+    clock = FakeClock()
+
+    def throttled(_: Deadline) -> bool:
+        clock.sleep(14 if clock.time > 108 else 0)
+        return clock.time > 120
+
+    with pytest.raises(Unknown, match="no poll ended in time"):
+        eventually(throttled, equal_to(True), 10, "back", clock=clock)
+
+
+@pytest.mark.parametrize(("wrong_until", "outcome"), [(0, Unknown), (108.5, Broken)])
+def test_own_trouble_that_interrupts_a_streak_breaks_no_promise(wrong_until: float, outcome: type[Exception]) -> None:
+    clock = FakeClock()
+
+    def observe(_: Deadline) -> bool:
+        if 102 < clock.time < 107.5:
+            raise OwnTrouble("the API server is throttling")
+        return clock.time > wrong_until
+
+    with pytest.raises(outcome):
+        eventually(observe, equal_to(True), 10, "calm", lasting=5, retrying=(OwnTrouble,), clock=clock)
