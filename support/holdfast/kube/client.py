@@ -80,6 +80,11 @@ class Cluster:
         transport, name = open_transport(kubeconfig, context, within or patiently(Limits().connect))
         return cls(transport, name, transport.server)
 
+    @property
+    def travel_s(self) -> float:
+        """The seconds that the first call took, which every call gets on top of its timeout."""
+        return float(getattr(self._transport, "travel_s", 0.0))
+
     def unrecorded(self) -> Cluster:
         """The same connection for bookkeeping, which is no part of `mutations`."""
         return Cluster(self._transport, self.context, self.server)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import math
 import queue
 import re
@@ -96,32 +97,40 @@ class StopConditions:
             return _unreadable(name, f"{condition.url}: {error}")
 
     def _ask(self, question: Mapping[str, Any]) -> HttpAnswer:
-        """The first HTTP answer that any observer gets: the fault may have cut off the one that is asked first."""
-        answers: queue.SimpleQueue[tuple[Agent, HttpAnswer]] = queue.SimpleQueue()
-        deadline, (first, *rest) = Deadline(self._answer_s + _HEDGE_S), self._agents
-        waiting, failed = rest[:: math.ceil(len(rest) / _OTHERS) or 1], list[HttpAnswer]()
-        asked = 1 + len(waiting)
+        """The first HTTP answer that any observer gets: the fault may have cut off the one that is asked first.
+
+        The observer times the page. A failed call to an observer says nothing of the page, and is repeated in time.
+        """
+        answers: queue.SimpleQueue[tuple[Agent, HttpAnswer | Exception]] = queue.SimpleQueue()
+        deadline, (first, *rest) = Deadline(self._answer_s + _HEDGE_S + self._cluster.travel_s), self._agents
+        waiting, failures = rest[:: math.ceil(len(rest) / _OTHERS) or 1], list[str]()
+        undecided, answered = 1 + len(waiting), threading.Event()
 
         def ask(agent: Agent) -> None:
-            try:
-                answers.put((agent, agent.http(question, self._answer_s)))
-            except Exception as error:
-                answers.put((agent, HttpAnswer(0, {}, "", 0.0, str(error))))
+            while True:
+                try:
+                    return answers.put((agent, agent.http(question, self._answer_s)))
+                except Exception as error:
+                    answers.put((agent, error))
+                if answered.wait(_HEDGE_S) or deadline.over:
+                    return None
 
         threading.Thread(target=ask, args=(first,), daemon=True).start()
-        while len(failed) < asked and not deadline.over:
-            try:
+        while undecided and not deadline.over:
+            with contextlib.suppress(queue.Empty):
                 agent, answer = answers.get(timeout=deadline.left(_HEDGE_S if waiting else math.inf))
-            except queue.Empty:
-                pass
-            else:
-                if answer.status:
+                if isinstance(answer, Exception):
+                    failures.append(str(answer))
+                elif answer.status:
+                    answered.set()
                     self._agents = sorted(self._agents, key=lambda one: one is not agent)
                     return answer
-                failed.append(answer)
+                else:
+                    undecided -= 1
+                    failures.append(answer.error)
             while waiting:
                 threading.Thread(target=ask, args=(waiting.pop(),), daemon=True).start()
-        errors = "; ".join(dict.fromkeys(one.error for one in failed)) or "the observer itself did not answer"
+        errors = "; ".join(dict.fromkeys(failures)) or "the observer itself did not answer"
         raise Unknown(errors.replace("time is over", f"{self._answer_s:g} s are over"))
 
     def _question(self, condition: StopCondition) -> dict[str, Any]:

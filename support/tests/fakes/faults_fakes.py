@@ -51,6 +51,7 @@ class FakeCluster:
 
     def __init__(self) -> None:
         self.context = "test"
+        self.travel_s = 0.0
         self.mutations: list[str] = []
         self.notices: list[int | None] = []  # seconds of notice of each deletion
         self.commands: list[tuple[str, Sequence[str]]] = []

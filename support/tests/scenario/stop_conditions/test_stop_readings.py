@@ -17,6 +17,7 @@ from holdfast.base.stops import Trip
 from holdfast.observer.observer import HttpAnswer, Observer, ObserverError
 from holdfast.profiles import Profile
 from holdfast.runner.profile_trial import tried
+from holdfast.scenario import stop_conditions
 from holdfast.scenario.stop_conditions import StopConditions
 from support.tests.fakes.certificates import issue, served
 from support.tests.fakes.faults_fakes import FakeCluster
@@ -199,3 +200,28 @@ def test_profile_check_tries_each_once(
     assert tried(fitting(three), cluster, PLATFORM, "--read-only").tried == [
         "The stop conditions were not tried: --read-only."
     ]
+
+
+def read_through(http: Any, answer_s: float, travel_s: float) -> Trip | None:
+    cluster, observer = home(), MagicMock(agents=lambda: [MagicMock(http=http)])
+    cluster.travel_s = travel_s
+    conditions = StopConditions(
+        profile_of(page={"url": "http://shop/"}), cluster.as_cluster(), lambda: observer, answer_s
+    )
+    return conditions.prepare() or conditions.read()
+
+
+def test_the_way_to_a_far_api_server_is_not_counted_against_the_page(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(stop_conditions, "_HEDGE_S", 0.0)
+    far = MagicMock(side_effect=lambda *_: threading.Event().wait(0.1) or HttpAnswer(200, {}, "", 0, ""))
+    assert read_through(far, 0.001, PATIENT_S) is None
+    assert far.call_args.args[1] == 0.001
+
+
+def test_a_call_that_fails_is_repeated_but_a_page_that_fails_is_not(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(stop_conditions, "_HEDGE_S", 0.01)
+    throttled, well = ObserverError("the observer on one answered 429"), HttpAnswer(200, {}, "", 0, "")
+    assert read_through(MagicMock(side_effect=[throttled, throttled, well]), PATIENT_S, 0) is None
+    down = MagicMock(side_effect=[HttpAnswer(0, {}, "", 0, "not connected"), well])
+    assert "not connected" in told(read_through(down, PATIENT_S, 0))
+    assert "could not be read" in told(read_through(MagicMock(side_effect=throttled), 0.05, 0))
