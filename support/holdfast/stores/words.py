@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 
 from holdfast.base.waiting import Unknown
@@ -28,70 +28,49 @@ def words(noun: str) -> Mapping[str, Mapping[str, object] | Iterable[str]]:
 
 
 def victims(noun: str) -> list[Victim]:
-    """The faults of a store with this noun, by role. `_injections` has the function behind each record."""
-    member, injections = member_of(noun), _injections(noun)
-    stops = "stops answering" if noun == CACHE else "freezes"
+    """The faults of a store with this noun, by role."""
+    member, stops = member_of(noun), "stops answering" if noun == CACHE else "freezes"
 
-    def does(by: Means, whom: Whom, seconds: float = 0.0) -> Action:
-        return injections[by, whom].hitting(Hit(by, whom, _store(noun, whom), seconds))
+    def hit(by: Means, whom: Whom, seconds: float = 0.0) -> Hit:
+        return Hit(by, whom, _store(noun, whom), seconds)
 
-    def killed(whom: Whom) -> dict[str, Action]:
-        return {word: does(by, whom) for word, by in _KILLS.items()}
+    def killed(lose: Callable[..., object], whom: Whom) -> dict[str, Action]:
+        return {word: strike(lose, noun, LOSS_BY[by]).hitting(hit(by, whom)) for word, by in _KILLS.items()}
 
-    def frozen(whom: Whom) -> dict[str, Action]:
-        return {stops: does(means.FREEZE, whom)}
+    def frozen(freeze: Callable[..., object], whom: Whom, which: str = "") -> dict[str, Action]:
+        return {stops: strike(freeze, noun, which or whom).hitting(hit(means.FREEZE, whom))}
 
-    def copy(name: str, role: str) -> Victim:
-        hit = Hit(means.FREEZE, Whom.REPLICA, _store(noun, Whom.REPLICA))
-        return Victim(
-            f"the {name} copy of the {noun}", {}, {stops: strike(failures.freeze_follower, noun, role).hitting(hit)}
-        )
-
+    disturbed = strike(failures.disturb_leader, noun).hitting(hit(means.DROP, Whom.PRIMARY))
+    full = strike(failures.fill_volume, noun).hitting(hit(means.FILL, Whom.PRIMARY))
+    off = strike(failures.cut_power, noun).hitting(hit(means.POWER, Whom.NODE_OF_PRIMARY, failures.NODE_BACK_S))
+    cut_off = strike(failures.cut_off, noun).hitting(hit(means.CUT_NODE, Whom.NODE_OF_PRIMARY))
+    leading, one_lost = f"the leading {member}", killed(failures.lose_member, Whom.ONE)
     of_any_store = [
-        Victim(f"the leading {member}", killed(Whom.PRIMARY), frozen(Whom.PRIMARY), does(means.DROP, Whom.PRIMARY)),
-        Victim(f"the disk of the leading {member}", troubles={"is full": does(means.FILL, Whom.PRIMARY)}),
-        Victim(
-            f"the machine of the leading {member}",
-            {"loses its power": does(means.POWER, Whom.NODE_OF_PRIMARY, failures.NODE_BACK_S)},
-            {"is cut off from the network": does(means.CUT_NODE, Whom.NODE_OF_PRIMARY)},
-        ),
-        Victim(f"every copy of the {noun}", troubles=frozen(Whom.REPLICAS)),
-        Victim(f"every {member}", troubles=frozen(Whom.ALL)),
-        Victim(f"one {member}", killed(Whom.ONE), frozen(Whom.ONE), yields=True),
+        Victim(leading, killed(failures.lose_leader, Whom.PRIMARY), frozen(failures.freeze, Whom.PRIMARY), disturbed),
+        Victim(f"the disk of {leading}", troubles={"is full": full}),
+        Victim(f"the machine of {leading}", {"loses its power": off}, {"is cut off from the network": cut_off}),
+        Victim(f"every copy of the {noun}", troubles=frozen(failures.freeze, Whom.REPLICAS)),
+        Victim(f"every {member}", troubles=frozen(failures.freeze_members, Whom.ALL)),
+        Victim(f"one {member}", one_lost, frozen(failures.freeze_members, Whom.ONE), yields=True),
     ]
-    if noun == CACHE:  # teams have steps such as "the cache crashes", which a victim of that name would make ambiguous
+    if noun == CACHE:  # a victim "the cache" would take sentences from teams' patterns, such as "the {part} crashes"
         return of_any_store
+    switchover = strike(failures.ask_for_handover, noun).hitting(hit(means.SWITCHOVER, Whom.PRIMARY))
+    restart = run(failures.restart_all_members, noun).hitting(hit(means.DELETE, Whom.ALL))
+    all_lost = strike(failures.lose_all, noun).hitting(hit(means.KILL, Whom.ALL))
+    successor = {
+        word: remember(failures.lose_successor, LOSS_BY[by]).hitting(hit(by, Whom.SUCCESSOR))
+        for word, by in _KILLS.items()
+    }
     return [
         *of_any_store,
-        Victim(
-            f"the {noun}",
-            {CRASHES: run(failures.crash, noun).hitting(Hit(means.CRASH, Whom.ONE, _store(noun, Whom.ONE)))},
-        ),
-        Victim(f"the leading {member}", {"hands over to a copy": does(means.SWITCHOVER, Whom.PRIMARY)}),
-        Victim(f"the new leading {member}", killed(Whom.SUCCESSOR)),
-        copy("first", "synchronous"),
-        copy("second", "other"),
-        Victim(f"every {member}", {"is restarted": does(means.DELETE, Whom.ALL), REMOVED: does(means.KILL, Whom.ALL)}),
+        Victim(f"the {noun}", {CRASHES: run(failures.crash, noun).hitting(hit(means.CRASH, Whom.ONE))}),
+        Victim(leading, {"hands over to a copy": switchover}),
+        Victim(f"the new leading {member}", successor),
+        Victim(f"the first copy of the {noun}", {}, frozen(failures.freeze_follower, Whom.REPLICA, "synchronous")),
+        Victim(f"the second copy of the {noun}", {}, frozen(failures.freeze_follower, Whom.REPLICA, "other")),
+        Victim(f"every {member}", {"is restarted": restart, REMOVED: all_lost}),
     ]
-
-
-def _injections(noun: str) -> Mapping[tuple[Means, Whom], Action]:
-    """By what means and whom -> the action that injects this fault in a store with this noun."""
-    kills = _KILLS.values()
-    return {
-        **{(by, Whom.PRIMARY): strike(failures.lose_leader, noun, LOSS_BY[by]) for by in kills},
-        **{(by, Whom.SUCCESSOR): remember(failures.lose_successor, LOSS_BY[by]) for by in kills},
-        **{(means.FREEZE, whom): strike(failures.freeze, noun, whom) for whom in (Whom.PRIMARY, Whom.REPLICAS)},
-        **{(means.FREEZE, whom): strike(failures.freeze_members, noun, whom) for whom in (Whom.ONE, Whom.ALL)},
-        **{(by, Whom.ONE): strike(failures.lose_member, noun, LOSS_BY[by]) for by in kills},
-        (means.DROP, Whom.PRIMARY): strike(failures.disturb_leader, noun),
-        (means.FILL, Whom.PRIMARY): strike(failures.fill_volume, noun),
-        (means.SWITCHOVER, Whom.PRIMARY): strike(failures.ask_for_handover, noun),
-        (means.POWER, Whom.NODE_OF_PRIMARY): strike(failures.cut_power, noun),
-        (means.CUT_NODE, Whom.NODE_OF_PRIMARY): strike(failures.cut_off, noun),
-        (means.DELETE, Whom.ALL): run(failures.restart_all_members, noun),
-        (means.KILL, Whom.ALL): strike(failures.lose_all, noun),
-    }
 
 
 def _store(noun: str, whom: Whom) -> Select:
