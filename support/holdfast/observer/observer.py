@@ -60,6 +60,7 @@ class HttpAnswer:
     text: str
     duration: float  # seconds
     error: str
+    failure: str = ""  # a `Failure`
 
     def json(self) -> Any:
         """The JSON of the answer, None when it holds none."""
@@ -382,7 +383,7 @@ class Agent:
 
 
 def _http_answer(told: Mapping[str, Any]) -> HttpAnswer:
-    return HttpAnswer(told["status"], told["headers"], told["text"], told["seconds"], told["error"])
+    return HttpAnswer(told["status"], told["headers"], told["text"], told["seconds"], told["error"], told["failure"])
 
 
 def _plain(value: Any) -> Any:

@@ -374,4 +374,5 @@ class PodClient(InClusterClient):
 
 def _answer(call: Call, came: HttpAnswer) -> Answer:
     headers, sent = {key.lower(): value for key, value in came.headers.items()}, call.headers.get("X-Request-ID", "")
-    return Answer(call.method, call.path, came.status or 0, came.text, headers, came.duration, came.error or "", sent)
+    status, error = came.status or 0, came.error or ""
+    return Answer(call.method, call.path, status, came.text, headers, came.duration, error, sent, came.failure)

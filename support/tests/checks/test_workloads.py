@@ -151,7 +151,7 @@ def test_a_long_request_that_was_cut_is_named(answer: Answer, words: str) -> Non
     [
         (LONG, True),
         (replace(LONG, status=0, text="", error="no answer: the line was cut"), True),
-        (replace(LONG, status=0, text="", error="not connected: refused"), False),
+        (replace(LONG, status=0, text="", error="not connected: refused", failure="refused"), False),
         (replace(LONG, status=503, text='{"error": "busy", "outcome": "not_done"}'), False),
         (replace(LONG, status=503, text='{"error": "cache_unavailable", "outcome": "not_done"}'), True),
     ],

@@ -87,15 +87,16 @@ def look(system: Installation) -> Certificates:
         raise Unknown(f"{site.url} is no https address of a website, so it has no certificate")
     authorities = "\n".join([*_PEM.findall(certifi.contents()), *_private_ca(system)])
     told = [(name, one) for name, way in system.ways.items() for one in _handshakes(system, way.base, authorities)]
-    silent = [(name, one["error"]) for name, one in told if one.get("connected") is False and "distrust" not in one]
+    silent = [(name, one) for name, one in told if one.get("connected") is False and "distrust" not in one]
     if len(silent) == len(told):
-        refuse_if_blocked(system, [Answer("GET", "/", 0, error=f"not connected: {error}") for _, error in silent])
-    shown = [_shown(system, name, one) for name, one in told if (name, one.get("error")) not in silent]
+        pages = [Answer("GET", "/", 0, error=one["error"], failure=one["failure"]) for _, one in silent]
+        refuse_if_blocked(system, pages)
+    shown = [_shown(system, name, one) for name, one in told if (name, one) not in silent]
     rows = [
         (one.entrance, _described(link), f"{link.not_valid_after_utc:%Y-%m-%d}") for one in shown for link in one.chain
     ]
     attach_table("Certificates", ["ingress address", "certificate", "valid until"], rows)
-    unreached = [f"through {name}: not connected: {error}" for name, error in silent]
+    unreached = [f"through {name}: not connected: {one['error']}" for name, one in silent]
     return Certificates(shown, system.cluster.now(), lambda: _causes(system, shown), unreached)
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
 from collections.abc import Collection
 from ipaddress import ip_address, ip_network
 
@@ -15,15 +14,13 @@ from holdfast.kube import ApiError, Json
 from holdfast.kube.meshes import SIDECARS
 from holdfast.kube.policies import letting_in
 from holdfast.kube.selectors import selects
+from holdfast.observer.agent.failure import Failure
 from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.installation import Installation
 
 _ROLE = {"holdfast.dev/role": "observer"}
 _NAME = "kubernetes.io/metadata.name"  # the label that every namespace has
 _RETRIES = 10  # retries per ingress address: a single response shows that the observer gets in
-_CUT = re.compile(r"reset|line was cut", re.IGNORECASE)  # as a mesh that demands mutual TLS ends a plain connection
-_DROPPED = re.compile(r"not connected: (time is over|.*(unreachable|no route|\[Errno (101|113)\]))", re.IGNORECASE)
-_UNRESOLVED = re.compile(r"not connected: \[Errno -\d+\]")  # the numbers of getaddrinfo are negative
 
 
 def refuse_if_blocked(system: SiteInstallation, pages: Collection[Answer]) -> None:
@@ -115,9 +112,9 @@ def _is_peer(peer: Json, pod: Json, home: Json) -> bool:
 
 
 def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
-    specs = [
-        pod["spec"] for pod in _endpoint_pods(system) if all(page.status or _CUT.search(page.error) for page in pages)
-    ]
+    """A mesh that demands mutual TLS cuts a plain connection."""
+    refused = all(page.status or page.failure == Failure.CUT for page in pages)
+    specs = [pod["spec"] for pod in _endpoint_pods(system) if refused]
     names = {one["name"] for spec in specs for one in [*spec["containers"], *spec.get("initContainers", [])]}
     if sidecar := next((name for name in SIDECARS if name in names), ""):
         return (
@@ -130,12 +127,12 @@ def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
 def _by_network(system: Installation, pages: Collection[Answer]) -> str:
     """DNS failures and dropped packets. A refused connection is a reply from the target, so it does not count."""
     site = system.profile.site
-    if not site.service and all(_UNRESOLVED.search(page.error) for page in pages):
+    if not site.service and all(page.failure == Failure.UNRESOLVED for page in pages):
         return (
             f"The cluster's DNS does not resolve {site.address or site.hostname}. "
             "Put the IP address of the load balancer into the profile (key `address` of the website)."
         )
-    if all(_DROPPED.search(page.error) or _UNRESOLVED.search(page.error) for page in pages):
+    if all(page.failure in (Failure.DROPPED, Failure.UNRESOLVED) for page in pages):
         return (
             f"No connection was established ({next(iter(pages)).error}). Let pods of the namespace {NAMESPACE} through "
             "every firewall and NetworkPolicy on the way, or name an `address` in the profile that they reach."

@@ -43,7 +43,9 @@ class _HostClient:
             "headers": {"Host": self.host, **headers},
         }
         told = self.agent.ask(question, ANSWER_S)
-        return Answer(method, path, told["status"], told["text"], told["headers"], told["seconds"], told["error"], "")
+        return Answer(
+            method, path, **{key: told[key] for key in ("status", "text", "headers", "seconds", "error", "failure")}
+        )
 
     def secure(self, port: int | None) -> None:
         self.base = f"https://{bracketed(urlsplit(self.base).hostname or '')}{f':{port}' if port else ''}"

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
+from .failure import Failure, failure_of
 from .tls import calling
 
 Answer = dict[str, Any]
@@ -17,7 +18,7 @@ async def shown(question: Mapping[str, Any], within: float) -> Answer:
     """`times` handshakes with `host` and `port` under `name`, since each instance behind it may have its own.
 
     `seen` has each different outcome: `chain` in PEM, the server's own first; `distrust`, OpenSSL's reason and `code`;
-    or `error`, with `connected` telling whether it came after the TCP connection.
+    or `error` and `failure`, with `connected` telling whether it came after the TCP connection.
     """
     context = await asyncio.to_thread(_verifying, str(question["authorities"]))  # takes long enough to delay probes
     place = str(question["host"]), int(question["port"]), str(question["name"])
@@ -55,9 +56,10 @@ async def _handshake(place: tuple[str, int, str], context: ssl.SSLContext, end: 
     except ssl.SSLCertVerificationError:
         raise
     except TimeoutError:
-        return {"error": "time is over", "connected": False}
+        return {"error": "time is over", "failure": Failure.DROPPED, "connected": False}
     except OSError as error:
-        return {"error": str(error) or "the connection was closed", "connected": writer is not None}
+        text, connected = str(error) or "the connection was closed", writer is not None
+        return {"error": text, "failure": failure_of(error, connected=connected), "connected": connected}
     finally:
         if writer:
             writer.transport.abort()

@@ -46,6 +46,7 @@ class Done:
     came: str = ""
     filled: str = ""  # the values in that step's path, as in "order = 17"
     status: int = 0  # of the last answer
+    failure: str = ""  # a `Failure`, if that has not come
     instance: str = ""
     no_value: str = ""  # the placeholder for which there was none
     signed_out: bool = False
@@ -191,6 +192,7 @@ async def _once(browser: Browser, step: Step, values: ChainMap[str, Any]) -> Ans
 
 def _note(done: Done, answer: Answer | None, values: Mapping[str, Any]) -> None:
     done.status, done.count = answer.status if answer else 0, 0
+    done.failure = answer.reply.failure if answer else ""
     if answer:
         done.instance = answer.reply.headers.get("x-served-by", "")
         done.signed_out = (done.step >= 0 and answer.status in (401, 403, *MOVED)) or answer.is_sign_in

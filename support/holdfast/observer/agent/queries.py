@@ -84,6 +84,7 @@ def _told(reply: Reply, text: str) -> Answer:
         "headers": dict(reply.headers),
         "text": text,
         "error": reply.error,
+        "failure": reply.failure,
         "sent": reply.sent,
     }
 

@@ -20,6 +20,7 @@ from urllib.parse import quote, urlsplit
 
 import h11
 
+from .failure import failure_of
 from .incoming import BadHttp
 from .tls import Tls, calling
 
@@ -41,6 +42,7 @@ class Reply:
     body: bytes = b""
     sent: bool = True
     error: str = ""
+    failure: str = ""  # a `Failure`
 
     def json(self) -> Any:
         """The JSON of the body, None when it holds none."""
@@ -87,7 +89,7 @@ async def exchange(
         async with asyncio.timeout(min(connect_within, within)):
             reader, writer = _idle(kept) or await asyncio.open_connection(address(host), port, **secure)
     except (OSError, TimeoutError) as error:
-        return Reply(0, sent=False, error=f"not connected: {_said(error)}")
+        return Reply(0, sent=False, error=f"not connected: {_said(error)}", failure=failure_of(error, connected=False))
     try:
         async with asyncio.timeout_at(end):
             if sending_s:
@@ -100,7 +102,7 @@ async def exchange(
             keeps = protocol.their_state is h11.DONE
             return reply
     except (OSError, TimeoutError, EOFError, BadHttp) as error:
-        return Reply(0, error=f"no answer: {_said(error)}")
+        return Reply(0, error=f"no answer: {_said(error)}", failure=failure_of(error, connected=True))
     finally:
         if keeps and kept is not None:
             kept.append((reader, writer))

@@ -47,7 +47,7 @@ def send(observer: Observer, run: str, requests: Sequence[Request], at_once: int
         Answer(
             call.method,
             call.path.partition("?")[0],  # a query may hold a code that signs somebody in
-            **{name: told[name] for name in ("status", "text", "headers", "seconds", "error")},
+            **{name: told[name] for name in ("status", "text", "headers", "seconds", "error", "failure")},
             sent_id=call.headers.get("X-Request-ID", ""),
         )
         for call, told in zip(calls, came, strict=True)

@@ -19,9 +19,9 @@ from support.tests.fakes.faults_fakes import ready_pod
 from support.tests.fakes.notes_fake import PAGE
 
 Json = dict[str, Any]
-DROPPED = HttpAnswer(0, {}, "", 5.0, "not connected: time is over")
-REJECTED = HttpAnswer(0, {}, "", 0.0, "not connected: [Errno 111] Connect call failed")
-UNRESOLVED = HttpAnswer(0, {}, "", 0.0, "not connected: [Errno -2] Name or service not known")
+DROPPED = HttpAnswer(0, {}, "", 5.0, "not connected: time is over", "dropped")
+REJECTED = HttpAnswer(0, {}, "", 0.0, "not connected: [Errno 111] Connect call failed", "refused")
+UNRESOLVED = HttpAnswer(0, {}, "", 0.0, "not connected: [Errno -2] Name or service not known", "unresolved")
 NOT_FOUND = HttpAnswer(404, {}, "404 page not found", 0.0, "")
 WRITING = PROFILE.replace("contains: Notes", 'write: {path: /notes, body: {key: "{id}"}, read: /notes}')
 PUBLIC = PROFILE.replace("notes:8000", "notes.example.org")
@@ -118,7 +118,10 @@ def test_a_policy_in_the_observers_own_namespace_is_unknown(tmp_path: Path, home
 
 @pytest.mark.parametrize(
     "answer",
-    [HttpAnswer(403, {}, "RBAC: access denied", 0.0, ""), HttpAnswer(0, {}, "", 0.0, "no answer: Connection reset")],
+    [
+        HttpAnswer(403, {}, "RBAC: access denied", 0.0, ""),
+        HttpAnswer(0, {}, "", 0.0, "no answer: Connection reset", "cut"),
+    ],
 )
 def test_a_mesh_that_refuses_strangers_is_unknown(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
     assert ingress_nodes.visit(answering(tmp_path, home, answer)).trouble(2)

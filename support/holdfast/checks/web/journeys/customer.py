@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import re
 import secrets
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -13,6 +12,7 @@ from holdfast.base import interrupts
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.journeys import script
 from holdfast.checks.web.journeys.script import Names, Script, Step
+from holdfast.observer.agent.failure import Failure
 from holdfast.observer.agent.journeys import SEQ, Done
 from holdfast.observer.agent.web import TOO_MANY
 from holdfast.profiles.actions import Action
@@ -23,7 +23,6 @@ Session = Mapping[str, Any]
 
 ONCE = "000000"  # in the place of an attempt's number; the three digits after it differ
 _PATIENCE_S = 65.0  # for a rate limit, which is often counted by the minute
-_UNRESOLVED = re.compile(r"not connected: \[Errno -\d+\]")  # the numbers of getaddrinfo are negative
 _BATCH = 200  # records in one query
 _BEGUN_S = 5.0  # of a query, after which it begins no further record: Ctrl-C is heard between two
 _HUNG = 4  # records in a row, after which the website counts as hanging
@@ -94,7 +93,7 @@ class Customer:
         done = _read(self.system.observer.ask(question, script.seconds(steps) + _PATIENCE_S), steps)
         if done.no_value:
             raise Unknown(lacking(steps[done.step]["sentence"], done.no_value, self.actions))
-        if not done.status and _UNRESOLVED.match(done.came):
+        if done.failure == Failure.UNRESOLVED:
             remedy = "Correct the host in the profile. A `url` whose name has no dot is a Service of its namespace."
             told = f"The cluster's DNS does not know a host, so nothing is known.\n{wrong_answer(done, steps)}"
             raise Unknown(f"{told}\nRemedy:    {remedy}")

@@ -1,0 +1,41 @@
+"""Why a request got no response, for the program to decide by. The text of an error is for people."""
+
+from __future__ import annotations
+
+import errno
+import re
+import socket
+import ssl
+from enum import StrEnum
+
+_NO_ROUTE = {errno.ENETUNREACH, errno.EHOSTUNREACH}
+
+
+class Failure(StrEnum):
+    """The field `failure` of the agent's answers; it is empty where there is a response."""
+
+    UNRESOLVED = "unresolved"  # DNS does not know the name
+    DROPPED = "dropped"  # no connection: the packets got no reply, or have no route
+    REFUSED = "refused"  # no connection, for any other reason
+    UNTRUSTED = "untrusted"  # the server's certificate failed verification
+    CUT = "cut"  # the peer reset or closed the connection
+    UNANSWERED = "unanswered"  # connected, but no valid response came in time
+
+
+def failure_of(error: BaseException, *, connected: bool) -> Failure:
+    """Classifies the exception that has ended a request."""
+    if isinstance(error, ConnectionResetError | EOFError):
+        return Failure.CUT
+    if connected:
+        return Failure.UNANSWERED
+    if isinstance(error, socket.gaierror):
+        return Failure.UNRESOLVED
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return Failure.UNTRUSTED
+    return Failure.DROPPED if isinstance(error, TimeoutError) or _numbers(error) <= _NO_ROUTE else Failure.REFUSED
+
+
+def _numbers(error: BaseException) -> set[int | None]:
+    """The errno for each address of the host. Where there are several, asyncio keeps them only in its message."""
+    number = getattr(error, "errno", None)
+    return {number} if number else {*map(int, re.findall(r"\[Errno (\d+)\]", str(error)))} or {None}

@@ -1,0 +1,39 @@
+"""The agent says in a field why a request got no response."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import ssl
+
+import pytest
+
+from holdfast.observer.agent import queries
+from holdfast.observer.agent.failure import Failure, failure_of
+
+
+@pytest.mark.parametrize(
+    ("error", "failure"),
+    [
+        (socket.gaierror(-2, "Name or service not known"), Failure.UNRESOLVED),
+        (TimeoutError(), Failure.DROPPED),
+        (OSError(113, "Connect call failed"), Failure.DROPPED),
+        (OSError("Multiple exceptions: [Errno 101] Network is unreachable, [Errno 113] failed"), Failure.DROPPED),
+        (OSError("Multiple exceptions: [Errno 101] Network is unreachable, [Errno 111] failed"), Failure.REFUSED),
+        (OSError("unreachable"), Failure.REFUSED),
+        (ssl.SSLCertVerificationError(1, "certificate verify failed"), Failure.UNTRUSTED),
+        (ConnectionResetError(), Failure.CUT),
+    ],
+)
+def test_a_failure_to_connect_is_classified(error: Exception, failure: Failure) -> None:
+    assert failure_of(error, connected=False) is failure
+
+
+def test_a_server_that_cuts_the_line_is_told_from_one_that_is_gone() -> None:
+    async def failures() -> list[str]:
+        async with await asyncio.start_server(lambda _, writer: writer.close(), "127.0.0.1", 0) as server:
+            question = {"kind": "http", "url": f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}/"}
+            cut = await queries.ask(question)
+        return [cut["failure"], (await queries.ask(question))["failure"]]
+
+    assert asyncio.run(failures()) == [Failure.CUT, Failure.REFUSED]
