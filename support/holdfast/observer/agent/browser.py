@@ -9,7 +9,7 @@ import re
 import time
 from collections.abc import Collection, Mapping, MutableMapping
 from dataclasses import dataclass, replace
-from functools import lru_cache, partial
+from functools import lru_cache
 from typing import Any
 from urllib.parse import quote, urlencode, urljoin, urlsplit
 
@@ -17,7 +17,7 @@ import httpx
 
 from . import templates
 from .cookies import Cookies, cookie_header, store_cookie
-from .expectations import Answer, Values
+from .expectations import MOVED, Answer, Values
 from .web import CONNECT_S, TOO_MANY, Reply, exchange
 
 _REDIRECTS = 10
@@ -38,18 +38,17 @@ class Wrong(Exception):
         self.expected, self.came, self.answer = expected, came, answer
 
 
-class _Transport(httpx.AsyncBaseTransport):
-    """Sends a request by the function in its extension `deliver`, once; the response has the extension `reply`."""
+class _Redirect(httpx.AsyncBaseTransport):
+    """Shows httpx the redirect that a request has already got, in its extension `reply`, and sends nothing."""
 
     async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
-        reply: Reply = await request.extensions["deliver"](request)
-        location = reply.headers.get("location") if request.extensions["follow"] else None
-        headers = {b"location": location.encode("latin-1")} if location else {}
-        return httpx.Response(reply.status, headers=headers, extensions={"reply": reply})
+        reply: Reply = request.extensions["reply"]
+        return httpx.Response(reply.status, headers={b"location": reply.headers["location"].encode("latin-1")})
 
 
-# All customers share it, so it is shown no cookie: each one's are part of a session, which is handed on as JSON.
-_CLIENT = httpx.AsyncClient(transport=_Transport(), trust_env=False)
+# It makes the request that follows a redirect; for other answers it would only cost time. All customers share it,
+# so it is shown no cookie: each one's are part of a session, which is handed on as JSON.
+_CLIENT = httpx.AsyncClient(transport=_Redirect(), trust_env=False)
 
 
 @dataclass(slots=True)
@@ -111,16 +110,14 @@ class Browser:
     async def _fetch(
         self, request: httpx.Request, step: Mapping[str, Any], *, follow: bool, until: Collection[int] = ()
     ) -> Answer:
-        request.extensions = {"deliver": partial(self._deliver, step), "follow": follow}
         first_path, led_to_sign_in = request.url.path.rstrip("/"), False
         for _ in range(1 + _REDIRECTS):
-            response = await _CLIENT.send(request)
-            answer = Answer(str(request.url), response.extensions["reply"], private=step["signs_in"])
+            answer = Answer(str(request.url), await self._deliver(step, request), private=step["signs_in"])
             answer.led_to_sign_in, answer.led_away = led_to_sign_in, request.url.path.rstrip("/") != first_path
-            if response.next_request is None or answer.status in until:
+            if not (follow and answer.status in MOVED and answer.location) or answer.status in until:
                 break
             led_to_sign_in |= answer.asks_to_sign_in
-            request = _redirected(request, response.next_request)
+            request = await _redirected(request, answer.reply)
         return answer
 
     def _is_home(self, url: httpx.URL) -> bool:
@@ -178,8 +175,11 @@ def _new_request(method: str, url: str, headers: Mapping[str, str], **content: A
     return httpx.Request(method, _url(url), headers=encoded, **content)
 
 
-def _redirected(request: httpx.Request, following: httpx.Request) -> httpx.Request:
+async def _redirected(request: httpx.Request, reply: Reply) -> httpx.Request:
     """Any header of an action may hold a credential, so all stay with its host; httpx holds back only two."""
+    request.extensions = {"reply": reply}
+    following = (await _CLIENT.send(request)).next_request
+    assert following
     if following.url.netloc != request.url.netloc:
         needed = {name: following.headers[name] for name in _OF_ANY_HOST if name in following.headers}
         following.headers = httpx.Headers({"accept": _PAGES, **needed})

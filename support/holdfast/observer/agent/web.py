@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import re
 import string
 import zlib
 from collections import deque
@@ -29,6 +30,9 @@ CONNECT_S = 2.0  # for a connection, unless its client is a patient one
 LONGEST_HEAD = 64 * 1024  # bytes
 LONGEST_BODY = 32 * 1024 * 1024  # bytes, also when decompressed; the agent's memory is limited
 _PIECE = 64 * 1024  # bytes that are read at once
+_SPACED_NAME = re.compile(rb"\n([\w-]+)[ \t]+:")
+_ODD_NAME = re.compile(rb"\n(?![ \t]|[\w!#$%&'*+.^`|~-]+:)[^:\n]*:.*")
+_CODING = re.compile(rb"\ntransfer-encoding:(.*)", re.IGNORECASE)
 
 Line = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
@@ -150,15 +154,41 @@ async def _next_event(protocol: h11.Connection, reader: asyncio.StreamReader) ->
     closed = False
     try:
         while (event := protocol.next_event()) is h11.NEED_DATA:
-            protocol.receive_data(piece := await reader.read(_PIECE))
-            where, closed = " in the middle of the answer" if protocol.their_state is h11.SEND_BODY else "", not piece
+            in_body = protocol.their_state is h11.SEND_BODY
+            piece = await reader.read(_PIECE) if in_body else _repaired(await _head(reader))
+            protocol.receive_data(piece)
+            closed = not piece
     except h11.RemoteProtocolError as error:
         if closed:
-            raise EOFError(f"the line was cut{where}") from error
+            raise EOFError("the line was cut in the middle of the answer") from error
         raise BadHttp(f"no HTTP answer: {str(error).partition(':')[0]}") from error  # the rest may quote a cookie
     if event is h11.PAUSED:
         raise BadHttp("no HTTP answer: the server has switched to another protocol")
     return event
+
+
+async def _head(reader: asyncio.StreamReader) -> bytes:
+    head = b""
+    try:
+        while not head.endswith((b"\n\r\n", b"\n\n")):
+            head += await reader.readuntil(b"\n")
+            if len(head) > LONGEST_HEAD:
+                raise BadHttp("a head without end")
+    except asyncio.IncompleteReadError as error:
+        raise EOFError("the line was cut") from error
+    except asyncio.LimitOverrunError as error:
+        raise BadHttp("a head without end") from error
+    return head
+
+
+def _repaired(head: bytes) -> bytes:
+    """Mends what browsers accept and h11 refuses: odd header names, and any Transfer-Encoding but a single `chunked`.
+
+    A gateway that copies its upstream's headers sends `chunked` twice, and older servers send `identity`.
+    """
+    head = _ODD_NAME.sub(b"", _SPACED_NAME.sub(rb"\n\1:", head))
+    is_chunked = b"chunked" in b"".join(_CODING.findall(head)).lower()
+    return _CODING.sub(b"", head).replace(b"\n", b"\ntransfer-encoding: chunked\r\n" if is_chunked else b"\n", 1)
 
 
 def _joined(headers: Iterable[tuple[bytes, bytes]]) -> dict[str, str]:
