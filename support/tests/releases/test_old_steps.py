@@ -21,7 +21,7 @@ from support.tests.releases.frozen import (
     with_todays_tests,
 )
 
-CONTROLS = {"15a9604": 202, "16cc32e4": 210}
+CONTROLS = {"15a9604": 202, "16cc32e4": 384}
 # Their stores are fakes with today's method names only; the real ones have a test of their own here.
 FAKE_STORES = {"15a9604": ("The other servers of a cache", "The other members of a database"), "16cc32e4": ()}
 
