@@ -8,6 +8,7 @@ from typing import Any, TypeVar, cast
 from behave.model_type import Status
 
 from holdfast.base.errors import Skipped
+from holdfast.base.waiting import is_own_trouble
 from holdfast.checks.places import why_no_zones
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
@@ -131,7 +132,9 @@ class Needs:
         """One that is there and does not answer is no lack: that the system can do with it is what is promised."""
         try:
             self._cluster.get("apiservices", "v1beta1.metrics.k8s.io")
-        except ApiError:
+        except ApiError as error:
+            if is_own_trouble(error):
+                raise
             return hooks_for(self._platform).why_no_metrics()
         return ""
 

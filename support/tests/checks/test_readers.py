@@ -15,6 +15,7 @@ from holdfast.checks.configuration import configuration, in_use
 from holdfast.checks.quota import quota
 from holdfast.checks.workloads import restarts
 from holdfast.kube import ApiError, Json, NotFound
+from holdfast.kube.errors import error_for
 from holdfast.kube.execution import ExecResult
 from holdfast.scenario.installation import Versions, component_of
 from holdfast.scenario.refusals import TOO_MUCH, is_refused_because
@@ -189,6 +190,13 @@ def test_a_refused_newcomer_leaves_nothing(memory: Memory) -> None:
     memory.refusal = ApiError(403, "Forbidden", "maximum memory usage per Container is 1Gi")
     seen = quota.start_newcomer(world_of(memory), "needs more memory than one instance may have")
     assert is_refused_because(TOO_MUCH).matches(seen), mismatch(is_refused_because(TOO_MUCH), seen)
+
+
+@pytest.mark.parametrize("status", [429, 504])
+def test_a_busy_api_server_has_not_refused_a_newcomer(memory: Memory, status: int) -> None:
+    memory.refusal = error_for(status, "busy", "try again later")
+    with pytest.raises(Unknown, match="try again later"):
+        quota.start_newcomer(world_of(memory), "does not say what it needs")
 
 
 def test_without_the_right_to_start_anything_a_refusal_proves_nothing(memory: Memory) -> None:

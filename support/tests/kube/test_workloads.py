@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from typing import Any
+from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.clusters.existing import ExistingProvider
+from holdfast.kube import Unreachable
 from holdfast.kube.workloads import instances, is_ready
 from holdfast.profiles.model import WorkloadSection
 from holdfast.runner.needs import Needs
@@ -73,3 +76,9 @@ def test_a_machine_counts_only_if_instances_can_go_there(spec: dict[str, Any], u
     profile = fake(cluster=fake(namespace=NS), entries=PARTS, web={})
     lacking = Needs(cluster.as_cluster(), fake(), profile).lacking(needs(["needs.nodes.3"]))
     assert lacking == ("" if counts else "needs 3 nodes, 2 are ready and neither cordoned nor tainted")
+
+
+def test_a_silent_api_server_is_no_lack_of_metrics() -> None:
+    cluster = MagicMock(get=MagicMock(side_effect=Unreachable(0, "the API server did not answer", "timed out")))
+    with pytest.raises(Unreachable):
+        Needs(cluster, ExistingProvider([], ""), MagicMock()).lacking(needs(["needs.metrics"]))

@@ -10,7 +10,7 @@ from decimal import Decimal
 from typing import ClassVar
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
+from holdfast.base.waiting import Unknown, is_own_trouble
 from holdfast.kube import ApiError, Json
 from holdfast.kube.admission import denial, not_admitted
 from holdfast.kube.quantities import amount, amounts
@@ -237,6 +237,8 @@ def start_newcomer(world: World, demand: str) -> AdmissionAttempt:
     try:
         created = system.cluster.create("pods", body, system.namespace)
     except ApiError as error:
+        if is_own_trouble(error):
+            raise Unknown(f"the ResourceQuota could not be tested: {error}") from error
         if words := denial(error, sizes=False):  # that says nothing about the quota
             raise not_admitted("a pod that tries the quota", words) from error
         refusal = error.message
