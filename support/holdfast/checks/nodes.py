@@ -13,6 +13,7 @@ from holdfast.checks.workloads.replacement import await_full_number
 from holdfast.faults import means
 from holdfast.kube import Json, control_plane
 from holdfast.kube.workloads import claims_of
+from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.stores import DATABASE, Server
 from holdfast.report.attach import attach_figures
 from holdfast.scenario.fault_injection import affected_by_loss_of, injector, warm_up
@@ -30,7 +31,6 @@ from holdfast.stores.store import Store
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.verdict import Measurement, measure
 
-_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 _UNREACHABLE = "node.kubernetes.io/unreachable"
 _MOVES = 4  # pods that are replaced until one is scheduled on the node
 _LOOKED = 50  # requests through each ingress node that a verdict needs before the fault: five seconds at ten a second
@@ -186,7 +186,7 @@ def spread(system: Installation) -> list[str]:
 def _nodes(system: Installation, wanted: Sequence[str]) -> list[DoomedNode]:
     """Nodes that may fail, with what they carry of this."""
     bodies = system.cluster.list("nodes")
-    names = [body["metadata"]["name"] for body in bodies if _CONTROL_PLANE not in body["metadata"].get("labels", {})]
+    names = [body["metadata"]["name"] for body in bodies if CONTROL_PLANE not in body["metadata"].get("labels", {})]
     ready = {name: system.parts.ready_pods(name) for name in wanted}
     return [
         DoomedNode(node, {name: [pod for pod in pods if pod.node == node] for name, pods in ready.items()})

@@ -23,6 +23,7 @@ from holdfast.faults.stop import Stopped
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.kube.admission import only_denials
 from holdfast.kube.errors import Conflict
+from holdfast.kube.lookups import find
 from holdfast.kube.rbac import Permission, lacking, may_do_anything
 from holdfast.kube.workloads import is_finished, is_schedulable
 from holdfast.observer.install import NAMESPACE, RESTRICTED
@@ -193,10 +194,7 @@ class NodeDrained:
 
     def node(self, cluster: Cluster) -> Json | None:
         """The node of that name, if there is one; notes when it is not the one that was chosen. Raises ApiError."""
-        try:
-            found = cluster.get("nodes", self.machine)
-        except NotFound:
-            found = None
+        found = find(cluster, "nodes", self.machine) or None
         if found is None or self._uid not in ("", found["metadata"].get("uid")):
             self.vanished = True
         return found

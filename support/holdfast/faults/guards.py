@@ -24,6 +24,7 @@ from holdfast.kube.workloads import (
     is_schedulable,
 )
 from holdfast.observer.install import NAMESPACE
+from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.differences import Allow
 
 LONGEST_S = 600.0  # longest fault: twice what any shipped scenario needs
@@ -332,7 +333,7 @@ def refuse_control_plane(cluster: Cluster, machine: str) -> None:
     remedy = f"There are {', '.join(sorted(nodes))}."
     if machine not in nodes:
         raise unsafe_target(f"There is no node {machine}.", remedy)
-    if "node-role.kubernetes.io/control-plane" in nodes[machine]["metadata"].get("labels", {}):
+    if CONTROL_PLANE in nodes[machine]["metadata"].get("labels", {}):
         raise unsafe_target(
             f"The node {machine} carries the control plane: with it gone, nothing could be observed or reverted.",
             "Move what is to be hit to another node first.",

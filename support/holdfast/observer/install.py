@@ -10,7 +10,6 @@ from holdfast.kube import Json
 from holdfast.kube.admission import not_admitted
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Conflict, Forbidden, NotFound
-from holdfast.profiles.observer import Source
 
 NAMESPACE = "holdfast"
 MANAGED = {"app.kubernetes.io/managed-by": "holdfast"}
@@ -19,8 +18,7 @@ INSTANCE = "holdfast.dev/instance"  # the label on a workload, its pods and what
 USER = "users.holdfast.dev/"  # before a profile's namespace: the annotation on what that profile uses
 JANITOR = "holdfast.dev/janitor"  # on a run's Lease: the annotation that names its janitor
 OLD_JANITOR, OLD_OBSERVER = "janitor", "observer"  # the only ones of earlier releases
-# What the strictest namespaces demand of each pod, and of each of its containers (Pod Security Standard "restricted").
-RESTRICTED_POD: Json = Source().security()
+# What the strictest namespaces demand of each container (Pod Security Standard "restricted").
 RESTRICTED: Json = {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}
 REFUSED_S = 5.0  # seconds without a pod until it is asked why: its controller makes one within a second
 OTHER_IMAGE = "if it is about the image, name another in `observer.image`"  # a remedy

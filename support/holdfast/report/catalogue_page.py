@@ -7,10 +7,8 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import groupby
-from pathlib import Path
 
 from holdfast.base.catalogue import Part
-from holdfast.base.files import write_whole
 from holdfast.report.folders import when_run
 from holdfast.report.proofs import Proof
 from holdfast.report.redaction import redact
@@ -77,11 +75,6 @@ def render(
         parts.append(f'<h2>{_text(heading)}</h2><table class="asked">{rows}</table>')
     start = f'<!doctype html><html lang="en"><head><meta charset="utf-8"><title>{title}</title><style>{_STYLE}</style>'
     return redact(f"{start}</head><body>{''.join(parts)}</body></html>")
-
-
-def write_page(file: Path, page: str) -> Path:
-    """Writes it in one go: a reader never sees half of it."""
-    return write_whole(file, page)
 
 
 def _row(entry: Entry, proofs: Mapping[str, Proof]) -> str:

@@ -8,10 +8,11 @@ from pathlib import Path
 
 from holdfast.base.catalogue import Promise, document, promises
 from holdfast.base.feature_files import features_of
+from holdfast.base.files import write_whole
 from holdfast.base.paths import is_own
 from holdfast.clusters import lab
 from holdfast.report import first_page, folders, report
-from holdfast.report.catalogue_page import Breakage, Entry, render, write_page
+from holdfast.report.catalogue_page import Breakage, Entry, render
 from holdfast.report.caveats import read_caveats
 from holdfast.report.changes import compare_and_keep
 from holdfast.report.chat import messages
@@ -75,8 +76,8 @@ def conclude(run_dir: Path) -> RunVerdict:
     told = summary(verdict, read_failures(results), compare_and_keep(results).found, read_caveats(results))
     # The results of a plain `behave` have no folder of their own.
     for folder in {run_dir, folders.reports_dir() / "latest"} - {folders.reports_dir()}:
-        write_page(folder / "catalogue.html", page)
-        write_page(folder / _SUMMARY, told)
+        write_whole(folder / "catalogue.html", page)
+        write_whole(folder / _SUMMARY, told)
     return verdict
 
 
@@ -89,7 +90,7 @@ def message_of(run_dir: Path) -> str:
 def without_results(words: str) -> None:
     """Puts these words in the place of the summary of an earlier run, which would be taken for that of this one."""
     with contextlib.suppress(OSError):  # the console has said them
-        write_page(folders.reports_dir() / "latest" / _SUMMARY, f"{markdown(words)}\n")
+        write_whole(folders.reports_dir() / "latest" / _SUMMARY, f"{markdown(words)}\n")
 
 
 def promises_in(results: Path) -> dict[str, Promise]:

@@ -13,6 +13,7 @@ from typing import Any
 from holdfast.base import interrupts
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import unreadable
+from holdfast.base.files import write_whole
 from holdfast.base.paths import workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.base.settings import settings_from
@@ -22,7 +23,6 @@ from holdfast.clusters import choice
 from holdfast.report import folders as places
 from holdfast.report import junit, report
 from holdfast.report.attempts import red_results
-from holdfast.report.catalogue_page import write_page
 from holdfast.report.caveats import read_caveats
 from holdfast.report.chat import messages, warning
 from holdfast.report.dead_workers import report_run
@@ -170,7 +170,7 @@ def show_catalogue() -> int:
     """Print every promise with the last word on it, and write the page."""
     print(conclusion.text_of_catalogue())  # noqa: T201 (what the command is for)
     _tell_unreadable(Steps())
-    page = write_page(places.reports_dir() / "latest" / "catalogue.html", conclusion.catalogue_page(None, "none"))
+    page = write_whole(places.reports_dir() / "latest" / "catalogue.html", conclusion.catalogue_page(None, "none"))
     Steps().say(f"catalogue: {page}")
     return ExitCode.OK
 

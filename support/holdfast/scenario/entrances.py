@@ -6,8 +6,7 @@ from holdfast.base.hosts import bracketed
 from holdfast.base.waiting import Unknown
 from holdfast.kube import Cluster, Json
 from holdfast.kube.workloads import is_ready
-
-_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
+from holdfast.observer.placement import CONTROL_PLANE
 
 
 def ingresses_by_node(cluster: Cluster, namespace: str) -> dict[str, str]:
@@ -27,7 +26,7 @@ def is_ingress_pod(pod: Json) -> bool:
 
 
 def _control_plane_first(body: Json) -> tuple[bool, str]:
-    return _CONTROL_PLANE not in body["metadata"].get("labels", {}), body["metadata"]["name"]
+    return CONTROL_PLANE not in body["metadata"].get("labels", {}), body["metadata"]["name"]
 
 
 def _address(body: Json) -> str:

@@ -13,6 +13,7 @@ from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
 from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
+from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.stores import DATABASE, member_of
 from holdfast.scenario import disturbances
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, affected_by_loss_of, injector
@@ -27,7 +28,6 @@ from holdfast.stores.store import store_of
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
 
-_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 NODE_BACK_S = 300.0  # the node is powered on again by then, even if holdfast has died
 _TAKEOVER_S = 30.0  # until another member leads: what the general features promise for one failure
 _NEXT_LOOK_S = 0.25  # what comes next must come before redundancy is back
@@ -193,7 +193,7 @@ def leader_off_control_plane(world: World) -> None:
     system = world.installation
     if world.suite.platform.node_faults is None:  # only its pods will be cut off
         return
-    carrying = {body["metadata"]["name"] for body in system.cluster.list("nodes", labels=_CONTROL_PLANE)}
+    carrying = {body["metadata"]["name"] for body in system.cluster.list("nodes", labels=CONTROL_PLANE)}
     if system.database.leading_pod().node in carrying:
         if not system.database.entry.switchover:
             raise Skipped("its primary is on a control plane node, and holdfast cannot ask it for a switchover")

@@ -202,13 +202,12 @@ def test_a_handover_is_proven_by_the_new_leader() -> None:
     leader = ["db-0"]
 
     def answer(pod: str, command: Sequence[str]) -> ExecResult:
-        if "/switchover" in command[2]:
-            assert command[-2:] == ['{"leader": "db-0", "candidate": "db-1"}', "db-1"]
-            leader[0] = "db-1"
-        return ExecResult(f'{{"members": [{{"name": "{leader[0]}", "role": "leader"}}]}}', "", 0)
+        assert command[-2:] == ['{"leader": "db-0", "candidate": "db-1"}', "db-1"]
+        leader[0] = "db-1"
+        return ExecResult("", "", 0)
 
     cluster.answer = answer
-    injection = runner(cluster).inject(PatroniSwitchover(PLACE, "db-0", "db-1"), within=0.1)
+    injection = runner(cluster).inject(PatroniSwitchover(PLACE, "db-0", "db-1", leads=lambda: leader[0]), within=0.1)
     assert injection.proof == "db-1 leads instead of db-0"
 
 
@@ -242,13 +241,8 @@ def test_the_master_is_moved_only_when_a_follower_could_take_over(flags: str, li
 
 def test_a_refused_handover_is_an_answer() -> None:
     cluster = shop()
-    leads = '{"members": [{"name": "db-0", "role": "leader"}]}'
-
-    def answer(pod: str, command: Sequence[str]) -> ExecResult:
-        return ExecResult("", "no good candidates", 22) if "switchover" in command[2] else ExecResult(leads, "", 0)
-
-    cluster.answer = answer
-    injection = runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0"))
+    cluster.answer = lambda pod, command: ExecResult("", "no good candidates", 22)
+    injection = runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0", leads=lambda: "db-0"))
     assert "no good candidates" in injection.proof
 
 

@@ -11,13 +11,13 @@ from holdfast.faults import means
 from holdfast.faults.drain import to_evict, why_no_drain
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_finished
+from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.runner.fault_plan import neighbours
 from holdfast.runner.fault_plan.targets import Targets, otherwise
 from holdfast.scenario import disturbances
 from holdfast.scenario.hits import PLACES, Hit, Whom
 from holdfast.scenario.world import World
 
-_CONTROL_PLANE = "node-role.kubernetes.io/control-plane"
 _MOST = 8  # places whose pods are named, unless all are asked for
 _ALL, _OWN, _EVICTABLE = "all pods", "the profile's pods", "any team's evictable pods"
 
@@ -83,7 +83,7 @@ class NodeTargets:
             return {zone: nodes for zone, nodes in sorted(zones.items()) if carrying & {*nodes} or not carrying}
         names = list(self._nodes)
         if hit.means in means.BY_PLATFORM and hit.whom is not Whom.ALL_NODES:
-            names = [name for name in names if _CONTROL_PLANE not in self._nodes[name]["metadata"].get("labels", {})]
+            names = [name for name in names if CONTROL_PLANE not in self._nodes[name]["metadata"].get("labels", {})]
         anywhere = hit.whom in (Whom.NODE, Whom.ALL_NODES) or not carrying
         return {name: [name] for name in names if anywhere or name in carrying}
 

@@ -29,7 +29,6 @@ command -v patronictl >/dev/null || {{ echo "$said, and there is no patronictl";
 said=$(patronictl switchover --force ${{2:+--candidate "$2"}} 2>&1) || {{ echo "$said"; exit 1; }}
 case "$said" in *"Switchover failed"*) echo "$said"; exit 22 ;; esac
 """
-_LEADER = "curl --silent --insecure --max-time 3 --noproxy localhost {scheme}://localhost:{port}/cluster"
 _HTTP_ERROR = 22  # how curl ends when the answer is a refusal
 
 
@@ -46,7 +45,7 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
     candidate: str = ""
     port: int = 8008  # of the supervisor's API
     scheme: str = field(default="http", kw_only=True)
-    leads: Callable[[], str] | None = field(default=None, kw_only=True)  # names the primary; None: curl in `place` does
+    leads: Callable[[], str] = field(kw_only=True)  # names the primary
     kind: str = field(default="database-switchover", init=False)
     why: str = field(default="every member may lead", init=False)
 
@@ -55,38 +54,33 @@ class PatroniSwitchover(ExecFault, NothingToRevert):
         return f"leader {self.leader}{' to ' + self.candidate if self.candidate else ''}"
 
     def precheck(self, cluster: Cluster) -> str:
-        found = self._leader(cluster)
+        del cluster
+        found = self.leads()
         if found != self.leader:
             raise FaultFailed(f"{found or 'nobody'} leads, not {self.leader}")
         return f"{found} leads"
 
     def inject(self, cluster: Cluster) -> None:
         wish = {"leader": self.leader} | ({"candidate": self.candidate} if self.candidate else {})
-        _sh(
-            cluster,
-            self.place,
-            _SWITCHOVER.format(scheme=self.scheme, port=self.port),
-            json.dumps(wish),
-            self.candidate,
-        )
+        script = _SWITCHOVER.format(scheme=self.scheme, port=self.port)
+        place, command = self.place, ["sh", "-c", script, "sh", json.dumps(wish), self.candidate]
+        answer = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
+        output = f"{place}: {' '.join((answer.stderr + answer.stdout).split())}"
+        if answer.code == _HTTP_ERROR:  # not for a 401, by which nothing was decided
+            raise _Refused(output)
+        if answer.code:
+            raise FaultFailed(output)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Another member is primary."""
+        del cluster
 
         def look(_: Deadline) -> str:
-            return self._leader(cluster) or self.leader  # no primary for a moment: not switched over yet
+            return self.leads() or self.leader  # no primary for a moment: not switched over yet
 
         wanted = equal_to(self.candidate) if self.candidate else not_(equal_to(self.leader))
         found = seen(look, wanted, within, "Another database member must lead")
         return f"{found} leads instead of {self.leader}"
-
-    def _leader(self, cluster: Cluster) -> str:
-        if self.leads:
-            return self.leads()
-        members = json.loads(_sh(cluster, self.place, _LEADER.format(scheme=self.scheme, port=self.port))).get(
-            "members", []
-        )
-        return next((str(one["name"]) for one in members if one.get("role") in ("leader", "master")), "")
 
 
 @dataclass(slots=True)
@@ -106,14 +100,3 @@ class PatroniSwitchoverRequest(PatroniSwitchover):
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         del cluster, within
         return f"the supervisor of {self.leader} was asked: {self.answer}"
-
-
-def _sh(cluster: Cluster, place: Place, script: str, *arguments: str) -> str:
-    command = ["sh", "-c", script, "sh", *arguments]
-    answer = cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
-    told = f"{place}: {' '.join((answer.stderr + answer.stdout).split())}"
-    if answer.code == _HTTP_ERROR:  # not for a 401, by which nothing was decided
-        raise _Refused(told)
-    if answer.code:
-        raise FaultFailed(told)
-    return answer.stdout
