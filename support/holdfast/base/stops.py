@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import hashlib
 import json
+from collections.abc import Callable
+from contextvars import ContextVar
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
@@ -12,6 +14,8 @@ from holdfast.base.files import write_whole
 BECAUSE = "The run was stopped, because"
 _OVERLOADED = "run.overloaded-"
 STOPPED = f"Not judged: {BECAUSE}"  # how the message of a stopped scenario begins
+# Called before an API call is repeated. While a fault is injected, it raises once a stop condition has tripped.
+BEFORE_REPEAT: ContextVar[Callable[[], None]] = ContextVar("before_repeat", default=lambda: None)
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import contextvars
 import threading
 import time
 from collections.abc import Callable, Iterator
@@ -10,7 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol, cast
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped
-from holdfast.base.stops import STOPPED, StopNote, Trip
+from holdfast.base.stops import BEFORE_REPEAT, STOPPED, StopNote, Trip
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube.client import Cluster
 
@@ -232,15 +233,18 @@ class StopWatch:
 
 
 class _Gated:
-    """A Cluster that calls `gate` before each of its methods."""
+    """A Cluster that calls `gate` before each of its methods, and before a throttled call is repeated."""
 
     def __init__(self, cluster: Cluster, gate: Callable[[], None]) -> None:
         self._cluster, self._gate = cluster, gate
 
     def __getattr__(self, name: str) -> Any:
-        if callable(found := getattr(self._cluster, name)):
-            self._gate()
-        return found
+        if not callable(member := getattr(self._cluster, name)):
+            return member
+        self._gate()
+        context = contextvars.copy_context()
+        context.run(BEFORE_REPEAT.set, self._gate)
+        return lambda *arguments, **options: context.copy().run(member, *arguments, **options)
 
 
 def _start(work: Callable[..., object], *arguments: object) -> threading.Thread:

@@ -18,6 +18,7 @@ import websocket
 from kubernetes.client import ApiClient, ApiException
 
 from holdfast.base.errors import Refusal
+from holdfast.base.stops import BEFORE_REPEAT
 from holdfast.base.waiting import Deadline
 from holdfast.kube.authentication import Credential, SignIn
 from holdfast.kube.causes import chain_of
@@ -126,6 +127,7 @@ class ApiTransport:
                     client.rest_client.close()  # the other idle connections lead to the same server that has gone
                 else:
                     raise
+            BEFORE_REPEAT.get()()
 
     def _request(
         self,

@@ -4,11 +4,14 @@ import subprocess
 import sys
 import time
 from types import SimpleNamespace
+from unittest.mock import MagicMock
 
 import pytest
 
 from holdfast.base.errors import Refusal
+from holdfast.base.stops import StopNote, Trip
 from holdfast.base.waiting import is_own_trouble
+from holdfast.faults.stop import Stopped, StopWatch
 from holdfast.kube import ApiError, Cluster, Unreachable, connecting, transport
 from holdfast.kube.errors import CutShort
 from support.tests.fakes.small_api import small_api
@@ -145,3 +148,15 @@ def test_a_gateways_own_json_is_an_api_error(api, cluster, body):
     api.upsets += [lambda handler: handler._answer(502, body)]
     with pytest.raises(ApiError, match=r"\(502\): .*no way"):
         CALLS["get"](cluster)
+
+
+def test_a_throttled_fault_is_not_repeated_after_a_stop_condition_has_tripped(api, cluster, tmp_path, monkeypatch):
+    watch = StopWatch(StopNote(tmp_path))
+    trip = SimpleNamespace(sleep=lambda _: watch._trip(watch._window, Trip("errors", "", 0)), monotonic=time.monotonic)
+    monkeypatch.setattr(transport, "time", trip)
+    api.upsets += [answering(429)]
+    with pytest.raises(Stopped), watch.injecting(MagicMock(seconds=0), cluster) as gated:
+        gated.create("pods", {}, "shop")
+    assert len(api.seen) == 1
+    api.upsets += [answering(429)]
+    assert cluster.create("pods", {}, "shop")  # a revert still waits its turn
