@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import gzip
 import zlib
 
@@ -14,6 +15,7 @@ from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.agent.queries import ask
 from holdfast.observer.agent.result import Result
 from holdfast.observer.plan import HttpProbe
+from holdfast.stores.redis.probe import CacheProbe
 from support.tests.fakes.observers_fakes import LOOPBACKS, NOBODY, Talk, http, played
 from support.tests.observer.test_agent import redis
 
@@ -126,6 +128,29 @@ def test_a_request_with_a_bad_answer_may_have_arrived(monkeypatch: pytest.Monkey
     assert replied(raw) == web.Reply(0, sent=True, error=f"no answer: {error}")
 
 
+@pytest.mark.parametrize(
+    "rest",
+    [
+        b"Transfer-Encoding: chunked\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n",
+        b"Transfer-Encoding: Chunked, chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n",
+        b"Transfer-Encoding: identity\r\nContent-Length: 2\r\n\r\nok",
+        b"Content-Length : 2\r\n\r\nok and more",
+        b"Powered By: PHP\r\n: nameless\r\nX-Gr\xf6\xdfe: 1\r\n\r\nok",
+        b"X-Folded: a\r\n b: c\nContent-Length: 2\n\nok",
+    ],
+    ids=["chunked twice", "chunked in a list", "identity", "space before colon", "odd names", "folded, bare line ends"],
+)
+def test_an_answer_that_a_browser_accepts_is_accepted(rest: bytes) -> None:
+    reply = replied(b"HTTP/1.1 200 OK\r\nVary: Accept\r\n" + rest)
+    assert (reply.error, reply.status, reply.headers["vary"], reply.body) == ("", 200, "Accept", b"ok")
+
+
+@pytest.mark.parametrize("lines", [1, 100])
+def test_a_head_without_end_does_not_fill_the_agents_memory(lines: int) -> None:
+    line = b"X: %b\r\n" % (b"x" * (web.LONGEST_HEAD // lines))
+    assert replied(b"HTTP/1.1 200 OK\r\n" + line * lines).error == "no answer: a head without end"
+
+
 def test_a_header_that_http_forbids_is_neither_sent_nor_shown() -> None:
     reply = replied(b"HTTP/1.1 200 OK\r\n\r\n", {"Authorization": "secret\r\nX-Other: 1"})
     assert (reply.status, reply.sent, "secret" in reply.error) == (0, False, False)
@@ -166,3 +191,20 @@ def test_a_cache_gets_each_command_once_and_no_other(reply: bytes, answers: list
 def test_a_cache_that_refuses_the_connection_is_named_by_its_errno() -> None:
     answer = asyncio.run(ask({"kind": "redis", "host": "127.0.0.1", "port": NOBODY, "commands": [["PING"]]}))
     assert (answer["error"].startswith("[Errno 111] "), answer["refused"]) == (True, False)
+
+
+def test_a_write_on_a_kept_connection_that_was_reset_is_open(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(asyncio.StreamWriter, "writelines", None)  # after a reset, Python 3.12's raises TypeError
+
+    async def talk(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        while await reader.read(1000):
+            writer.write(b"+OK\r\n")
+
+    async def story(port: int) -> list[str]:
+        spec = {"name": "kept", "rate": 1, "ledger": "l", "host": f"127.0.0.1:{port}", "keeps": True, "waits": False}
+        with contextlib.closing(probe := CacheProbe(spec)):
+            first = await probe.attempt(0)
+            probe._idle[0]._connection._writer.transport.abort()
+            return [result.outcome for result in (first, await probe.attempt(1), await probe.attempt(2))]
+
+    assert played(story, talk) == ["ok", "info", "ok"]

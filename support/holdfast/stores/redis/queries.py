@@ -62,20 +62,23 @@ class _SingleConnection(Connection):
             encoding_errors="replace",
         )
         self._tls = tls
-        self._transport: asyncio.WriteTransport | None = None
 
     async def _connect(self) -> None:
         """Uses a shared TLS context: redis-py would make one for each connection, which takes longer than a write."""
-        if self._transport:  # it would go on without AUTH, perhaps at another server
-            raise OSError("the line was cut")
         secure = None if self._tls is None else calling(self._tls)
         self._reader, self._writer = await asyncio.open_connection(self.host, self.port, ssl=secure)
-        self._transport = self._writer.transport
+
+    async def send(self, *words: str) -> None:
+        """Replaces `send_command`, which reconnects without AUTH, and on Python 3.12 raises TypeError after a reset."""
+        if not self._writer:
+            raise OSError("the line was cut")
+        self._writer.write(b"".join(self.pack_command(*words)))
+        await self._writer.drain()
 
     def abort(self) -> None:
         """Does not linger: a TLS goodbye to a frozen server would hold its buffers for half a minute."""
-        if self._transport:
-            self._transport.abort()
+        if self._writer:
+            self._writer.transport.abort()
         self._reader = self._writer = None
 
 
@@ -103,7 +106,7 @@ class RedisConnection:
     async def ask(self, *words: str) -> Any:
         """Sends one command and returns its reply: text, a number, a list or None. Raises ErrorReply."""
         with _own_errors():
-            await self._connection.send_command(*words)
+            await self._connection.send(*words)
             return await self._connection.read_response(disconnect_on_error=False)
 
     def close(self) -> None:

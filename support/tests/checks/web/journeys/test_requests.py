@@ -237,6 +237,7 @@ def test_a_redirect_keeps_the_body_only_where_its_status_says_so(lab: Lab, verb:
 def test_a_location_that_is_no_url_matters_only_to_who_follows_it(lab: Lab) -> None:
     lab.shop.pages["GET /old"] = moved("http://shop:token/")
     once(lab, get="/old", expect={"status": 302})
+    once(lab, get="/old", expect={"status": 302}, follow=True)
     with pytest.raises(Broken, match=r"a valid URL, also in a redirect\nSeen: +one that is not$"):
         once(lab, get="/old", follow=True)
 
