@@ -6,8 +6,10 @@ cookie for a foreign Domain belongs to the host that has set it. A cookie does n
 
 from __future__ import annotations
 
+import json
 import re
 from email.message import Message
+from functools import lru_cache
 from http.cookiejar import CookieJar, DefaultCookiePolicy
 from io import BytesIO
 from urllib.parse import urlsplit
@@ -18,15 +20,19 @@ import httpx
 
 Cookies = dict[str, dict[str, str]]  # by domain and path, as in example.org/cart; a leading dot includes subdomains
 
+_REMEMBERED = 64  # Cookie headers: traffic asks for the same URLs with the same session again and again
 _POLICY = DefaultCookiePolicy(strict_ns_domain=DefaultCookiePolicy.DomainStrictNonDomain)
 _DOMAIN = re.compile(r";\s*domain\s*=\s*\.?([^;\s]*)[^;]*", re.IGNORECASE)
 
 
 def cookie_header(cookies: Cookies, url: str) -> str:
     """Returns the Cookie header of a request for this URL; it is empty when no cookie applies."""
-    if not cookies:
-        return ""
-    _jar(cookies).add_cookie_header(request := Request(url))  # noqa: S310 (it is never opened)
+    return _header(json.dumps(cookies), url) if cookies else ""
+
+
+@lru_cache(_REMEMBERED)
+def _header(cookies: str, url: str) -> str:
+    _jar(json.loads(cookies)).add_cookie_header(request := Request(url))  # noqa: S310 (it is never opened)
     return request.get_header("Cookie", "")
 
 
