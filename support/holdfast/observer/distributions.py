@@ -63,7 +63,8 @@ class Installed:
     python: str  # its Requires-Python
     requires: Sequence[str]
     root: Path
-    paths: Sequence[str]  # below the root; none if it is editable, or its installer has kept no list
+    paths: Sequence[str]  # below the root; none if it is editable, or they cannot be found
+    is_from_index: bool  # else from a folder or URL, and an index may have a stranger's package of its name
 
     @property
     def is_pure(self) -> bool:
@@ -99,15 +100,27 @@ def installed(name: str) -> Installed | None:
     text = distribution.read_text("METADATA") or distribution.read_text("PKG-INFO") or ""
     metadata = HeaderParser().parsestr(text.partition("\n\n")[0])  # the README that follows is slow to parse
     origin = distribution.read_text("direct_url.json") or ""
-    record = "" if re.search(r'"editable":\s*true', origin) else distribution.read_text("RECORD") or ""
+    root = Path(str(distribution.locate_file("")))
     return Installed(
         canonicalize_name(name),
         metadata.get("Version", "0"),
         ",".join(metadata.get_all("Requires-Python") or ()),
         metadata.get_all("Requires-Dist") or (),
-        Path(str(distribution.locate_file(""))),
-        [row[0] for row in csv.reader(record.splitlines()) if row],
+        root,
+        [] if re.search(r'"editable":\s*true', origin) else _paths(distribution, root),
+        not origin,
     )
+
+
+def _paths(distribution: importlib.metadata.Distribution, root: Path) -> list[str]:
+    """Debian, Fedora and Homebrew remove the list of files, so that pip leaves their packages alone."""
+    if record := distribution.read_text("RECORD"):
+        return [row[0] for row in csv.reader(record.splitlines()) if row]
+    name = distribution.name.replace("-", "_")
+    modules = (distribution.read_text("top_level.txt") or name.lower()).split()
+    code = [file for module in modules for part in (".py", ".*so", "/**/*") for file in root.glob(module + part)]
+    files = [*code, *root.glob(f"{name}-*.dist-info/*")] if code else []
+    return [file.relative_to(root).as_posix() for file in files if file.is_file()]
 
 
 def closure(requires: Iterable[str], pythons: Sequence[PodPython]) -> tuple[list[Installed], list[Requirement]]:

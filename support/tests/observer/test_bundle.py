@@ -215,3 +215,20 @@ def test_the_suites_pod_gets_plugins_from_here_and_native_parts_from_an_index(in
     assert {"plugin.py", *points, "pure.py", "holdfast_etcd"} <= sent.files.keys()
     assert any("holdfast.stores" in str(text) for path, text in sent.files.items() if path.startswith("holdfast_etcd-"))
     assert sent.to_fetch == ["backport", "native==1.0"]
+
+
+@pytest.mark.parametrize("origin", ['"dir_info": {"editable": true}', '"dir_info": {}'], ids=["editable", "native"])
+def test_no_index_is_asked_for_a_namesake_of_a_teams_own_package(install, origin):
+    points = {"plugin-1.0.dist-info/entry_points.txt": "[holdfast.systems]\nmine = plugin:SYSTEM"}
+    install("plugin", "Requires-Dist: own", files=points)
+    install("own", files={"own.abi3.so": "", "own-1.0.dist-info/direct_url.json": f"{{{origin}}}"})
+    with pytest.raises(Refusal, match="The package own cannot be sent to the suite's pod"):
+        plugin_packages([], PodPython("3.11.2", "x86_64"))
+
+
+@pytest.mark.parametrize("top_level", [{}, {"system-1.0.dist-info/top_level.txt": "system\nother\n"}])
+def test_a_package_of_the_operating_system_is_sent_without_a_list_of_its_files(install, tmp_path, top_level):
+    install("system", files={"other/__init__.py": "", "other/__pycache__/a.pyc": "", "stranger.py": "", **top_level})
+    (tmp_path / "system/system-1.0.dist-info/RECORD").unlink()
+    sent = {"system.py", "system-1.0.dist-info/METADATA", *(["other/__init__.py"] if top_level else [])}
+    assert distributions.pure_files(distributions.needed(["system"])).keys() == sent

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from packaging.utils import canonicalize_name
 
+from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.plugins import installed_points
 from holdfast.observer.bundle import requirements_of
 from holdfast.observer.distributions import ANY_PYTHON, Installed, PodPython, closure
@@ -34,12 +35,19 @@ def plugin_packages(profiles: Collection[Profile], python: PodPython) -> PluginP
     files: dict[str, Path | str] = {}
     for distribution in present:
         own = [point for point in points if point.dist and canonicalize_name(point.dist.name) == distribution.name]
-        if not distribution.paths and own:
+        if own and not any(path.endswith(".dist-info/entry_points.txt") for path in distribution.paths):
             files |= _editable(distribution, own)
         elif distribution.paths and distribution.is_pure:
             files |= {path: distribution.root / path for path in distribution.paths if _is_sent(path)}
-        else:
+        elif distribution.is_from_index:
             to_fetch.append(f"{distribution.name}=={distribution.version}")
+        else:
+            sentence = (
+                f"The package {distribution.name} cannot be sent to the suite's pod: it is from no package index, "
+                "and is editable or has native parts."
+            )
+            remedy = "Install it from an index or as a pure-Python wheel, or run without --in-cluster."
+            raise Refusal(sentence, remedy, ExitCode.USAGE)
     return PluginPackages(files, sorted(set(to_fetch)))
 
 
