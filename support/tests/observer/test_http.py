@@ -125,7 +125,8 @@ def test_a_compressed_answer_is_decoded(encoding: str, window: int) -> None:
 )
 def test_a_request_with_a_bad_answer_may_have_arrived(monkeypatch: pytest.MonkeyPatch, raw: bytes, error: str) -> None:
     monkeypatch.setattr(web, "LONGEST_BODY", 100)
-    assert replied(raw) == web.Reply(0, sent=True, error=f"no answer: {error}")
+    reply = replied(raw)
+    assert (reply.status, reply.sent, reply.error) == (0, True, f"no answer: {error}")
 
 
 @pytest.mark.parametrize(
