@@ -185,5 +185,7 @@ def test_looks_do_not_keep_step_with_a_label_that_goes_to_and_fro(monkeypatch: p
 
 
 def test_no_database_is_failed_over_while_its_label_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
+    world = flapping(monkeypatch)
+    monkeypatch.setattr("holdfast.stores.failover.LedStore", type(world.installation.database))
     with pytest.raises(Broken, match="It is not certain who leads"):
-        begin(flapping(monkeypatch), "database")
+        begin(world, "database")

@@ -131,7 +131,7 @@ class FakeCluster:
         self.asked.append((pod, path, body))
         if self.status == 0:
             raise Unreachable(0, "gone", "no answer")
-        return self.status, json.dumps({"now": 1.0, "error": "", "seconds": 0.1, **self.answer}).encode()
+        return self.status, json.dumps({"now": 1.0, "error": "", "failure": "", "seconds": 0.1, **self.answer}).encode()
 
 
 def observer(answer: dict[str, Any], status: int = 200) -> tuple[Observer, FakeCluster]:
