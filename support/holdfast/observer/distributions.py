@@ -193,7 +193,7 @@ def pure_files(distributions: Iterable[Installed]) -> dict[str, bytes]:
 
 
 def zipped(files: Mapping[str, bytes]) -> bytes:
-    """A reproducible archive, which zipimport can read too."""
+    """A reproducible archive, which zipimport can read too, except for namespace packages."""
     whole = io.BytesIO()
     with zipfile.ZipFile(whole, "w") as archive:
         for path in sorted(files):
