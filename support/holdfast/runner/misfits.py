@@ -9,7 +9,7 @@ from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
-from behave.step_registry import StepRegistry, registry
+from behave.step_registry import StepRegistry
 
 from holdfast.checks.web.journeys import doing, rehearsal
 from holdfast.profiles import GENERAL, Profile, known_profiles, profile_names
@@ -20,6 +20,7 @@ from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
 from holdfast.runner.fault_plan.sentences import undescribed
+from holdfast.runner.own_steps import registry
 from holdfast.runner.subjects import runs_for
 from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import Scope

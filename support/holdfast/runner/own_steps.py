@@ -7,9 +7,14 @@ from pathlib import Path
 from typing import Any
 
 from behave.matchers import make_step_matcher
-from behave.step_registry import AmbiguousStep, StepRegistry, registry
+from behave.runner import the_step_registry
+from behave.step_registry import AmbiguousStep, StepRegistry
 
 from holdfast.base.paths import shipped_dir
+
+# The one that behave's decorators fill and its runner reads. `behave.step_registry.registry` is replaced by an empty
+# one when a run starts.
+registry = the_step_registry
 
 
 class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]

@@ -13,7 +13,7 @@ import behave
 import parse
 from behave.matchers import ParseMatcher
 from behave.runner_util import PathManager, exec_file
-from behave.step_registry import registry, setup_step_decorators
+from behave.step_registry import setup_step_decorators
 
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import examples_dir, shipped_dir
@@ -31,7 +31,7 @@ from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, pr
 from holdfast.profiles.stores import nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.report.labels import system_of
-from holdfast.runner.own_steps import prefer_own_steps
+from holdfast.runner.own_steps import prefer_own_steps, registry
 from holdfast.scenario import disturbances, incident, refusals
 from holdfast.scenario.victim import Victim, merged
 from holdfast.stores import words as store_words

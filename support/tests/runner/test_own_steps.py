@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+import os
+import subprocess
+import sys
+from pathlib import Path
 from types import SimpleNamespace
 
 import behave
@@ -47,3 +51,40 @@ def test_a_pattern_keeps_the_sentences_that_it_had_before_a_release_added_a_vict
         assert runs_own("one cache server is killed without warning")
         assert not runs_own("one database crashes", SHIPPED)
         assert not runs_own("the leading database crashes")
+
+
+TEAM_STEPS = """
+from types import SimpleNamespace
+from holdfast import when
+from holdfast.runner.fault_plan import sentences
+
+@when("one database crashes")
+def crashes(context): ...
+
+drain = SimpleNamespace(step_type="when", name="the machine of the leading database is emptied for maintenance")
+print("described:", [hit.whom.value for hit in sentences.named_in([drain], None)])
+"""
+TEAM_PROFILE = """
+promises: [database]
+cluster: {namespace: shop}
+observer: {image: "holdfast/observer:1"}
+postgres: {orders: {statefulset: db, replicas: 3, account: {secret: db/password, user: shop, database: shop}}}
+"""
+
+
+def test_a_run_knows_the_records_of_faults_and_the_teams_steps(tmp_path: Path) -> None:
+    """In a new interpreter: behave replaces its module's registry as it starts, which modules loaded earlier miss."""
+    files = {
+        "holdfast.yaml": TEAM_PROFILE,
+        "environment.py": "from holdfast.runner.hooks import *",
+        "steps/our_steps.py": TEAM_STEPS,
+        "features/our.feature": "Feature: Shop\n  Scenario: It needs no tag\n    When one database crashes\n",
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).write_text(text)
+    command = [Path(sys.executable).with_name("holdfast"), "test", "--dry-run", "features/our.feature"]
+    variables = {name: value for name, value in os.environ.items() if not name.startswith("HOLDFAST_")}
+    run = subprocess.run(command, cwd=tmp_path, env=variables, capture_output=True, text=True, check=False)
+    assert "described: ['the node of the primary']" in run.stdout
+    assert run.returncode == 0, run.stderr

@@ -9,8 +9,6 @@ from functools import cache, partial
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
-from behave.step_registry import registry
-
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Unknown
@@ -30,6 +28,7 @@ from holdfast.runner.fault_plan.places import NodeTargets
 from holdfast.runner.fault_plan.targets import Targets
 from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.installations import installation_for
+from holdfast.runner.own_steps import registry
 from holdfast.runner.profile_admission import without
 from holdfast.runner.profile_check import Checked
 from holdfast.runner.reading.spelling import respelt

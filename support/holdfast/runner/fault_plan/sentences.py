@@ -6,12 +6,13 @@ from collections.abc import Iterable, Iterator
 from contextlib import suppress
 from typing import Any
 
-from behave.step_registry import StepRegistry, registry
+from behave.step_registry import StepRegistry
 
 from holdfast.base.waiting import Unknown
 from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
 from holdfast.runner.grammar import is_disruptive
+from holdfast.runner.own_steps import registry
 from holdfast.scenario.hits import Announced, Hit, Hits, hits_of, is_described
 from holdfast.scenario.victim import hits_of_words
 from holdfast.scenario.world import World
