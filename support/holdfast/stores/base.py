@@ -42,9 +42,13 @@ class ReadPlace:
     drains: bool = False  # whether reading removes what it reads; it is read once then, after all other places
 
     @classmethod
-    def of_partitions(cls, name: str, partitions: Mapping[str, Callable[[], Iterable[StoredRow]]]) -> ReadPlace:
+    def of_partitions(
+        cls, name: str, partitions: Mapping[str, Callable[[], Iterable[StoredRow]]], *, drains: bool = False
+    ) -> ReadPlace:
         """One place made of partitions, each of which has a part of the writes in an order of its own."""
-        return cls(name, lambda: [replace(row, partition=key) for key, read in partitions.items() for row in read()])
+        return cls(
+            name, lambda: [replace(row, partition=key) for key, read in partitions.items() for row in read()], drains
+        )
 
 
 class BaseStore(StoreWorkload, ABC):

@@ -112,9 +112,10 @@ class Failover(Incident):
         A write that no replica had may go with its primary. But one that a former primary has confirmed, long after
         another member had taken over, was given to the wrong member by its way in: it counts as confirmed.
         """
-        others = (one for one in attempts if one.ok and one.answered_by not in ("", self.leader.name))
+        led = [write for write in attempts if self.partition in ("", write.key)]
+        others = (one for one in led if one.ok and one.answered_by not in ("", self.leader.name))
         taken = min((one.end for one in others if one.start >= self.fault), default=math.inf) + _NEWS_S
-        late = (one for one in attempts if one.outcome == "uncopied" and one.start >= taken)
+        late = (one for one in led if one.outcome == "uncopied" and one.start >= taken)
         stale = {(one.probe, one.seq) for one in late if one.answered_by == self.leader.name}
         return [replace(one, outcome="ok") if (one.probe, one.seq) in stale else one for one in attempts]
 

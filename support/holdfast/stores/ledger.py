@@ -77,6 +77,11 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
             raise Unknown(f"there were no {incident.traffic.all_titles[probe]} after the fault: nothing is known")
     store = any_store_of(incident.system, noun)
     if places := store.read_places(incident.traffic):
+        if incident.traffic.consumers and len(drains := [place.name for place in places if place.drains]) > 1:
+            raise Unknown(
+                f"it is not known from which of {', '.join(drains)} the consumers have taken a message\n"
+                "Remedy:    In the store's plugin, join them with ReadPlace.of_partitions, or start no consumers."
+            )
         store.await_rejoin(incident.world, incident.world.suite.limits.rejoin)
         return _read(incident, [_kept(incident.traffic, place) for place in sorted(places, key=lambda at: at.drains)])
     members = store.holding
@@ -192,7 +197,7 @@ def _read(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str]
         _tell_uncopied(traffic, () if reading.drained else attempts, reading.rows)
     # The attempts of other observers were moved to the main one's clock, with the error of both.
     errors = [traffic.run.clock.uncertainty + other.clock.uncertainty for other in traffic.others]
-    read = ReadBack.of(History([Seen(attempts, max(errors, default=0.0))], incident.fault), readings)
+    read = ReadBack.of(History([Seen(attempts, max(errors, default=0.0))], incident.fault, traffic.ledger), readings)
     return replace(read, verdicts=[incident.tolerated(ledger) for ledger in read.verdicts])
 
 

@@ -49,6 +49,7 @@ class History:
 
     observed: Sequence[Seen] = ()
     fault: float = inf
+    ledger: str = ""  # if given, messages of other ledgers are left out: a queue may hold some of an earlier scenario
 
     @property
     def attempts(self) -> Iterator[Attempt]:
@@ -69,6 +70,8 @@ class History:
         for attempt, start, end in self._timed():
             for kind, text, outcome, key, position in attempt.consumed:
                 note = read_note(text)
+                if note and self.ledger not in ("", note.ledger):
+                    continue
                 write = (note.client, note.seq) if note else (_UNREADABLE, len(operations))
                 operations.append(
                     Operation(kind, write, note.checksum if note else text, outcome, start, end, key, position)

@@ -9,7 +9,7 @@ from math import inf
 
 from holdfast.verdicts.checkers import EVERYWHERE
 from holdfast.verdicts.history import CONSUMERS, Checked, Checker, Operation, ReadBack
-from holdfast.verdicts.ledger import Key, examples, name_of
+from holdfast.verdicts.ledger import Key, examples, name_of, named
 from holdfast.verdicts.verdict import Verdict
 
 _POSITIONS = "the confirmed positions"
@@ -31,7 +31,9 @@ def _by_writer(write: Operation) -> tuple[str, float, float]:
 
 
 def _by_position(write: Operation) -> tuple[str, float, float]:
-    return ("", -inf, inf) if write.position is None or write.outcome != "ok" else ("", write.position, write.position)
+    if write.position is None or write.outcome != "ok":
+        return write.key, -inf, inf
+    return write.key, write.position, write.position
 
 
 @dataclass(slots=True)
@@ -69,10 +71,15 @@ class InOrder(Checker):
     def check(self, read: ReadBack) -> Sequence[Checked]:
         writes = {write.write: write for write in read.history.writes()}
         confirmed = [write for write in writes.values() if write.outcome == "ok"]
-        listed = {**dict(_listed(read)), _POSITIONS: _by_their_positions(confirmed)}
+        listed = {**dict(_listed(read, writes)), _POSITIONS: _by_their_positions(confirmed, writes)}
         compared = {place: self._compare(entries, writes) for place, entries in listed.items()}
-        if broken := [(place, _out_of_order(place, result.late)) for place, result in compared.items() if result.late]:
-            return broken
+        if wrong := [(at, _out_of_order(read, at, result.late)) for at, result in compared.items() if result.late]:
+            return wrong
+        only_drains = all(reading.drained for reading in read.readings)  # then no place shows the order of the consumed
+        if only_drains and (late := named(_overtaken(listed[CONSUMERS], read.history.deliveries))):
+            doubt = "the store has reordered them, or an earlier delivery never reached a consumer"
+            reason = f"{len(late)} messages were first delivered after a later one{examples(late)}: {doubt}"
+            return [(CONSUMERS, Verdict("unknown", reason))]
         del compared[_POSITIONS]  # what a store says of its order does not show that it keeps it
         proved = set().union(*(result.proved for result in compared.values()))
         count = sum(write.write in proved for write in confirmed)
@@ -97,23 +104,48 @@ class InOrder(Checker):
         return comparison
 
 
-def _listed(read: ReadBack) -> Iterator[tuple[str, list[_Entry]]]:
+def _listed(read: ReadBack, writes: Mapping[Key, Operation]) -> Iterator[tuple[str, list[_Entry]]]:
     """Each place with its writes in its order. Consumers overlap, so only positions give deliveries an order."""
     deliveries = read.history.deliveries
-    delivered = {delivery.write for delivery in deliveries}
+    delivered, stored_twice = {delivery.write for delivery in deliveries}, set[Key]()
     for reading in read.readings:
+        stored_twice |= {write for write, copies in Counter(row.key for row in reading.rows).items() if copies > 1}
         rows = (row for row in reading.rows if not (reading.drained and row.key in delivered))  # not the redelivered
         yield reading.place, [(row.partition, row.key) for row in rows]
-    yield CONSUMERS, _by_their_positions(deliveries)
+    # A consumer may have been delivered only the later copy.
+    yield CONSUMERS, _by_their_positions((step for step in deliveries if step.write not in stored_twice), writes)
 
 
-def _by_their_positions(operations: Iterable[Operation]) -> list[_Entry]:
+def _by_their_positions(operations: Iterable[Operation], writes: Mapping[Key, Operation]) -> list[_Entry]:
+    """Writes that share a position are listed in the order in which they began."""
     placed = sorted(
-        (step.position, step.start, step.key, step.write) for step in operations if step.position is not None
+        (step.position, write.start, step.key or write.key, step.write)
+        for step in operations
+        if step.position is not None and (write := writes.get(step.write))
     )
     return [(key, write) for _, _, key, write in placed]
 
 
-def _out_of_order(place: str, late: Mapping[Key, Key]) -> Verdict:
+def _overtaken(entries: Sequence[_Entry], deliveries: Sequence[Operation]) -> Iterator[Key]:
+    """The writes whose first delivery came after that of one behind them: in a later attempt, or later in the same."""
+    first: dict[Key, tuple[int, Operation]] = {}
+    for number, delivery in sorted(enumerate(deliveries), key=lambda pair: pair[1].start):
+        first.setdefault(delivery.write, (number, delivery))
+    # Of the writes behind the current one: the earliest end by key, and the lowest number by key and attempt.
+    ends, numbers = dict[str, float](), dict[tuple[str, float], float]()
+    for key, write in reversed(dict.fromkeys(entries)):
+        number, delivery = first[write]
+        attempt = (key, delivery.start)
+        if ends.get(key, inf) < delivery.start or numbers.get(attempt, inf) < number:
+            yield write
+        ends[key], numbers[attempt] = min(delivery.end, ends.get(key, inf)), min(number, numbers.get(attempt, inf))
+
+
+def _out_of_order(read: ReadBack, place: str, late: Mapping[Key, Key]) -> Verdict:
     pairs = [f"{name_of(*write)} behind {name_of(*overtaker)}" for write, overtaker in sorted(late.items())]
-    return Verdict("broken", f"{place}: {len(late)} confirmed writes are out of order{examples(pairs)}")
+    reason = f"{place}: {len(late)} confirmed writes are out of order{examples(pairs)}"
+    drained = any(reading.drained and reading.place == place for reading in read.readings)
+    if drained and (unrecorded := read.history.unrecorded):
+        doubt = f"{unrecorded} attempts of consumers may have had messages requeued without recording them"
+        return Verdict("unknown", f"{reason}, but {doubt}")
+    return Verdict("broken", reason)

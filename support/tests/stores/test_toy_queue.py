@@ -18,6 +18,7 @@ from holdfast.stores.base import BaseStore, ReadPlace
 from holdfast.stores.led import Leadership
 from holdfast.stores.partitions import PartitionedStore
 from holdfast.stores.store import Kind
+from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
 from support.tests.stores.lab import ADDRESSES, NearObserver, free_port, listening
 
@@ -98,6 +99,30 @@ def test_a_drain_that_broke_off_is_unknown_and_not_tried_again(world, monkeypatc
     for reason in ("the connection was closed", "draining the queue broke off"):
         with pytest.raises(Unknown, match=reason):
             ledger.confirmed_data(world, "queue")
+
+
+def test_what_consumers_took_from_one_queue_does_not_stand_in_for_another(world, monkeypatch):
+    store = world.installation.store("queue")
+    (whole,) = store.read_places(world.traffic)
+    monkeypatch.setattr(store, "read_places", lambda _: [whole, ReadPlace("its twin", list, drains=True)])
+    with pytest.raises(Unknown, match="from which of the queue, its twin"):
+        ledger.confirmed_data(world, "queue")
+    joined = ReadPlace.of_partitions("both", {"p0": whole.read, "p1": list}, drains=True)
+    monkeypatch.setattr(store, "read_places", lambda _: [joined])
+    assert ledger.confirmed_data(world, "queue").found == []
+
+
+def test_the_leader_of_another_partition_has_not_taken_over():
+    def write(seq, outcome, key, member):
+        return Attempt("producer", seq, seq, seq, seq + 0.1, outcome, answered_by=member, key=key)
+
+    def outcomes(*attempts):
+        incident = SimpleNamespace(leader=SimpleNamespace(name="log-0"), partition="p0", fault=0)
+        return [attempt.outcome for attempt in failover.Failover.promised(incident, attempts)]
+
+    late = [write(8, "uncopied", "p0", "log-0"), write(9, "uncopied", "p2", "log-0")]
+    assert outcomes(write(1, "ok", "p1", "log-1"), *late) == ["ok", "uncopied", "uncopied"]
+    assert outcomes(write(1, "ok", "p0", "log-1"), *late) == ["ok", "ok", "uncopied"]
 
 
 def test_a_fault_that_needs_a_leader_is_skipped(world):

@@ -128,6 +128,53 @@ def test_positions_that_run_backwards_are_broken_and_good_ones_alone_prove_nothi
     assert verdict(InOrder(), read([replace(made, position=made.seq) for made in backwards])).kind == "unknown"
 
 
+def fetch(at, messages, position=None):
+    """One attempt of a consumer that is delivered these writes in this order, and acknowledges them."""
+    steps = [(kind, of, "ok", of.key, position or of.position) for of in messages for kind in ("deliver", "ack")]
+    return consume(at, *steps)
+
+
+@pytest.mark.parametrize("step", [3, 0], ids=["positions with gaps", "one position for all"])
+def test_a_queue_that_delivers_backwards_is_not_kept(step):
+    sent = [write(seq, seq, seq + 0.5, position=seq * step) for seq in range(6)]
+
+    def order(*fetches):
+        return verdict(InOrder(), read([*sent, *fetches], [], drained=True))
+
+    assert order(fetch(10, sent[:4]), fetch(11, sent[2:])).kept, "a rebalance repeats some"
+    assert order(replace(fetch(10, sent[3:]), end=12), fetch(11, sent[:3])).kept, "fetches that overlap"
+    assert order(fetch(10, sent[::-1])).kind == "unknown"
+    swapped = order(fetch(10, [*sent[:4], sent[5]]), fetch(11, [sent[4]]))
+    assert str(swapped).startswith("unknown: 1 messages were first delivered after a later one (a-000004)")
+
+
+def test_a_position_orders_only_writes_of_its_key_that_do_not_share_it():
+    tied = [write(0, 0, 1, client="b", position=5), write(0, 2, 3, position=5)]
+    assert verdict(InOrder(), read([*tied, fetch(10, tied)], tied)).kept
+    keyed = [write(seq, seq, seq + 0.5, key=f"k{seq % 2}", position=seq + 100 * (seq % 2)) for seq in range(6)]
+    log = Reading("log", [replace(row(made), partition="p0") for made in keyed])
+    assert verdict(InOrder(), ReadBack.of(History([Seen(keyed, 0)]), [log])).kept
+
+
+def test_what_may_be_a_second_copy_or_a_redelivery_breaks_no_order():
+    first, *rest = sent = [write(seq, seq, seq + 0.5, position=seq) for seq in range(6)]
+    later_copy = [*sent, fetch(10, rest), fetch(11, [first], position=6)]
+    assert verdict(InOrder(), read(later_copy, [*sent, first])).kept
+    assert verdict(InOrder(), read(later_copy, sent)).kind == "broken"
+    crashed = [*sent, consume(10, outcome="info")]
+    assert verdict(InOrder(), read(crashed, [*rest, first], drained=True)).kind == "unknown"
+    assert verdict(InOrder(), read(crashed, [*rest, first])).kind == "broken"
+    assert verdict(InOrder(), read(sent, [*rest, first], drained=True)).kind == "broken"
+
+
+def test_a_message_of_an_earlier_scenario_counts_for_nothing():
+    sent = write(0, 0, 1)
+    leftover = replace(consume(2), consumed=[Consumed(kind, str(note("old", "a", 0))) for kind in ("deliver", "ack")])
+    history = History([Seen([sent, leftover], 0)], ledger="l")
+    assert verdict(NothingLost(), ReadBack.of(history, [Reading("queue", [row(sent)], drained=True)])).kept
+    assert " 1 lost " in verdict(NothingLost(), ReadBack.of(history, [Reading("queue", [], drained=True)])).reason
+
+
 @simulated
 @given(logs(positions=False), st.data())
 def test_a_queue_must_deliver_again_what_was_not_acknowledged(log, data):
