@@ -98,6 +98,7 @@ def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pyte
         attempts=lambda *_: made,
         known=list,
         consumers=(),
+        ledger="ledger",
         others=[],
         all_titles={"way-2": "through the Service master"},
     )
