@@ -125,4 +125,4 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
     assert "my.feature:7: " in second
     listing = ["--format", "holdfast.runner.step_catalogue:StepCatalogue", "-D", "about="]
     listed = forked.run([*command, *listing], cwd=project_dir())
-    assert "an instance of the website: is killed without warning" in listed.stdout, listed.stderr
+    assert "an instance of the website\n        is killed without warning, runs " in listed.stdout, listed.stderr
