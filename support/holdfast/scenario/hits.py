@@ -18,6 +18,7 @@ from holdfast.faults.means import Means
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.faults.releases import Released
 from holdfast.faults.sizes import ReplicasSet
+from holdfast.kube.lookups import find
 from holdfast.kube.workloads import ZONE
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Workload
@@ -185,7 +186,11 @@ def _beyond(hit: Hit, fault: Fault, system: Installation) -> str:
     if len(reach.pods) > (most := _MOST_PODS.get(hit.whom, 1)):
         return f"it hits {len(reach.pods)} pods, not {most}"
     own = {(system.namespace, pod.name) for name in hit.entries for pod in system.parts.pods(name)}
-    return next((f"{pod[1]} is no pod of {' or '.join(hit.entries)}" for pod in reach.pods if pod not in own), "")
+    for namespace, name in (pod for pod in reach.pods if pod not in own):
+        # One that was terminating when the step chose it may be gone by now.
+        if namespace != system.namespace or find(system.cluster, "pods", name, namespace):
+            return f"{name} is no pod of {' or '.join(hit.entries)}"
+    return ""
 
 
 def _beyond_place(hit: Hit, reach: Reach, system: Installation) -> str:

@@ -184,6 +184,7 @@ POWERLESS, RELEASE = "the machine of the leading database loses its power", "a n
         ("notes", KILLED, PodsKilled(NS, ["site-1"])),
         ("notes", 'the database "orders" that it uses crashes', ProcessesKilled(place("orders-db-0"), [])),
         ("orders", "every database is killed without warning", PodsKilled(NS, ["orders-db-0", "orders-db-1"])),
+        ("orders", "every database is killed without warning", PodsKilled(NS, ["orders-db-0", "gone-meanwhile"])),
         ("orders", POWERLESS, NodeFault(POWER, "machine-1", 300, "power-off")),
         ("notes", RELEASE, Released(NS, "site", {}, "the same version", 400)),
         ("", "the price list is torn up", PodDeleted(NS, "mailer-0")),  # a team's own step
