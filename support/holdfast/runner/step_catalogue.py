@@ -71,7 +71,8 @@ def _runs(function: Any) -> str:
     # behave executes a step file without importing it, so its functions have no module.
     file = Path(code.co_filename) if code and function.__module__ in (None, "builtins") else None
     module = f"{file.resolve().parent.name}.{file.stem}" if file else function.__module__
-    return f"runs {module}:{function.__qualname__}" + "".join(f", if {key} is set" for key in sorted(needed))
+    name = function.__qualname__.partition(".<locals>")[0]  # a closure is found in the function that makes it
+    return f"runs {module}:{name}" + "".join(f", if {key} is set" for key in sorted(needed))
 
 
 def _unused(kind: str, definition: Any) -> str:
@@ -91,6 +92,17 @@ def _where(step: Any) -> str:
     return f"{shown}:{step.location.line}"
 
 
+def _victims(about: str) -> list[str]:
+    """The lines of the victims that have these words in their name or a fault; of all, where none has."""
+    victims = all_victims(about)
+    named = [victim for victim in victims if about in "\n".join([victim.name, *victim.actions()]).lower()]
+    return [
+        line
+        for victim in named or victims
+        for line in (victim.name, *(f"    {fate}, {_runs(action)}" for fate, action in victim.actions().items()))
+    ]
+
+
 def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
     """Gives a paragraph for each parameter type: its words, or the docstring of an open type."""
     lists = {
@@ -98,11 +110,7 @@ def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
         for kind, words in closed_lists(system).items()
     }
     lists["SiteAction"] = [*doing.names(registered().profiles)] or ["(the profile names no `actions` of a website)"]
-    lists["Victim"] = [
-        line
-        for victim in all_victims(system)
-        for line in (victim.name, *(f"    {fate}, {_runs(action)}" for fate, action in victim.actions().items()))
-    ]
+    lists["Victim"] = _victims(system)
 
     def paragraphs(types: Iterable[str]) -> Iterator[str]:
         for name in (one for one in types if one not in _TOLD_WITH_VICTIMS):

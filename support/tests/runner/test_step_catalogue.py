@@ -36,6 +36,7 @@ def test_every_sentence_has_an_explanation_and_an_example() -> None:
     assert "    the leading database\n        crashes, runs holdfast.stores.failures:lose_leader\n" in victims
     assert "for maintenance, runs holdfast.checks.maintenance:empty_leaders_node, if allow.cordon is set" in victims
     assert "    a background worker\n        hangs, runs " in victims, "what only one system has"
+    assert "<locals>" not in str(paragraphs), "nobody can look that up"
     assert "    runs steps.failure_steps:victim_is_lost" in [entry[-2] for entry in entries]
     assert all(re.fullmatch(r"    runs steps\.\w+:\w+.*", entry[-2]) for entry in entries)
 
@@ -45,6 +46,13 @@ def test_only_what_is_about_a_word_is_told() -> None:
     assert "When a rush of customers comes for {span:Duration}" in sentences
     assert len(sentences) < 10
     assert told("zeppelin") == [['No sentence is about "zeppelin".']]
+
+
+def test_only_the_victims_that_a_word_is_about_are_listed() -> None:
+    victims = next(entry[1:] for entry in told("cache") if entry[0] == "Victim is one of")
+    names = [line.strip() for line in victims if not line.startswith(" " * 8)]
+    assert "the leading cache server" in names
+    assert "the leading database" not in names
 
 
 def test_the_name_of_a_folder_shows_what_its_features_use() -> None:
