@@ -16,6 +16,7 @@ from behave.matchers import ParseMatcher
 from holdfast.base.paths import shipped_dir
 from holdfast.checks.web.journeys import doing
 from holdfast.runner.grammar import successor
+from holdfast.runner.own_steps import registry
 from holdfast.runner.vocabulary import all_victims, closed_lists, registered
 from holdfast.scenario.victim import Action
 
@@ -33,6 +34,10 @@ class StepCatalogue(StepsUsageFormatter):  # type: ignore[misc]
 
     name = "steps.examples"
     description = "Shows each step with its explanation and an example."
+
+    def discover_step_definitions(self) -> None:
+        """Not a copy, as behave makes: that would not know which of two steps wins."""
+        self.step_registry = registry
 
     def report(self) -> None:
         """Writes the steps in the order Given, When, Then; then the words of their parameter types."""
