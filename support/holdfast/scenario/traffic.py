@@ -365,6 +365,12 @@ class Writers(Traffic):
         if self.members:
             self.target = f'the store "{self.members.name}"'
 
+    @property
+    def all_titles(self) -> Mapping[str, str]:
+        """Every probe and what it does. Those of a store without a leader name none."""
+        has_leader = getattr(self.members and self.members.entry, "has_leader", True)
+        return {**super(Writers, self).all_titles, **({} if has_leader else {DIRECT: "writes"})}
+
     def warm_up(self, within: float) -> None:
         """Also raises Unknown when writes keep failing before the first fault, which could then not be judged."""
         Traffic.warm_up(self, within)

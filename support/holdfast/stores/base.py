@@ -59,8 +59,6 @@ class BaseStore(StoreWorkload, ABC):
 
     system: Installation
     _settled: ClassVar[str] = "every member in step with the others"
-    # The promises that are at risk, for findings that name none.
-    at_risk: ClassVar[Mapping[Stops, str]] = {Stops.PRIMARY: "DB-104", Stops.OUTAGE: "DB-104"}
     # What `discover` can only guess from manifests, and the store's own answers settle.
     answers: ClassVar[Collection[Rule]] = (rules.NO_VOLUME, rules.PAUSED, rules.OUTDATED_PODS)
     disk_needed: ClassVar[int] = 16 * 2**20  # bytes that the writers of one scenario may take, with room to spare
@@ -130,6 +128,11 @@ class BaseStore(StoreWorkload, ABC):
         """`write`, where there is room for that. Raises Refusal."""
         demand_room(self)
         return self.write()
+
+    @property
+    def at_risk(self) -> Mapping[Stops, str]:
+        """The promises that are at risk, for findings that name none. Those of features/database need that noun."""
+        return {Stops.PRIMARY: "DB-104", Stops.OUTAGE: "DB-104"} if self.entry.noun == DATABASE else {}
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
         """The one assessment, from its manifests and its servers. `only`: nothing else is asked than what stops this.

@@ -12,7 +12,9 @@ import yaml
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import Unknown
+from holdfast.findings.finding import Stops, fixes
 from holdfast.scenario.incident import WorkloadIncident
+from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.stores import failover, ledger
 from holdfast.stores.base import BaseStore, ReadPlace
 from holdfast.stores.led import Leadership
@@ -66,6 +68,26 @@ def rewrite(world, change):
         server.xdel(stream, *(entry_id for entry_id, _ in waiting))
         for _, fields in change(waiting):
             server.xadd(stream, fields)
+
+
+def unopened(toy, **members):
+    """The store, without a server. `members` replace those of its section."""
+    entry = SimpleNamespace(**{"noun": "queue", "has_leader": False, **members})
+    return toy.Stream(SimpleNamespace(profile=SimpleNamespace(entry=lambda _: entry)), "jobs")
+
+
+@pytest.mark.parametrize(("noun", "proof"), [("queue", ""), ("database", "`holdfast test --tags @DB-104`.")])
+def test_a_fix_names_the_promise_of_databases_only_for_a_database(toy, noun, proof):
+    store = unopened(toy, noun=noun)
+    store.risks, store.declared = lambda _: ["it has no log"], []
+    [fix] = fixes(store.findings(None, Stops.PRIMARY))
+    assert fix.partition("To prove it: ")[2] == proof
+
+
+@pytest.mark.parametrize(("has_leader", "title"), [(False, "writes"), (True, "writes to the leader")])
+def test_results_speak_of_a_leader_only_where_there_is_one(toy, has_leader, title):
+    writers = Writers(None, "ledger", DIRECT, members=unopened(toy, has_leader=has_leader))
+    assert writers.all_titles[DIRECT] == title
 
 
 def test_a_redelivery_is_kept_and_the_drain_is_read_once(world):
