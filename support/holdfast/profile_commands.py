@@ -26,12 +26,16 @@ _PROFILE, _CONTEXT = "HOLDFAST_PROFILE", "HOLDFAST_CONTEXT"
 
 
 def check_files(say: Say) -> None:
-    """Reads the catalogue and the chosen profiles, and says so. Raises Refusal."""
+    """Reads the catalogue and the chosen profiles, and says so. Raises Refusal, also if a store's client is missing."""
     promises()
     names = profile_names()
+    profiles = []
     for name in names:
-        load_profile(name)
+        profiles.append(load_profile(name))
         say(f"The profile {name} has no mistakes in itself.")
+    from holdfast.observer import bundle, distributions
+
+    distributions.needed(sorted(set[str]().union(*bundle.requirements_of(profiles).values())))
     os.environ[_PROFILE] = ",".join(names)  # children run in another folder
 
 

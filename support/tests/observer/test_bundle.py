@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from holdfast import profile_commands
 from holdfast.base.errors import Refusal
 from holdfast.observer import agents, bundle, distributions
 from holdfast.observer.agent import TOKEN_HEADER
@@ -183,6 +184,16 @@ def test_only_other_packages_make_another_observer(toy, install):
     assert name(TOYS) == first
     install("client", files={"client.py": "patched = True"})
     assert len({name([]), first, name(TOYS)}) == 3
+
+
+def test_a_missing_client_is_noticed_without_a_cluster(toy, install, monkeypatch):
+    monkeypatch.setenv("HOLDFAST_PROFILE", "notes")
+    monkeypatch.setattr(profile_commands, "load_profile", lambda _: TOYS[0])
+    toy("client")
+    with pytest.raises(Refusal, match="pip install 'client'"):
+        profile_commands.check(print, offline=True)
+    install("client")
+    assert profile_commands.check(print, offline=True) == 0
 
 
 def test_markers_are_read_for_the_pod(install):
