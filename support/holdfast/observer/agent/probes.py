@@ -59,7 +59,7 @@ class _Base(ABC):
 
     @abstractmethod
     async def attempt(self, seq: int) -> Result:
-        """See Probe."""
+        """Makes one attempt, without a retry, and ends within `within` seconds. It must not block the event loop."""
 
     async def extra(self, seq: int) -> Result:
         return await self.attempt(seq)
@@ -211,9 +211,11 @@ class LedgerProbe(_Base):
         return f"row {seq:06d}"
 
     def note(self, seq: int) -> Note:
+        """The ID of this attempt's write. Store it as `str(note)`."""
         return note(self.ledger, self.name, seq, self.payload(seq))
 
     def intent(self, seq: int) -> Mapping[str, Any]:
+        """What the journal records before the attempt. A consumer writes nothing, and returns `{}`."""
         return {"checksum": self.note(seq).checksum}
 
 
