@@ -102,7 +102,8 @@ def _subjects(chosen: Mapping[str, Profile], file: str) -> list[_Subject]:
         one.promises_of_each(folder) for one in profiles.values()
     ):  # as the run does: those that name a team's folder, if any does
         profiles = {name: one for name, one in profiles.items() if folder in one.promises} or profiles
-    if folder in SYSTEMS and folder not in (one.name for one in vocabulary.registered().systems):
+    in_play = vocabulary.registered()
+    if folder in (*SYSTEMS, *KINDS) and folder not in (*(one.name for one in in_play.systems), *in_play.kinds):
         return []  # no profile of the run promises it, so it is skipped
     if not profiles and folder in known_profiles():
         profiles = vocabulary.readable([folder])

@@ -6,6 +6,7 @@ process of its own, in turn; in the middle of it the servers are frozen. The fig
 
 from __future__ import annotations
 
+# ruff: noqa: T201
 import contextlib
 import signal
 import socket
@@ -59,7 +60,7 @@ frontend site
 _STEP = {"verb": "get", "method": "GET", "target": "/", "sentence": "looks", "timeout_s": 5, "wait_s": 0}
 _STEP |= {"expect": {"status": [], "contains": ["Welcome"], "lacks": [], "headers": {}, "json": {}}}
 _STEP |= {"json": None, "text": None, "basic": "", "id": "", "follow": False, "signs_in": False}
-_STEP |= dict.fromkeys(("query", "headers", "form", "keep", "then_send", "values", "writes", "confirms"), {})
+_STEP |= {key: {} for key in ("query", "headers", "form", "keep", "then_send", "values", "writes", "confirms")}
 
 
 def free_port():
@@ -100,7 +101,7 @@ def plans(site, redis, sentinel):
 
 
 def measure(checkout, patch, probes, frozen):
-    """Milliseconds: CPU for an attempt, median and 95th percentile of lateness, the width of the bounds; and failures."""
+    """In ms: CPU for an attempt, median and 95th percentile of lateness, the width of the bounds; and failures."""
     plan = dumps(ProbePlan(probes, 2 * _HEALTHY_S + _FROZEN_S).body("bench"))
     with TemporaryDirectory() as folder:
         command = [sys.executable, "-c", _AGENT.format(patch=patch), folder, plan]

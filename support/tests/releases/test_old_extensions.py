@@ -58,7 +58,9 @@ def test_a_teams_repository_with_its_steps_a_system_and_etcd_passes_a_dry_run(
     assert (ran.returncode, [text for text in wanted if text not in ran.stdout]) == (0, []), ran.stdout + ran.stderr
 
 
-def test_the_old_plugin_discovers_and_writes_to_etcd_through_a_real_agent(wheel: Path, old_plugin: Path, tmp_path: Path) -> None:
+def test_the_old_plugin_discovers_and_writes_to_etcd_through_a_real_agent(
+    wheel: Path, old_plugin: Path, tmp_path: Path
+) -> None:
     home = with_todays_tests(tmp_path / "checkout", wheel)
     code = f"""
 import holdfast, holdfast_etcd, pytest

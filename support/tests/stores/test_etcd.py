@@ -11,16 +11,16 @@ import pytest
 import yaml
 
 from holdfast.base.paths import examples_dir
+from holdfast.base.waiting import Deadline
+from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.observer import Observer
+from holdfast.observer.plan import StoreProbe
 from holdfast.profiles.observer import Source
+from holdfast.scenario.traffic import DIRECT
+from holdfast.scenario.workloads import Workload
 from support.tests.discovery.trial import Trial
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
-from holdfast.base.waiting import Deadline
-from holdfast.observer.agent.probes import probe_from
-from holdfast.observer.plan import StoreProbe
-from holdfast.scenario.traffic import DIRECT
-from holdfast.scenario.workloads import Workload
 from support.tests.profiles.test_settings import written
 from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, NearObserver, free_port, until
 from support.tests.stores.test_one_database import over
