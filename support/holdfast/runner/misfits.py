@@ -103,8 +103,10 @@ def _subjects(chosen: Mapping[str, Profile], file: str) -> list[_Subject]:
     ):  # as the run does: those that name a team's folder, if any does
         profiles = {name: one for name, one in profiles.items() if folder in one.promises} or profiles
     in_play = vocabulary.registered()
-    if folder in (*SYSTEMS, *KINDS) and folder not in (*(one.name for one in in_play.systems), *in_play.kinds):
+    if folder in SYSTEMS and folder not in (one.name for one in in_play.systems):
         return []  # no profile of the run promises it, so it is skipped
+    if folder in GENERAL and chosen and not profiles and folder not in in_play.folders:
+        return []  # the same; its words are not registered
     if not profiles and folder in known_profiles():
         profiles = vocabulary.readable([folder])
     found = []

@@ -24,6 +24,20 @@ vocabulary.load(sys.argv[1:])
 print("imported", sorted({name.split(".")[1] for name in sys.modules if name.startswith("holdfast_examples.")}))
 print(*misfits([one for file in sys.argv[1:] for one in read(Path(file)).walk_scenarios()], registry), sep="\\n")
 """
+# As a real run without paths: every shipped feature is chosen, and only those that the profile promises are in play.
+ALL_FEATURES = """
+from pathlib import Path
+from behave.step_registry import registry
+from holdfast.base.feature_files import read
+from holdfast.profiles import load_profile, profile_names
+from holdfast.runner import vocabulary
+from holdfast.runner.misfits import misfits
+from holdfast.runner.subjects import runs_for
+
+files, profile = list(Path("features").rglob("*.feature")), load_profile(*profile_names())
+vocabulary.load([file for file in files if runs_for(str(file), profile)])
+print(misfits([one for file in files for one in read(file).walk_scenarios()], registry))
+"""
 BAKERY = """
 from pathlib import Path
 from holdfast.profiles.model import Section
@@ -188,3 +202,9 @@ print(code, [name for name in sys.modules if name.startswith("holdfast_examples"
 """
     ended = python("-c", program, str(tmp_path), profile="patroni")
     assert ended.stdout.endswith("All sentences exist.\n0 []\n"), ended.stdout + ended.stderr
+
+
+@pytest.mark.parametrize("profile", ["sentinel", "notes"])
+def test_a_run_is_not_refused_for_the_features_that_it_skips(profile: str) -> None:
+    ran = python("-c", ALL_FEATURES, profile=profile)
+    assert ran.stdout == "[]\n", ran.stdout + ran.stderr
