@@ -23,7 +23,7 @@ from holdfast.scenario.hits import Hit, Select, Whom, store, website
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.store_workload import StoreWorkload
-from holdfast.scenario.victim import Action, Victim, strike
+from holdfast.scenario.victim import Victim, VictimAction, strike
 from holdfast.scenario.world import World
 from holdfast.stores.failover import begin
 
@@ -164,7 +164,7 @@ def demand_empty(world: World, limit: float) -> None:
 def victims(nouns: Iterable[str]) -> list[Victim]:
     """The nodes that can be drained: one of the website, and that of the primary of a store with each noun."""
 
-    def drained(name: str, action: Action, whom: Whom, of: Select) -> Victim:
+    def drained(name: str, action: VictimAction, whom: Whom, of: Select) -> Victim:
         return Victim(name, {EMPTIED: action.hitting(Hit(means.DRAIN, whom, of, LONGEST_S))})
 
     return [

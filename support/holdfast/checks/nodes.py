@@ -23,7 +23,7 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.lost_nodes import node_lost
 from holdfast.scenario.measured_way import MeasuredWay
 from holdfast.scenario.traffic import THROUGH
-from holdfast.scenario.victim import Action
+from holdfast.scenario.victim import VictimAction
 from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.stores import failures
@@ -168,9 +168,9 @@ def hits_of_power_cut(world: World) -> Hits:
 
 # What a node that may fail can be made to carry, by the words of the features.
 LOADS: Mapping[str, Callable[[World], None]] = {
-    "the leading database": Action(failures.leader_off_control_plane, hits=_hits_of_primary),
-    "an instance of every part": Action(_carry_every_part, hits=_hits_of_every_part),
-    "an instance of the website": Action(_carry_website, hits=_hits_of_website),
+    "the leading database": VictimAction(failures.leader_off_control_plane, hits=_hits_of_primary),
+    "an instance of every part": VictimAction(_carry_every_part, hits=_hits_of_every_part),
+    "an instance of the website": VictimAction(_carry_website, hits=_hits_of_website),
 }
 
 

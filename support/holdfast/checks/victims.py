@@ -19,7 +19,7 @@ from holdfast.scenario.disturbances import Maker
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.hits import Hit, Select, Whom, application, everything, website
 from holdfast.scenario.incident import let_happen
-from holdfast.scenario.victim import CRASHES, LOSS_BY, REMOVED, SHUT_DOWN, Action, Victim, remember, run, strike
+from holdfast.scenario.victim import CRASHES, LOSS_BY, REMOVED, SHUT_DOWN, Victim, VictimAction, remember, run, strike
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 
@@ -35,7 +35,7 @@ def general(parts: Iterable[str], nouns: Iterable[str] = (DATABASE, CACHE)) -> l
     return [*victims, *_WEBSITE]  # last: it wins over a workload that a profile calls so, too
 
 
-def _instance_of(name: str, each: str | Select, last: str | Select, troubles: Mapping[str, Action]) -> Victim:
+def _instance_of(name: str, each: str | Select, last: str | Select, troubles: Mapping[str, VictimAction]) -> Victim:
     """A pod can go, and another one takes its place; one that crashes would come back itself.
 
     Where several workloads have one name, `each` of them loses a pod, and the other faults hit only the `last`.
@@ -59,7 +59,7 @@ def _disk_of(part: str) -> Victim:
     return Victim(f"the disk of an instance of the {part}", troubles={"is full": _action(means.FILL, Whom.ONE, part)})
 
 
-def _action(by: Means, whom: Whom, of: str | Select) -> Action:
+def _action(by: Means, whom: Whom, of: str | Select) -> VictimAction:
     """The action that injects what this record says."""
     hit = Hit(by, whom, of)
     return run(_INJECTIONS[by], hit).hitting(hit)

@@ -16,7 +16,7 @@ import tempfile
 from pathlib import Path
 
 from holdfast.observer.agent.runs import Runs
-from holdfast.observer.agent.server import Server
+from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.host_loop import HostLoop
 
 _OPEN_FILES = 4096  # every request that hangs has a socket; macOS allows 256 unless asked
@@ -27,7 +27,7 @@ async def _serve(folder: Path) -> None:
     loop.add_signal_handler(signal.SIGTERM, parent.feed_eof)
     await loop.connect_read_pipe(lambda: asyncio.StreamReaderProtocol(parent), sys.stdin)
     if token := (await parent.readline()).decode().strip():
-        listening = await Server(Runs(folder), "", token).serve("127.0.0.1", 0)
+        listening = await AgentServer(Runs(folder), "", token).serve("127.0.0.1", 0)
         os.write(1, b"%d\n" % listening.sockets[0].getsockname()[1])
         await parent.read()
 

@@ -56,7 +56,7 @@ class Times(Section):
     """how long names are remembered"""
 
 
-class ClusterSection(Section):
+class LocationSection(Section):
     """Where the system lives."""
 
     namespace: Namespace
@@ -138,7 +138,7 @@ class Profile(_Stores):
 
     promises: list[str]
     """the folders below features/ that this platform must keep, such as [web]; []: only your own features"""
-    cluster: ClusterSection
+    cluster: LocationSection
     """where the system lives"""
     variables: dict[str, str] = {}
     """environment variable -> its default; with this key, `${NAME}` in a value stands for that variable"""

@@ -18,7 +18,7 @@ from holdfast.checks.web.journeys import doing
 from holdfast.runner.grammar import successor
 from holdfast.runner.own_steps import registry
 from holdfast.runner.vocabulary import all_victims, closed_lists, registered
-from holdfast.scenario.victim import Action
+from holdfast.scenario.victim import VictimAction
 
 _ORDER = ("given", "when", "then")
 _TOLD_WITH_VICTIMS = ("Loss", "Trouble")  # listed per victim: not every fault applies to each
@@ -69,8 +69,8 @@ def _runs(function: Any) -> str:
     described = getattr(function, "hits", None)
     hits = described if isinstance(described, Sequence) else ()
     needed = {hit.means.consent.key for hit in hits if hit.means.consent and not hit.means.otherwise}
-    while isinstance(function, Action | partial):
-        function = function.function if isinstance(function, Action) else function.func
+    while isinstance(function, VictimAction | partial):
+        function = function.function if isinstance(function, VictimAction) else function.func
     if not (code := getattr(function, "__code__", None)):  # an object that can be called
         function = type(function)
     # behave executes a step file without importing it, so its functions have no module.

@@ -35,7 +35,7 @@ _HINT = "PromQL info"  # of a query's style; Prometheus 2 sends these among the 
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class ConditionReading:
     """What was seen of one condition."""
 
     name: str
@@ -69,13 +69,13 @@ class StopConditions:
         pool.shutdown(wait=False)
         return next((_trip(one.result(), begun) for one in as_completed(readings) if one.result().trips), None)
 
-    def tried(self) -> list[Reading]:
+    def tried(self) -> list[ConditionReading]:
         """Each of them once."""
         unfit = {one.name: one for one in self._prepare()}
         with ThreadPoolExecutor(len(self._conditions)) as pool:
             return list(pool.map(lambda name: unfit.get(name) or self._read(name), self._conditions))
 
-    def _prepare(self) -> list[Reading]:
+    def _prepare(self) -> list[ConditionReading]:
         unfit, agents = [], list[Agent]()
         for name, condition in self._conditions.items():
             try:
@@ -85,7 +85,7 @@ class StopConditions:
                 unfit.append(_unreadable(name, str(error)))
         return unfit
 
-    def _read(self, name: str) -> Reading:
+    def _read(self, name: str) -> ConditionReading:
         condition = self._conditions[name]
         try:
             answer = self._ask(question := self._questions[name])
@@ -170,16 +170,16 @@ class StopConditions:
         return stored_text(self._cluster, kind, place, self._namespace)
 
 
-def _of_page(name: str, condition: StopCondition, answer: HttpAnswer) -> Reading:
+def _of_page(name: str, condition: StopCondition, answer: HttpAnswer) -> ConditionReading:
     detail = f"GET {condition.url}: status {answer.status} after {answer.duration:.2f} s"
     if answer.status != condition.status:
-        return Reading(name, f"answered with status {answer.status} instead of {condition.status}", detail)
+        return ConditionReading(name, f"answered with status {answer.status} instead of {condition.status}", detail)
     if " ".join(condition.contains.split()) not in " ".join(answer.text.split()):  # any white space is a space
-        return Reading(name, f'answered without the words "{condition.contains}"', detail)
-    return Reading(name, f"answered with status {answer.status}", detail, trips=False)
+        return ConditionReading(name, f'answered without the words "{condition.contains}"', detail)
+    return ConditionReading(name, f"answered with status {answer.status}", detail, trips=False)
 
 
-def _of_query(name: str, condition: StopCondition, answer: HttpAnswer) -> Reading:
+def _of_query(name: str, condition: StopCondition, answer: HttpAnswer) -> ConditionReading:
     series, query = _series(answer), " ".join(condition.query.split())
     if not series:
         return _unreadable(name, f"{query} has no result; where no series means 0, append `or vector(0)`")
@@ -194,9 +194,9 @@ def _of_query(name: str, condition: StopCondition, answer: HttpAnswer) -> Readin
         if bound is not None and sign * value > sign * bound:
             shown = f"{value:g}" if f"{value:g}" != f"{bound:g}" else repr(value)
             words = f"was {shown}, {side} its limit of {bound:.15g}"
-            return Reading(name, words, f"{query} is {value!r}{labels} at {condition.url}")
+            return ConditionReading(name, words, f"{query} is {value!r}{labels} at {condition.url}")
     span = " to ".join(dict.fromkeys(f"{one[1]:g}" for one in (lowest, highest)))
-    return Reading(name, f"is {span}{f' in {len(series)} series' if series[1:] else ''}", query, trips=False)
+    return ConditionReading(name, f"is {span}{f' in {len(series)} series' if series[1:] else ''}", query, trips=False)
 
 
 def _series(answer: HttpAnswer) -> list[tuple[str, float]]:
@@ -223,10 +223,10 @@ def _labels(metric: Mapping[str, str]) -> str:
     return f" for {{{labels[:_TOLD]}}}" if labels else ""
 
 
-def _unreadable(name: str, why: str) -> Reading:
-    return Reading(name, "could not be read", why)
+def _unreadable(name: str, why: str) -> ConditionReading:
+    return ConditionReading(name, "could not be read", why)
 
 
-def _trip(reading: Reading, at: float) -> Trip:
+def _trip(reading: ConditionReading, at: float) -> Trip:
     words, detail = (readable(redact(" ".join(text.split()))) for text in (str(reading), reading.detail))
     return Trip(words, detail, at)

@@ -27,7 +27,7 @@ LOSS_BY = {means.CRASH: LOSSES[CRASHES], means.KILL: LOSSES[REMOVED], means.DELE
 
 
 @dataclass(frozen=True, slots=True)
-class Action:
+class VictimAction:
     """What a word does: it calls `function` with the world, these arguments and those of the sentence."""
 
     function: Callable[..., Any]
@@ -41,24 +41,24 @@ class Action:
             self.record(world, result)
         return result
 
-    def hitting(self, *hits: Hit) -> Action:
+    def hitting(self, *hits: Hit) -> VictimAction:
         """The action with the records of its faults; none if it only mends. 0 seconds: as the sentence says."""
         return replace(self, hits=hits)
 
 
-def run(function: Callable[..., Any], *arguments: Any) -> Action:
+def run(function: Callable[..., Any], *arguments: Any) -> VictimAction:
     """An action whose result is not needed later."""
-    return Action(function, arguments)
+    return VictimAction(function, arguments)
 
 
-def strike(make: Callable[..., Any], *words: Any) -> Action:
+def strike(make: Callable[..., Any], *words: Any) -> VictimAction:
     """An action whose result becomes the scenario's incident."""
-    return Action(make, words, lambda world, incident: setattr(world, "incident", incident))
+    return VictimAction(make, words, lambda world, incident: setattr(world, "incident", incident))
 
 
-def remember(make: Callable[..., Any], *words: Any) -> Action:
+def remember(make: Callable[..., Any], *words: Any) -> VictimAction:
     """An action whose result later steps find in `world.things`."""
-    return Action(make, words, lambda world, result: world.things.put(result))
+    return VictimAction(make, words, lambda world, result: world.things.put(result))
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,7 +121,7 @@ def hits_of_words(world: World, /, **arguments: Any) -> Hits:
     Raises Unknown when that cannot happen to the victim.
     """
     if not isinstance(victim := arguments.get("victim"), Victim):
-        return next((hits_of(word, world) for word in arguments.values() if isinstance(word, Action)), None)
+        return next((hits_of(word, world) for word in arguments.values() if isinstance(word, VictimAction)), None)
     loss, trouble = fate_in(arguments)
     if why := victim.impossible(loss, trouble):
         raise Unknown(why)

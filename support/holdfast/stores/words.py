@@ -11,7 +11,7 @@ from holdfast.faults.means import Means
 from holdfast.profiles.stores import CACHE, member_of
 from holdfast.scenario.hits import Hit, Select, Whom
 from holdfast.scenario.installation import Installation
-from holdfast.scenario.victim import CRASHES, LOSS_BY, REMOVED, Action, Victim, remember, run, strike
+from holdfast.scenario.victim import CRASHES, LOSS_BY, REMOVED, Victim, VictimAction, remember, run, strike
 from holdfast.stores import failures, ledger
 
 _KILLS = {CRASHES: means.CRASH, REMOVED: means.KILL}
@@ -34,10 +34,10 @@ def victims(noun: str) -> list[Victim]:
     def hit(by: Means, whom: Whom, seconds: float = 0.0) -> Hit:
         return Hit(by, whom, _store(noun, whom), seconds)
 
-    def killed(lose: Callable[..., object], whom: Whom) -> dict[str, Action]:
+    def killed(lose: Callable[..., object], whom: Whom) -> dict[str, VictimAction]:
         return {word: strike(lose, noun, LOSS_BY[by]).hitting(hit(by, whom)) for word, by in _KILLS.items()}
 
-    def frozen(freeze: Callable[..., object], whom: Whom, which: str = "") -> dict[str, Action]:
+    def frozen(freeze: Callable[..., object], whom: Whom, which: str = "") -> dict[str, VictimAction]:
         return {stops: strike(freeze, noun, which or whom).hitting(hit(means.FREEZE, whom))}
 
     disturbed = strike(failures.disturb_leader, noun).hitting(hit(means.DROP, Whom.PRIMARY))

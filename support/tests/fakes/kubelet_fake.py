@@ -17,7 +17,7 @@ from pathlib import Path
 
 from holdfast.kube.client import Cluster
 from holdfast.observer.agent.runs import Runs
-from holdfast.observer.agent.server import Server
+from holdfast.observer.agent.server import AgentServer
 from support.tests.fakes.small_api import SmallApi, _Handler
 
 _PIECE = 30_000  # bytes of a frame, as a kubelet copies them
@@ -27,7 +27,7 @@ _PIECE = 30_000  # bytes of a frame, as a kubelet copies them
 def real_agent(folder: Path, host: str = "127.0.0.1", token: str = "") -> Iterator[int]:
     """Serves until the block ends; gives its port. Without a token it needs none."""
     loop = asyncio.new_event_loop()
-    listening = loop.run_until_complete(Server(Runs(folder), "one", token).serve(host, 0))
+    listening = loop.run_until_complete(AgentServer(Runs(folder), "one", token).serve(host, 0))
     thread = threading.Thread(target=loop.run_forever, daemon=True)
     thread.start()
     try:

@@ -9,23 +9,29 @@ import ssl
 import pytest
 
 from holdfast.observer.agent import queries
-from holdfast.observer.agent.failure import Failure, failure_of
+from holdfast.observer.agent.failure import NetworkFailure, failure_of
 
 
 @pytest.mark.parametrize(
     ("error", "failure"),
     [
-        (socket.gaierror(-2, "Name or service not known"), Failure.UNRESOLVED),
-        (TimeoutError(), Failure.DROPPED),
-        (OSError(113, "Connect call failed"), Failure.DROPPED),
-        (OSError("Multiple exceptions: [Errno 101] Network is unreachable, [Errno 113] failed"), Failure.DROPPED),
-        (OSError("Multiple exceptions: [Errno 101] Network is unreachable, [Errno 111] failed"), Failure.REFUSED),
-        (OSError("unreachable"), Failure.REFUSED),
-        (ssl.SSLCertVerificationError(1, "certificate verify failed"), Failure.UNTRUSTED),
-        (ConnectionResetError(), Failure.CUT),
+        (socket.gaierror(-2, "Name or service not known"), NetworkFailure.UNRESOLVED),
+        (TimeoutError(), NetworkFailure.DROPPED),
+        (OSError(113, "Connect call failed"), NetworkFailure.DROPPED),
+        (
+            OSError("Multiple exceptions: [Errno 101] Network is unreachable, [Errno 113] failed"),
+            NetworkFailure.DROPPED,
+        ),
+        (
+            OSError("Multiple exceptions: [Errno 101] Network is unreachable, [Errno 111] failed"),
+            NetworkFailure.REFUSED,
+        ),
+        (OSError("unreachable"), NetworkFailure.REFUSED),
+        (ssl.SSLCertVerificationError(1, "certificate verify failed"), NetworkFailure.UNTRUSTED),
+        (ConnectionResetError(), NetworkFailure.CUT),
     ],
 )
-def test_a_failure_to_connect_is_classified(error: Exception, failure: Failure) -> None:
+def test_a_failure_to_connect_is_classified(error: Exception, failure: NetworkFailure) -> None:
     assert failure_of(error, connected=False) is failure
 
 
@@ -36,4 +42,4 @@ def test_a_server_that_cuts_the_line_is_told_from_one_that_is_gone() -> None:
             cut = await queries.ask(question)
         return [cut["failure"], (await queries.ask(question))["failure"]]
 
-    assert asyncio.run(failures()) == [Failure.CUT, Failure.REFUSED]
+    assert asyncio.run(failures()) == [NetworkFailure.CUT, NetworkFailure.REFUSED]

@@ -14,7 +14,7 @@ import pytest
 from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.agent.queries import ask
 from holdfast.observer.agent.runs import Runs
-from holdfast.observer.agent.server import Server
+from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.agent.web import exchange
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, StoreProbe, WriteProbe
 from holdfast.stores.postgres.writer import DirectProbe
@@ -78,7 +78,7 @@ def test_a_run_that_was_cut_off_by_a_restart_says_so(tmp_path: Path) -> None:
 def test_the_agents_own_server(tmp_path: Path) -> None:
     async def story(port: int) -> list[tuple[int, Any]]:
         runs = Runs(tmp_path)
-        server = await Server(runs, "node-1", "key").serve("127.0.0.1", 0)
+        server = await AgentServer(runs, "node-1", "key").serve("127.0.0.1", 0)
         base = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
 
         async def call(method: str, path: str, body: object = None) -> tuple[int, Any]:

@@ -14,7 +14,7 @@ from holdfast.kube import ApiError, Json
 from holdfast.kube.meshes import SIDECARS
 from holdfast.kube.policies import letting_in
 from holdfast.kube.selectors import selects
-from holdfast.observer.agent.failure import Failure
+from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.installation import Installation
 
@@ -113,7 +113,7 @@ def _is_peer(peer: Json, pod: Json, home: Json) -> bool:
 
 def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
     """A mesh that demands mutual TLS cuts a plain connection."""
-    refused = all(page.status or page.failure == Failure.CUT for page in pages)
+    refused = all(page.status or page.failure == NetworkFailure.CUT for page in pages)
     specs = [pod["spec"] for pod in _endpoint_pods(system) if refused]
     names = {one["name"] for spec in specs for one in [*spec["containers"], *spec.get("initContainers", [])]}
     if sidecar := next((name for name in SIDECARS if name in names), ""):
@@ -127,12 +127,12 @@ def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
 def _by_network(system: Installation, pages: Collection[Answer]) -> str:
     """DNS failures and dropped packets. A refused connection is a reply from the target, so it does not count."""
     site = system.profile.site
-    if not site.service and all(page.failure == Failure.UNRESOLVED for page in pages):
+    if not site.service and all(page.failure == NetworkFailure.UNRESOLVED for page in pages):
         return (
             f"The cluster's DNS does not resolve {site.address or site.hostname}. "
             "Put the IP address of the load balancer into the profile (key `address` of the website)."
         )
-    if all(page.failure in (Failure.DROPPED, Failure.UNRESOLVED) for page in pages):
+    if all(page.failure in (NetworkFailure.DROPPED, NetworkFailure.UNRESOLVED) for page in pages):
         return (
             f"No connection was established ({next(iter(pages)).error}). Let pods of the namespace {NAMESPACE} through "
             "every firewall and NetworkPolicy on the way, or name an `address` in the profile that they reach."

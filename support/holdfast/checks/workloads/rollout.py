@@ -24,7 +24,7 @@ from holdfast.scenario.fault_injection import Injector, injector, nothing_stoppe
 from holdfast.scenario.hits import Hit, Whom, application
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import demand_harmless
-from holdfast.scenario.victim import Action, run
+from holdfast.scenario.victim import VictimAction, run
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.store import KINDS
@@ -137,11 +137,11 @@ def missing_image(image: str) -> str:
 def releases(parts: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
     """The releases, keyed by the features' wording; `parts` are workload names."""
 
-    def working(part: str) -> Action:
+    def working(part: str) -> VictimAction:
         hit = Hit(means.RELEASE, Whom.WORKLOAD, partial(released_by, part=part), ROLLBACK_S)
         return run(release, part).hitting(hit)
 
-    def defective(defect: str) -> Action:
+    def defective(defect: str) -> VictimAction:
         hit = Hit(means.RELEASE, Whom.WORKLOAD, application, ROLLBACK_S, defect=defect)
         return run(release_defect, defect).hitting(hit)
 

@@ -12,7 +12,7 @@ from pydantic import ValidationError
 from holdfast.init.openapi import records, wording
 from holdfast.init.openapi.examples import ID, Examples, literal
 from holdfast.init.openapi.files import Document, Object, Unusable, mapping
-from holdfast.init.openapi.operations import FORM, JSON, PARAMETER, TEXT, Operation, escaped, operations
+from holdfast.init.openapi.operations import FORM, JSON, PARAMETER, TEXT, ApiOperation, escaped, operations
 from holdfast.init.openapi.sign_in import SignIn, is_plain
 from holdfast.profiles.actions import Action, placeholders
 from holdfast.profiles.sentences import BUILT_IN
@@ -41,7 +41,7 @@ class Drafts:
         self._kinds = records.kinds(document, self._operations)
         self.page = self._page()
         self.actions: dict[str, Draft] = {}
-        self._of: dict[Operation, Draft] = {}
+        self._of: dict[ApiOperation, Draft] = {}
         logins = self._add_sign_ins()
         self._add_all([one for one in self._operations if one not in logins])
         for kind in self._kinds.values():
@@ -53,7 +53,7 @@ class Drafts:
         best = min(public, key=lambda one: not re.search("health|ping|status|heartbeat|^/$", one.path), default=None)
         return best.base + escaped(best.path) if best else ""
 
-    def _add_sign_ins(self) -> list[Operation | None]:
+    def _add_sign_ins(self) -> list[ApiOperation | None]:
         logins = []
         for name, action, login in self._sign_in.actions(self.page or "/"):
             try:
@@ -65,7 +65,7 @@ class Drafts:
                 logins.append(login)
         return logins
 
-    def _add_all(self, wanted: list[Operation]) -> None:
+    def _add_all(self, wanted: list[ApiOperation]) -> None:
         """Creations first: an action can use only what another one keeps."""
         creations = {kind.created_by: shape for shape, kind in self._kinds.items()}
         for one in sorted(wanted, key=lambda one: (one not in creations, len(one.shape))):
@@ -82,7 +82,7 @@ class Drafts:
             draft.name = f"{plain} for {given}" if given else plain
             self.actions[draft.name] = draft
 
-    def _draft(self, operation: Operation) -> Draft:
+    def _draft(self, operation: ApiOperation) -> Draft:
         draft, examples = Draft({}), Examples(self._document)
         action = draft.action
         action[operation.method] = operation.base + self._path(operation, draft)
@@ -110,7 +110,7 @@ class Drafts:
         _demand_valid(action)
         return draft
 
-    def _path(self, operation: Operation, draft: Draft) -> str:
+    def _path(self, operation: ApiOperation, draft: Draft) -> str:
         """A parameter is the value that the creation of its item has kept, or else a part of the sentence."""
         path, place = [], 0
         for segment in operation.path.split("/"):
@@ -131,7 +131,7 @@ class Drafts:
         draft.asked.append(records.unused(map(records.identifier, wanted), taken))
         return f"{{{draft.asked[-1]}}}"
 
-    def _needed(self, operation: Operation, place: str, draft: Draft, examples: Examples) -> Object:
+    def _needed(self, operation: ApiOperation, place: str, draft: Draft, examples: Examples) -> Object:
         """The required parameters of that place: with their example, or as a part of the sentence."""
         found: Object = {}
         for one in operation.parameters:

@@ -17,7 +17,7 @@ _METHODS = ("get", "post", "put", "patch", "delete")
 
 
 @dataclass(frozen=True, slots=True, eq=False)
-class Operation:
+class ApiOperation:
     method: str
     path: str  # as the document has it
     base: str  # what stands before it in an action: a path, or the URL of another host
@@ -74,7 +74,7 @@ def escaped(path: str) -> str:
     return quote(path, safe="/%:@!$&'()*+,;=?")
 
 
-def operations(document: Document, left_out: list[str]) -> Iterator[Operation]:
+def operations(document: Document, left_out: list[str]) -> Iterator[ApiOperation]:
     """In the document's order. Those that no action could do are added to `left_out`, each with the reason."""
     for path, given in mapping(document.top.get("paths")).items():
         if path.startswith("x-"):
@@ -91,7 +91,7 @@ def operations(document: Document, left_out: list[str]) -> Iterator[Operation]:
                 left_out.append(f"{method.upper()} {path}: {why}")
 
 
-def _operation(document: Document, method: str, path: str, item: Object, own: Object) -> Operation:
+def _operation(document: Document, method: str, path: str, item: Object, own: Object) -> ApiOperation:
     if own.get("deprecated") is True:
         raise Unusable("it is deprecated")
     given = map(document.at, (*listed(item.get("parameters")), *listed(own.get("parameters"))))
@@ -103,7 +103,7 @@ def _operation(document: Document, method: str, path: str, item: Object, own: Ob
     ]
     origin, base = server(document, own, item)
     media, body = _body(document, own, parameters)
-    return Operation(
+    return ApiOperation(
         method=method,
         path="/" + path.partition("#")[0].removeprefix("/"),
         base=base if origin == server(document)[0] else origin + base,
@@ -137,7 +137,7 @@ def _body(document: Document, own: Object, parameters: list[Object]) -> tuple[st
     return "", {}
 
 
-def answers(document: Document, operation: Operation) -> Iterator[Object]:
+def answers(document: Document, operation: ApiOperation) -> Iterator[Object]:
     """Its documented successes, each with its `schema` and its `headers`."""
     statuses = sorted(one for one in operation.responses if one.startswith("2")) or ["default"]
     for status in statuses:

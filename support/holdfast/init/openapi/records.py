@@ -9,23 +9,23 @@ from dataclasses import dataclass
 from holdfast.init.openapi import wording
 from holdfast.init.openapi.examples import properties, takes_id
 from holdfast.init.openapi.files import Document, Object
-from holdfast.init.openapi.operations import Operation, answers
+from holdfast.init.openapi.operations import ApiOperation, answers
 from holdfast.profiles.sentences import BUILT_IN
 
 
 @dataclass(frozen=True, slots=True)
 class RecordKind:
-    created_by: Operation
-    items: dict[str, Operation]  # by method
+    created_by: ApiOperation
+    items: dict[str, ApiOperation]  # by method
     value: str  # the name of the value that names the newest one; `id` where the customer chooses it
     keep: str | Object  # where that stands in the answer; empty for `id`
     field: str  # the field of the request that is its key, if it has one
     guessed: bool  # whether the document is silent on the answer
 
 
-def kinds(document: Document, operations: Sequence[Operation]) -> dict[tuple[str, ...], RecordKind]:
+def kinds(document: Document, operations: Sequence[ApiOperation]) -> dict[tuple[str, ...], RecordKind]:
     """By the shape of an item's path."""
-    by_shape: dict[tuple[str, ...], dict[str, Operation]] = {}
+    by_shape: dict[tuple[str, ...], dict[str, ApiOperation]] = {}
     for one in operations:
         by_shape.setdefault(one.shape, {})[one.method] = one
     found: dict[tuple[str, ...], RecordKind] = {}
@@ -49,7 +49,9 @@ def unused(wanted: Iterable[str], taken: Sequence[str]) -> str:
     return next(one for one in (first, *others, *numbered) if one not in taken)
 
 
-def _kind(document: Document, post: Operation, items: dict[str, Operation], taken: Sequence[str]) -> RecordKind | None:
+def _kind(
+    document: Document, post: ApiOperation, items: dict[str, ApiOperation], taken: Sequence[str]
+) -> RecordKind | None:
     """None unless the key is known: with another field's value, the clean-up could delete somebody's record."""
     nouns = [wording.singular(one) for one in wording.nouns(post)] or ["item"]
     value = unused(map(identifier, (nouns[-1], " ".join(nouns[-2:]))), taken)

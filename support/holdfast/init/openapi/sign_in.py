@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from holdfast.init.openapi import wording
 from holdfast.init.openapi.examples import Examples, literal, properties
 from holdfast.init.openapi.files import Document, Object, Unusable, mapping, text
-from holdfast.init.openapi.operations import FORM, PARAMETER, Operation, answers, escaped, server, split
+from holdfast.init.openapi.operations import FORM, PARAMETER, ApiOperation, answers, escaped, server, split
 from holdfast.init.openapi.records import identifier
 
 _USER, _PASSWORD = "{env:API_USER}", "{env:API_PASSWORD}"
@@ -26,7 +26,7 @@ class SignIn:
     """What the operations of a document need."""
 
     document: Document
-    operations: Sequence[Operation]
+    operations: Sequence[ApiOperation]
     _schemes: dict[str, Object] = field(init=False, default_factory=dict)
 
     def __post_init__(self) -> None:
@@ -37,7 +37,7 @@ class SignIn:
                 if (scheme := _understood(self.document.at(one)))["way"]:
                     self._schemes[name] = scheme
 
-    def needed(self, operation: Operation) -> tuple[str, ...]:
+    def needed(self, operation: ApiOperation) -> tuple[str, ...]:
         """The schemes of its easiest alternative."""
         known = [tuple(one) for one in operation.security if one and one.keys() <= self._schemes.keys()]
         return min(known, key=self._effort, default=())
@@ -45,12 +45,12 @@ class SignIn:
     def _effort(self, names: tuple[str, ...]) -> tuple[int, int]:
         return len(names), max(_BEST_FIRST.index(self._schemes[name]["way"]) for name in names)
 
-    def query(self, operation: Operation) -> dict[str, str]:
+    def query(self, operation: ApiOperation) -> dict[str, str]:
         """An API key in the query belongs to each request."""
         used = {name: self._schemes[name] for name in self.needed(operation)}
         return {literal(one["name"]): _variable(name) for name, one in used.items() if one["way"] == "query"}
 
-    def actions(self, page: str) -> Iterator[tuple[str, Object, Operation | None]]:
+    def actions(self, page: str) -> Iterator[tuple[str, Object, ApiOperation | None]]:
         """Name, action and the operation that it stands for; the most used first. `page` needs no parameter."""
         used = [one for one, _ in Counter(filter(None, map(self.needed, self.operations))).most_common()]
         each: list[tuple[str, ...]] = [(name,) for name in self._schemes]
@@ -62,7 +62,7 @@ class SignIn:
             if action:
                 yield said, action, login
 
-    def _action(self, names: tuple[str, ...], page: str) -> tuple[Object, Operation | None]:
+    def _action(self, names: tuple[str, ...], page: str) -> tuple[Object, ApiOperation | None]:
         login, request, token = self._login()
         action: Object = {}
         fixed: dict[str, str] = {}  # headers that are known before the first request
@@ -113,7 +113,7 @@ class SignIn:
         form |= {"scope": literal(" ".join(scheme["scopes"]))} if scheme["scopes"] else {}
         return {"post": start + path + "/" * url.endswith("/"), "form": form, "keep": {"token": "$.access_token"}}
 
-    def _login(self) -> tuple[Operation | None, Object, str]:
+    def _login(self) -> tuple[ApiOperation | None, Object, str]:
         """The operation that takes a password, its request, and the JSONPath of the token in its answer."""
         for one in self.operations:
             if one.method != "post" or "{" in one.path or not _LOGIN.search(one.path) or _NO_LOGIN.search(one.path):
@@ -128,7 +128,7 @@ class SignIn:
                     return one, request, self._token(one)
         return None, {}, ""
 
-    def _token(self, login: Operation) -> str:
+    def _token(self, login: ApiOperation) -> str:
         for answer in answers(self.document, login):
             top = properties(self.document, answer["schema"])
             inner = [f"{name}.{key}" for name, one in top.items() for key in one["properties"]]
@@ -139,7 +139,7 @@ class SignIn:
         return ""
 
 
-def is_plain(operation: Operation) -> bool:
+def is_plain(operation: ApiOperation) -> bool:
     """Whether it is a GET that needs no value."""
     needs = PARAMETER.search(operation.path) or any(one.get("required") is True for one in operation.parameters)
     return operation.method == "get" and not needs and not re.search("log[-_]?(out|in)|sign[-_]?out", operation.path)

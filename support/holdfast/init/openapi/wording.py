@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from holdfast.init.openapi.operations import Operation
+from holdfast.init.openapi.operations import ApiOperation
 
 _VERBS = frozenset(
     """accept activate add apply approve archive assign attach authenticate authorize block book browse buy calculate
@@ -39,13 +39,13 @@ def singular(noun: str) -> str:
     return re.sub(r"(?<=\w[^sui])s$", "", noun)
 
 
-def nouns(operation: Operation) -> list[str]:
+def nouns(operation: ApiOperation) -> list[str]:
     """The words of each segment of its path that is no parameter, version or prefix."""
     plain = (one for one in operation.segments if "{" not in one and not re.fullmatch(r"api|v\d[\w.]*", one))
     return [" ".join(words(one))[:_MOST_LETTERS].strip() for one in plain if words(one)]
 
 
-def names(operation: Operation) -> Iterator[str]:
+def names(operation: ApiOperation) -> Iterator[str]:
     """Ever more of them, the best first: by its summary, by its id, by its path."""
     first_sentence = re.split(r"[.;:!?,](?:\s|$)|\n|\s-\s", operation.summary.strip())[0]
     summary = re.findall(r"[^\W_]+(?:['-][^\W_]+)*", re.sub(r"\([^()]*\)", "", first_sentence).lower())

@@ -114,4 +114,4 @@ class Bootstrap(Endpoint):
         gc.collect()
         gc.freeze()  # or every full collection would walk all those modules, between two attempts
         self._runs = runs.Runs(self._folder)
-        self._agent = server.Server(self._runs, self._node, self._token.decode(), unusable)
+        self._agent = server.AgentServer(self._runs, self._node, self._token.decode(), unusable)

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
-from .failure import Failure, failure_of
+from .failure import NetworkFailure, failure_of
 from .tls import calling
 
 Answer = dict[str, Any]
@@ -56,7 +56,7 @@ async def _handshake(place: tuple[str, int, str], context: ssl.SSLContext, end: 
     except ssl.SSLCertVerificationError:
         raise
     except TimeoutError:
-        return {"error": "time is over", "failure": Failure.DROPPED, "connected": False}
+        return {"error": "time is over", "failure": NetworkFailure.DROPPED, "connected": False}
     except OSError as error:
         text, connected = str(error) or "the connection was closed", writer is not None
         return {"error": text, "failure": failure_of(error, connected=connected), "connected": connected}

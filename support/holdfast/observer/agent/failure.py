@@ -11,7 +11,7 @@ from enum import StrEnum
 _NO_ROUTE = {errno.ENETUNREACH, errno.EHOSTUNREACH}
 
 
-class Failure(StrEnum):
+class NetworkFailure(StrEnum):
     """The field `failure` of the agent's answers; it is empty where there is a response."""
 
     UNRESOLVED = "unresolved"  # DNS does not know the name
@@ -22,17 +22,21 @@ class Failure(StrEnum):
     UNANSWERED = "unanswered"  # connected, but no valid response came in time
 
 
-def failure_of(error: BaseException, *, connected: bool) -> Failure:
+def failure_of(error: BaseException, *, connected: bool) -> NetworkFailure:
     """Classifies the exception that has ended a request."""
     if isinstance(error, ConnectionResetError | EOFError):
-        return Failure.CUT
+        return NetworkFailure.CUT
     if connected:
-        return Failure.UNANSWERED
+        return NetworkFailure.UNANSWERED
     if isinstance(error, socket.gaierror):
-        return Failure.UNRESOLVED
+        return NetworkFailure.UNRESOLVED
     if isinstance(error, ssl.SSLCertVerificationError):
-        return Failure.UNTRUSTED
-    return Failure.DROPPED if isinstance(error, TimeoutError) or _numbers(error) <= _NO_ROUTE else Failure.REFUSED
+        return NetworkFailure.UNTRUSTED
+    return (
+        NetworkFailure.DROPPED
+        if isinstance(error, TimeoutError) or _numbers(error) <= _NO_ROUTE
+        else NetworkFailure.REFUSED
+    )
 
 
 def _numbers(error: BaseException) -> set[int | None]:

@@ -14,7 +14,7 @@ _SHORT, _KEPT = 1024, 8  # an answer of more bytes may be cut off on its way; so
 _LINES = "application/x-ndjson"
 
 
-class Server(Endpoint):
+class AgentServer(Endpoint):
     """Answers GET /clock, POST /ask, POST /runs, POST /runs/{id}/mark, /pace, /brake and /stop, GET /runs/{id}/lines.
 
     GET /ask?id=... repeats the answer to a recent POST /ask?id=..., without running the query again.

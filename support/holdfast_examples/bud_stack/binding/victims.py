@@ -12,7 +12,7 @@ from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.hits import Hit, Whom, store
 from holdfast.scenario.incident import let_happen
-from holdfast.scenario.victim import REMOVED, Action, Victim, run
+from holdfast.scenario.victim import REMOVED, Victim, VictimAction, run
 from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.redis.cluster import redis_of
@@ -54,7 +54,7 @@ def _restart_all(world: World) -> None:
         replacement.await_full_number(world, service.name)
 
 
-def _in_own_namespace(function: Callable[[World], None], mechanism: str, target: str) -> Action:
+def _in_own_namespace(function: Callable[[World], None], mechanism: str, target: str) -> VictimAction:
     hit = Hit(Means(mechanism), Whom.OTHER, target=f"{target}, in a namespace that the scenario has made")
     return run(function).hitting(hit)
 

@@ -26,7 +26,7 @@ from holdfast.scenario.disturbances import job_settings
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
 from holdfast.scenario.hits import Hit, Whom
 from holdfast.scenario.incident import Incident, let_happen
-from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Action, Victim, run
+from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Victim, VictimAction, run
 from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
@@ -202,7 +202,7 @@ def _announce(world: World, certificate: Callable[[PersysCloud], Mapping[str, st
     decoys.announce(world, certificate(cloud_of(world)))
 
 
-def _false(certificate: Callable[[PersysCloud], Mapping[str, str]]) -> dict[str, Action]:
+def _false(certificate: Callable[[PersysCloud], Mapping[str, str]]) -> dict[str, VictimAction]:
     hit = Hit(Means("store command (put)"), Whom.OTHER, seconds=decoys.ANNOUNCED_S, target="one more scheduler entry")
     return {"is announced": run(_announce, certificate).hitting(hit)}
 
@@ -225,11 +225,11 @@ _ENTRY = Hit(Means("store command (delete)"), Whom.OTHER, target="the entry of t
 _ADDED = Hit(Means("API (one more replica)", ("instance-added",)), Whom.WORKLOAD, AGENT, _LONGEST_S)
 
 
-def _scheduler(function: Callable[..., None], by: Means, whom: Whom = Whom.ONE) -> Action:
+def _scheduler(function: Callable[..., None], by: Means, whom: Whom = Whom.ONE) -> VictimAction:
     return run(function).hitting(Hit(by, whom, SCHEDULER))
 
 
-def _server(function: Callable[..., None], by: Means, seconds: float = 0.0) -> Action:
+def _server(function: Callable[..., None], by: Means, seconds: float = 0.0) -> VictimAction:
     return run(function).hitting(Hit(by, Whom.ONE, AGENT, seconds))
 
 

@@ -22,7 +22,7 @@ from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads import fault_window, rollout
 from holdfast.kube.rollouts import gap_in_rollout
 from holdfast.observer.agent.runs import Runs
-from holdfast.observer.agent.server import Server
+from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.observer import Observer
 from holdfast.scenario import traffic_guard
 from holdfast.scenario.world import World
@@ -64,7 +64,7 @@ class Watched(Home):
         self.put("pods", pod, "holdfast")
 
     def proxy(self, _: str, __: str, ___: int, method: str, path: str, body: Any, within: float) -> tuple[int, bytes]:
-        asked = Server(self.runs, "one", "").answer(f"{method} /{path}", json.dumps(body).encode())
+        asked = AgentServer(self.runs, "one", "").answer(f"{method} /{path}", json.dumps(body).encode())
         status, _, answer = asyncio.run_coroutine_threadsafe(asked, self.loop).result(within)
         return status, answer
 

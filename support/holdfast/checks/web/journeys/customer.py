@@ -12,7 +12,7 @@ from holdfast.base import interrupts
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.journeys import script
 from holdfast.checks.web.journeys.script import Names, Script, Step
-from holdfast.observer.agent.failure import Failure
+from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.journeys import SEQ, Done
 from holdfast.observer.agent.web import TOO_MANY
 from holdfast.profiles.actions import Action
@@ -93,7 +93,7 @@ class Customer:
         done = _read(self.system.observer.ask(question, script.seconds(steps) + _PATIENCE_S), steps)
         if done.no_value:
             raise Unknown(lacking(steps[done.step]["sentence"], done.no_value, self.actions))
-        if done.failure == Failure.UNRESOLVED:
+        if done.failure == NetworkFailure.UNRESOLVED:
             remedy = "Correct the host in the profile. A `url` whose name has no dot is a Service of its namespace."
             told = f"The cluster's DNS does not know a host, so nothing is known.\n{wrong_answer(done, steps)}"
             raise Unknown(f"{told}\nRemedy:    {remedy}")

@@ -12,7 +12,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
 from holdfast.kube import ApiError
-from holdfast.observer.agent.failure import Failure
+from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.observer import ObserverError
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
@@ -23,7 +23,10 @@ from holdfast_examples.jewelry_shop.binding.store import Store
 _PACE_S = 8  # seconds that one long request takes: as long as an entrance lets it
 _WITHIN_S = 20.0  # seconds until it must have ended
 _PATH = f"/api/inventory/export/?pace_s={_PACE_S}"
-_NEVER_SENT = (Failure.REFUSED, Failure.DROPPED)  # such a request has not begun: there was nobody any more
+_NEVER_SENT = (
+    NetworkFailure.REFUSED,
+    NetworkFailure.DROPPED,
+)  # such a request has not begun: there was nobody any more
 
 
 @dataclass(slots=True)

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from holdfast.clients.http import Answer
-from holdfast.observer.agent.failure import Failure
+from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.refusals import RefusalAttempt
 from holdfast.scenario.world import World
@@ -152,7 +152,7 @@ class Shown(Agreement):
         found += [
             f"{pod} is not refused for its certificate as {name}"
             for pod, name, own, answer in self.calls
-            if not own and answer.failure != Failure.UNTRUSTED
+            if not own and answer.failure != NetworkFailure.UNTRUSTED
         ]
         return found if self.calls else ["nobody was called"]
 
