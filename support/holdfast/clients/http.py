@@ -38,7 +38,7 @@ class Answer:
     seconds: float = 0.0
     error: str = ""
     sent_id: str = ""  # the request ID that was sent; the response may carry another
-    failure: str = ""  # a `Failure`, if the observer has asked
+    failure: str = ""  # a `NetworkFailure`, if the observer has asked
 
     @property
     def body(self) -> Any:

@@ -60,7 +60,7 @@ class HttpAnswer:
     text: str
     duration: float  # seconds
     error: str
-    failure: str = ""  # a `Failure`
+    failure: str = ""  # a `NetworkFailure`
 
     def json(self) -> Any:
         """The JSON of the answer, None when it holds none."""
@@ -383,7 +383,8 @@ class Agent:
 
 
 def _http_answer(told: Mapping[str, Any]) -> HttpAnswer:
-    return HttpAnswer(told["status"], told["headers"], told["text"], told["seconds"], told["error"], told["failure"])
+    failure = told.get("failure", "")  # `uninstall` may ask the agent of an earlier release
+    return HttpAnswer(told["status"], told["headers"], told["text"], told["seconds"], told["error"], failure)
 
 
 def _plain(value: Any) -> Any:

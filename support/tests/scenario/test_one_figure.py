@@ -74,7 +74,7 @@ def test_verdict_table_and_chart_have_the_same_figure(report, sales):
     verdict = incident.judge(30).verdict
     told = report(incident)
     (row,), (chart,) = told.rows, told.charts
-    (drawn,) = chart.outages
+    (drawn,) = chart.bounds
     assert f"away for {length_of(row)}" in verdict.reason
     assert (chart.title, drawn.words) == (f"Sales: {verdict.reason}", length_of(row))
     assert (drawn.lower.length, drawn.upper.length) == pytest.approx((row.least, row.most or inf))
@@ -109,7 +109,7 @@ def test_the_worst_way_decides_and_is_named(report, other, kind):
     verdict = incident.judge(30).verdict
     assert (verdict.kind, verdict.reason.partition(":")[0]) == (kind, "by proxy")
     told, ways = report(incident), [] if kind in ("invalid", "unknown") else ["by proxy", "sales"]
-    assert [one.who for one in told.rows] == [one.name for one in told.charts[0].outages] == ways
+    assert [one.who for one in told.rows] == [one.name for one in told.charts[0].bounds] == ways
 
 
 def test_a_way_that_is_certainly_late_counts_beside_one_that_was_not_measured(report):
@@ -126,7 +126,7 @@ def test_an_invalid_figure_stands_nowhere(report, how):
     incident.judge(30)
     incident.traffic.invalid = how == "found faulty afterwards"
     told = report(incident)
-    assert (told.rows, told.charts[0].outages, told.charts[0].limit) == ([], [], None)
+    assert (told.rows, told.charts[0].bounds, told.charts[0].limit) == ([], [], None)
     assert "43.8" not in f"{told.charts[0].title} {told.figures}"
 
 

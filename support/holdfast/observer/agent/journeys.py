@@ -46,7 +46,7 @@ class Done:
     came: str = ""
     filled: str = ""  # the values in that step's path, as in "order = 17"
     status: int = 0  # of the last answer
-    failure: str = ""  # a `Failure`, if that has not come
+    failure: str = ""  # a `NetworkFailure`, if that has not come
     instance: str = ""
     no_value: str = ""  # the placeholder for which there was none
     signed_out: bool = False

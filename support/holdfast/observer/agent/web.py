@@ -46,7 +46,7 @@ class Reply:
     body: bytes = b""
     sent: bool = True
     error: str = ""
-    failure: str = ""  # a `Failure`
+    failure: str = ""  # a `NetworkFailure`
 
     def json(self) -> Any:
         """The JSON of the body, None when it holds none."""
