@@ -120,7 +120,7 @@ def test_a_list_is_followed_from_its_version_until_that_is_gone(monkeypatch: pyt
         [event("ADDED", "6", body(uid="w")), event("DELETED", "7", body(uid="u")), event("BOOKMARK", "9", {})],
         [{"type": "ERROR", "object": {"code": 410}}],
     )
-    monkeypatch.setattr(api, "Connection", api_server)
+    monkeypatch.setattr(api, "ApiConnection", api_server)
     state = State()
     with pytest.raises(api.Gone):
         api.Follower("pods", state)._list_and_watch()

@@ -1,6 +1,7 @@
 """Traffic goes as fast as its target takes without strain, and yields to a rate limit."""
 
 import asyncio
+import math
 import os
 import socket
 import threading
@@ -116,7 +117,7 @@ class Limited(BaseHTTPRequestHandler):
     def do_GET(self):
         with Limited.lock:
             now = time.monotonic()
-            passed = min([now - Limited.filled, *(1 / run._rates()["looks"] for run in Limited.runs())])
+            passed = min([max(0.0, now - Limited.filled), *(1 / run._rates()["looks"] for run in Limited.runs())])
             Limited.tokens, Limited.filled = min(5, Limited.tokens + passed * Limited.rate), now
             allowed = Limited.tokens >= 1
             Limited.tokens, Limited.refused = Limited.tokens - allowed, Limited.refused + (not allowed)
@@ -178,7 +179,9 @@ def test_the_profile_caps_the_steady_rate_too(limited):
 
 
 def test_single_requests_wait_for_a_rate_limit(limited):
-    answers = limited(20).installation.website.send_all([Call("GET", "/")] * 20, 8)
+    website = limited(20).installation.website
+    Limited.filled = math.inf  # the first request finds the bucket empty, however slowly the others follow
+    answers = website.send_all([Call("GET", "/")] * 20, 8)
     assert Limited.refused
     assert [one.status for one in answers] == [200] * 20
 
