@@ -34,7 +34,7 @@ class Api(_Handler):
 
     def setup(self) -> None:
         super().setup()
-        self.server.api = fake(seen=[], accepts={"Bearer good"}, ahead=0.0, body={}, command=[SUCCESS])  # type: ignore[attr-defined]
+        self.server.api = fake(seen=[], upsets=[], accepts={"Bearer good"}, ahead=0.0, body={}, command=[SUCCESS])
 
 
 def has_ipv6() -> bool:
