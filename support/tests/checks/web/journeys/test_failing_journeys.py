@@ -40,7 +40,7 @@ def test_no_fault_while_the_latest_writes_to_a_store_fail_or_hang(lab, last, cou
     journal.steady_since, journal.attempts = 0.0, lambda _="": made
     run = fake(journal=journal, read=lambda: journal, brake=lambda **_: None, stop=lambda _: journal)
     guard = guard_of(lab.scenario(API).world)
-    guard.traffic = Writers(run, "ledger", DIRECT, members=fake(name="orders"))
+    guard.traffic = Writers(run, "ledger", DIRECT, members=fake(name="orders", entry=fake(has_leader=True)))
     if told:
         with pytest.raises(TrafficFails, match=rf'Requests to the store "orders" failed before the fault \({told}\)'):
             guard.admit([])
