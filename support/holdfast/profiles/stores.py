@@ -81,11 +81,12 @@ class StoreSection(Server):
 
 
 class SectionKind(Protocol):
-    """What reading a profile or a namespace needs of a kind of store. `holdfast.stores.store.Kind` is the whole."""
+    """What profiles, tags and namespaces need of a kind of store. `holdfast.stores.store.Kind` is the whole."""
 
     title: str
     section: type[StoreSection]
     resources: Callable[[], Mapping[str, str]]
+    needs: Mapping[str, str]
     requires: Sequence[str]
 
 

@@ -29,9 +29,8 @@ from holdfast.base.releases import table
 from holdfast.profiles.differences import Lacks
 from holdfast.profiles.model import STORE_NEEDS, Profile
 from holdfast.profiles.own import own_sections
-from holdfast.profiles.stores import DATABASE, is_noun, nouns_of
+from holdfast.profiles.stores import DATABASE, KINDS, is_noun, nouns_of
 from holdfast.runner.shared_faults import EachPromise
-from holdfast.stores.store import KINDS
 
 # What Allure makes of a tag, as its documentation has it: @allure.label.layer:web, @allure.issue:https://...
 _ALLURE = (

@@ -208,3 +208,9 @@ print(code, [name for name in sys.modules if name.startswith("holdfast_examples"
 def test_a_run_is_not_refused_for_the_features_that_it_skips(profile: str) -> None:
     ran = python("-c", ALL_FEATURES, profile=profile)
     assert ran.stdout == "[]\n", ran.stdout + ran.stderr
+
+
+def test_the_runner_starts_without_the_scenarios_and_their_clients() -> None:
+    """They take half a second, which every early refusal would wait for."""
+    ran = python("-c", "import sys, holdfast.runner.runner; print({'holdfast.scenario', 'httpx'} & sys.modules.keys())")
+    assert ran.stdout == "set()\n", ran.stdout + ran.stderr
