@@ -6,7 +6,8 @@ Both pass one deadline into every observation, so that no call blocks past it, a
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from typing import Generic, Protocol, TypeVar
 
@@ -47,6 +48,32 @@ class _SystemClock:
 
 
 SYSTEM_CLOCK: Clock = _SystemClock()
+
+
+_NOT_COUNTED: list[float] = []  # seconds of each block under `not_counted`
+
+
+@contextmanager
+def not_counted(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
+    """The block is the suite's own preparation: its time is not charged to an `eventually` that is under way."""
+    began = clock.now()
+    try:
+        yield
+    finally:
+        _NOT_COUNTED.append(clock.now() - began)
+
+
+class _WaitClock:
+    """The clock of one wait. It leaves out the blocks under `not_counted` that have ended since."""
+
+    def __init__(self, clock: Clock) -> None:
+        self._clock, self._earlier = clock, len(_NOT_COUNTED)
+
+    def now(self) -> float:
+        return self._clock.now() - sum(_NOT_COUNTED[self._earlier :])
+
+    def sleep(self, seconds: float) -> None:
+        self._clock.sleep(seconds)
 
 
 class Deadline:
@@ -145,6 +172,7 @@ def eventually(
     A Final complaint ends the wait at once. After the deadline one last poll decides. Raises Broken with the timeline,
     or Unknown if every poll failed, or if the last came too late or too early to say anything about the deadline.
     """
+    clock = _WaitClock(clock)
     look: _Poller[T] = _Poller(observe, matcher, retrying, clock)
     deadline = Deadline(within, clock)
     wait = pause or _growing_pause(clock)

@@ -8,6 +8,7 @@ import os
 import signal
 import sys
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Any, NoReturn
@@ -18,7 +19,7 @@ from holdfast.base.interrupts import is_stopping, put_off, raised
 from holdfast.base.limits import Limits
 from holdfast.base.progress import Steps
 from holdfast.base.settings import Settings, settings_from
-from holdfast.base.waiting import Unknown
+from holdfast.base.waiting import Unknown, not_counted
 from holdfast.checks.diagnosis import faults_of_others, known_causes, logged_errors
 from holdfast.checks.maintenance import demand_node
 from holdfast.clusters import choice, lab, load_generator
@@ -28,6 +29,7 @@ from holdfast.clusters.existing import EXISTING
 from holdfast.faults.stop import StopWatch
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.observer import leftovers, presence
+from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.live import completed
 from holdfast.profiles.subject import about
@@ -90,9 +92,13 @@ def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
     source = source_of_pods(profiles.values(), where.platform, cluster)
     suites: dict[str, Suite] = {}
     tags = _tags_by_profile(features, profiles, config)
-    observer = Lazy(
-        lambda: install_observer(cluster, source, limits, settings.run, [one.profile for one in suites.values()])
-    )
+
+    def installed() -> Observer:
+        """Often in the first poll of a wait. After a fault that wait may be a promise's, so all its time counts."""
+        with nullcontext() if any(suite.faults.made for suite in suites.values()) else not_counted():
+            return install_observer(cluster, source, limits, settings.run, [one.profile for one in suites.values()])
+
+    observer = Lazy(installed)
     for name, chosen in tags.items():
         profile = _usable(profiles[name], cluster, where.platform, chosen).model_copy(update={"observer": source})
         watch = stop_watch(cluster, profile, [profiles[one] for one in tags], observer)

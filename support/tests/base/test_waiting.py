@@ -8,7 +8,7 @@ import pytest
 from hamcrest import equal_to, greater_than
 
 from holdfast.base.matchers import Final, without_complaints
-from holdfast.base.waiting import Broken, Deadline, OwnTrouble, Unknown, eventually, throughout
+from holdfast.base.waiting import Broken, Deadline, OwnTrouble, Unknown, eventually, not_counted, throughout
 
 
 class FakeClock:
@@ -32,6 +32,22 @@ def test_ends_with_the_first_sight_that_matches() -> None:
     clock, sights = FakeClock(), iter([1, 2, 3, 4])
     assert eventually(lambda _: next(sights), equal_to(3), 10, "three", clock=clock) == 3
     assert next(sights) == 4
+
+
+def test_installing_the_observer_in_the_first_poll_is_not_charged_to_the_wait() -> None:
+    clock, installing = FakeClock(), [40.0]
+
+    def look(_: Deadline) -> str:
+        if installing:
+            with not_counted(clock):
+                clock.sleep(installing.pop())
+        return "one primary"
+
+    assert eventually(look, equal_to("one primary"), 15, "Who leads", lasting=3, clock=clock) == "one primary"
+    began = clock.now()
+    with pytest.raises(Broken):
+        eventually(look, equal_to("none"), 15, "A later wait", clock=clock)
+    assert clock.now() - began == pytest.approx(15)
 
 
 def test_a_broken_promise_tells_what_was_seen_and_when() -> None:
