@@ -19,7 +19,7 @@ from kubernetes.client import ApiClient, ApiException
 
 from holdfast.base.errors import Refusal
 from holdfast.base.stops import BEFORE_REPEAT
-from holdfast.base.waiting import Deadline
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.kube.authentication import Credential, SignIn
 from holdfast.kube.causes import chain_of
 from holdfast.kube.connections import ApiClients, open_socket
@@ -121,7 +121,7 @@ class ApiTransport:
                 if error.status == 401 and not renewed and (newer := self._credential(credential)) != credential:
                     credential, renewed, deadline = newer, True, Deadline(left)
                 elif error.status == 429 and waits and pause < left:
-                    time.sleep(pause)
+                    SYSTEM_CLOCK.sleep(pause)
                 elif closed and reads and left:
                     reads = False
                     client.rest_client.close()  # the other idle connections lead to the same server that has gone

@@ -69,7 +69,7 @@ def cluster(api, kubeconfig):
 @pytest.fixture
 def pauses(monkeypatch):
     asked = []
-    monkeypatch.setattr(transport, "time", SimpleNamespace(sleep=asked.append, monotonic=time.monotonic))
+    monkeypatch.setattr(transport, "SYSTEM_CLOCK", SimpleNamespace(sleep=asked.append))
     return asked
 
 
@@ -152,8 +152,8 @@ def test_a_gateways_own_json_is_an_api_error(api, cluster, body):
 
 def test_a_throttled_fault_is_not_repeated_after_a_stop_condition_has_tripped(api, cluster, tmp_path, monkeypatch):
     watch = StopWatch(StopNote(tmp_path))
-    trip = SimpleNamespace(sleep=lambda _: watch._trip(watch._window, Trip("errors", "", 0)), monotonic=time.monotonic)
-    monkeypatch.setattr(transport, "time", trip)
+    trip = SimpleNamespace(sleep=lambda _: watch._trip(watch._window, Trip("errors", "", 0)))
+    monkeypatch.setattr(transport, "SYSTEM_CLOCK", trip)
     api.upsets += [answering(429)]
     with pytest.raises(Stopped), watch.injecting(MagicMock(seconds=0), cluster) as gated:
         gated.create("pods", {}, "shop")
