@@ -57,7 +57,7 @@ requirements:
   harm: disruptive
 - id: DB-108
   capability: Failover
-  title: Where no database leads, data can be saved again within 30 seconds after one of them is killed or hangs.
+  title: Data can be saved again within 30 seconds after one of several equal databases crashes, is killed or hangs.
   priority: P0
   evidence: writers inside the cluster
   limit: 30 s, seen by the writers as a lower and an upper bound
