@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
-from typing import Any, Protocol
+from typing import Any, Literal, Protocol
 
 Spec = dict[str, Any]
+Spares = Literal["never", "until_fault", "always"]
 
 
 class ProbeSpec(Protocol):
@@ -127,12 +128,14 @@ class ProbePlan:
     seconds: float
     left: Sequence[Spec] = field(default=(), repr=False)  # what removes their traces when the suite has died
     uneven: bool = False  # whether the pauses between attempts vary at random, around the same mean
-    yields: bool = False  # whether HTTP 429 slows the run down, and counts as no attempt
+    yields: bool = False  # whether strain and HTTP 429 slow the run down; a 429 then counts as no attempt
     # Probes whose failure is a finding, such as a revoked key that works: it neither ends the run nor refuses a fault.
     unguarded: Sequence[str] = ()
     most: int = 0  # attempts of all probes, after which the run ends as interrupted; 0: any number
+    spares: Spares = "never"  # when strain slows down a run that does not yield
 
     def body(self, run: str) -> Spec:
         probes = [probe.spec() for probe in self.probes]
         how = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded), "most": self.most}
-        return {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left), **how}
+        what = {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}
+        return {**what, **how, "spares": self.spares}

@@ -66,10 +66,11 @@ class _Probe:
     extra = attempt
 
 
-def simulate(target, seconds, rate=50.0, most=0.0, *, keep_rate=None, agents=((PAGE,),)):
+def simulate(target, seconds, rate=50.0, most=0.0, *, keep_rate=None, agents=((PAGE,),), spares=None):
     """The journal of a run with a fault at FAULT.
 
     `target`: from the time of a request to its latency and result. `agents`: the probes of each. `keep_rate`: when.
+    `spares`: in place of `yields`.
     """
     random.seed(1)
     selector, journal = _Jumping(), Journal()
@@ -78,7 +79,8 @@ def simulate(target, seconds, rate=50.0, most=0.0, *, keep_rate=None, agents=((P
 
     async def execute(probes, delay):
         await asyncio.sleep(delay)
-        plan = {"probes": [{"name": name} for name in probes], "deadline_s": seconds - delay, "yields": True}
+        how = {"spares": spares} if spares else {"yields": True}
+        plan = {"probes": [{"name": name} for name in probes], "deadline_s": seconds - delay, **how}
         run = runs.Run("simulated", plan, _Lines(journal, probes))
         run.brake(armed=True)
         run.allow(most, dense=False)

@@ -180,6 +180,15 @@ def test_a_promise_about_a_load_returns_to_its_rate_after_a_slow_warm_up():
     assert rate(journal, 10, 20) == pytest.approx(50, abs=1)
 
 
+@pytest.mark.parametrize(
+    ("spares", "before", "during"), [("never", False, False), ("until_fault", True, False), ("always", True, True)]
+)
+def test_a_run_that_counts_a_429_may_still_spare_its_target(spares, before, during):
+    journal = simulate(Queue(lambda now: 35 if 2 <= now < 5 or now >= FAULT else 1000), FAULT + 20, spares=spares)
+    assert any(one.start < FAULT for one in journal.slow_phases) == before
+    assert any(one.end > FAULT + 1 for one in journal.slow_phases) == during
+
+
 def test_a_promise_about_a_load_keeps_its_rate():
     assert not simulate(Queue(from_the_fault(30)), 25, keep_rate=0).slow_phases
 

@@ -63,7 +63,8 @@ class Run:
         waits = {spec["name"]: _waits(spec) for spec in plan["probes"]}
         self._brake = Brake(waits, self._unguarded)
         self._backoff = Backoff(sum(probe.rate for probe in self._probes), waits)
-        self._backs_off = self._yields
+        self._spares = "always" if self._yields else plan.get("spares", "never")
+        self._backs_off = self._spares != "never"
         self._armed = self._braked = False
         self._trouble = ""  # of the observer itself, such as an answer that it could not read
         self._attempts: set[asyncio.Task[bool]] = set()
@@ -75,6 +76,8 @@ class Run:
         """
         at, self._armed = now(), False
         self._backoff.faulted()
+        if self._spares == "until_fault":
+            self.keep_rate()
         if self.running:
             self._journal.write("mark", name=name, at=at)
         return at
@@ -220,7 +223,7 @@ class Run:
         self._journal.write("intent", **which, planned=planned, start=now(), **kind, **probe.intent(seq))
         if not extra:
             self._brake.begun(probe.name, seq, now())
-        if not extra and self._yields and probe.name not in self._unguarded:
+        if not extra and self._backs_off and probe.name not in self._unguarded:
             self._backoff.begun(probe.name, seq, now())
         try:
             result = await (probe.extra if extra else probe.attempt)(seq)

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import Row
-from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, Spec, WriteProbe
+from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, Spares, Spec, WriteProbe
 from holdfast.scenario.traffic import DIRECT, INSTANCES, LONGEST_S, THROUGH, Traffic, new_ledger
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.writer import direct_probe
@@ -153,9 +153,8 @@ def look(system: JewelryShop, rate: float) -> Customers:
     store = system.open_store(_COMPANY)
     piece = store.stock("RING", "750.00", 10)
     probe = read_probe(LOOKS, rate, _entrance(system), piece.id, _headers(system, store))
-    return Customers(
-        system.observer.start(_plan(system, [probe])), "", LOOKS, titles=_TITLES, system=system, store=store
-    )
+    run = system.observer.start(_plan(system, [probe], spares="always"))
+    return Customers(run, "", LOOKS, titles=_TITLES, system=system, store=store)
 
 
 def trade(system: JewelryShop, rate: float) -> Customers:
@@ -165,7 +164,7 @@ def trade(system: JewelryShop, rate: float) -> Customers:
     looking = read_probe(LOOKS, rate * (1 - _BUYERS), _entrance(system), store.pieces[0].id, headers)
     buying = _selling(SALES, rate * _BUYERS, [_entrance(system)], headers, ledger, store, tills)
     earlier = _newest_sale(store)
-    run = system.observer.start(_plan(system, [looking, buying]))
+    run = system.observer.start(_plan(system, [looking, buying], spares="always"))
     return Customers(run, ledger, LOOKS, titles=_TITLES, system=system, store=store, earlier=earlier)
 
 
@@ -262,9 +261,14 @@ def _headers(system: JewelryShop, store: Store) -> Mapping[str, str]:
     return {**store.till.authorization, **system.forwarded, "Host": system.profile.site.host}
 
 
-def _plan(system: JewelryShop, probes: Sequence[ProbeSpec], left: Sequence[Spec] = ()) -> ProbePlan:
-    """Under a rate limit a 429 slows the probes down, and counts as no attempt."""
-    return ProbePlan(probes, LONGEST_S, left, yields=not system.own.unlimited_requests)
+def _plan(
+    system: JewelryShop, probes: Sequence[ProbeSpec], left: Sequence[Spec] = (), spares: Spares = "until_fault"
+) -> ProbePlan:
+    """Under a rate limit a 429 slows the probes down, and counts as no attempt.
+
+    During a fault, writes keep their rate: a lost one, or a second leader, shows only where one was made.
+    """
+    return ProbePlan(probes, LONGEST_S, left, yields=not system.own.unlimited_requests, spares=spares)
 
 
 def _newest_sale(store: Store) -> str:
