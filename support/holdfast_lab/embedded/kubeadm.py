@@ -20,6 +20,7 @@ EVICT_AFTER_S = 30
 # Millicores that the control plane's own pods request. With equal shares that node had no room for the pods of a lost
 # one.
 _CONTROL_PLANE_M = 220
+_INGRESS_M = 100  # what Traefik requests on every node, for the weight alone
 # CPU overcommit factor. All running systems request CPU while at most one is busy: without it, two systems left no room
 # for the observer on two cores.
 _OVERCOMMIT = 2
@@ -102,7 +103,7 @@ def _reserved(nodes: int, own: int = 0) -> dict[str, str]:
     """A node's systemReserved, so that all nodes together offer the host's memory; `own` in millicores."""
     cores = (os.cpu_count() or 1) * 1000  # a core has 1000 millicores
     memory = int(host.memory_gib() * 1024)
-    share = min(cores, (cores * _OVERCOMMIT - _CONTROL_PLANE_M) // nodes + own)
+    share = min(cores, (cores * _OVERCOMMIT - _CONTROL_PLANE_M) // nodes + _INGRESS_M + own)
     return {"cpu": f"{cores - share}m", "memory": f"{memory - memory // nodes}Mi"}
 
 

@@ -85,9 +85,9 @@ def test_limits_never_exceed_the_machines_own(monkeypatch: pytest.MonkeyPatch) -
 def test_the_machines_share_what_the_host_has(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("os.cpu_count", lambda: 2)
     monkeypatch.setattr(host, "memory_gib", lambda: 24.0)
-    memory = "16384Mi"  # 8 of the 24 GiB for each machine; of twice 2000 millicores 1260, and 220 more for the first
-    assert kubeadm.kubelet_settings(3)["systemReserved"] == {"cpu": "740m", "memory": memory}
-    assert kubeadm.kubelet_patch(3) == {"systemReserved": {"cpu": "520m", "memory": memory}}
+    memory = "16384Mi"  # 8 of the 24 GiB for each machine; of twice 2000m 1260m, 100m for Traefik, 220m for the first
+    assert kubeadm.kubelet_settings(3)["systemReserved"] == {"cpu": "640m", "memory": memory}
+    assert kubeadm.kubelet_patch(3) == {"systemReserved": {"cpu": "420m", "memory": memory}}
     assert kubeadm.kubelet_patch(1)["systemReserved"]["cpu"] == "0m"
 
 

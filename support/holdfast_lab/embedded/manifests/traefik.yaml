@@ -90,7 +90,8 @@ spec:
             - {name: http, containerPort: 8080, hostPort: 80}
             - {name: https, containerPort: 8443, hostPort: 443}
           securityContext: {runAsUser: 65534, runAsGroup: 65534, runAsNonRoot: true}
-          resources: {requests: {cpu: 10m, memory: 30Mi}}
+          # The request is its share of a busy node, and every customer passes here.
+          resources: {requests: {cpu: 100m, memory: 30Mi}}
           readinessProbe: {httpGet: {path: /ping, port: 9000}, periodSeconds: 1}
           volumeMounts: [{name: middlewares, mountPath: /etc/middlewares, readOnly: true}]
       volumes: [{name: middlewares, configMap: {name: traefik}}]
