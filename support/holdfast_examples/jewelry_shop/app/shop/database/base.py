@@ -28,8 +28,8 @@ class DatabaseWrapper(PostgresWrapper):
         if state is not None and time.monotonic() >= state.deadline:
             raise DeadlineExceededError("no time left")
         if state is not None and database_is_away() and self.pool.get_stats()["requests_waiting"] >= _MAY_WAIT:
-            # Sales of one shop follow each other. All that had waited would meet a leader that has just begun and is
-            # slow, in one queue with all that come now, and fail for seconds after it is back.
+            # All that had waited would meet a leader that has just begun and is slow, in one queue with all that come
+            # now, and fail for seconds after it is back.
             raise TooManyRequests("the database is away, and somebody waits for it already")
         return super().get_new_connection(conn_params)
 

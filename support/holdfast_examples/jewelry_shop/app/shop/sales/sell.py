@@ -1,4 +1,4 @@
-"""A sale: one transaction, no cache, no queue."""
+"""A sale: a number, then one transaction; no cache, no queue."""
 
 import threading
 import time
@@ -10,17 +10,24 @@ from queue import SimpleQueue
 from typing import Any
 from uuid import UUID, uuid4
 
-from django.db import connection, connections
+from django.db import connection
 
-from shop.database.tenancy import Shop, open_shop, platform_transaction
+from shop.database.tenancy import Shop, open_shop
 from shop.errors import Refusal, refused
 from shop.inventory.models import Item, StockAdjustment
 from shop.sabotage import sabotaged
 from shop.sales.arithmetic import DiscountError, Line, Totals, add_up, tax_before_discount
-from shop.sales.models import Sale, SaleItem, Terminal
+from shop.sales.models import Sale, SaleCounter, SaleItem, Terminal
 
 _LATE_COMMIT_S = 0.3  # of the sabotage ack_before_commit
 _LOCKLESS_PAUSE_S = 0.1  # of the sabotage no_stock_lock
+# One request to the database, and so one transaction. It need not wait for a replica: the sale's commit comes later in
+# the log, and does.
+_COUNT = """
+SELECT set_config('app.current_tenant', %(shop)s, true), set_config('synchronous_commit', 'off', true);
+INSERT INTO sale_counters (tenant_id, day, last) SELECT id, %(day)s, 1 FROM tenants WHERE id = %(shop)s
+ON CONFLICT (tenant_id, day) DO UPDATE SET last = sale_counters.last + 1 RETURNING last
+"""
 
 
 @dataclass(frozen=True)
@@ -32,7 +39,20 @@ class Confirmed:
     by: str
 
 
-def sell(shop: Shop, user_id: int, order: dict[str, Any]) -> Confirmed:
+def next_number(tenant_id: str) -> tuple[str, datetime]:
+    """A sale's number and time. Call it before the transaction, or all tills would wait for each other's commits.
+
+    A sale that is refused leaves a gap. A shop that is gone gets no number, and `open_shop` refuses it.
+    """
+    now = datetime.now(UTC)
+    with connection.cursor() as cursor:
+        cursor.execute(_COUNT, {"shop": tenant_id, "day": now.date()})
+        cursor.nextset()
+        counted = cursor.fetchone()
+    return f"SALE-{now:%Y%m%d}-{counted[0]:06d}" if counted else "", now
+
+
+def sell(shop: Shop, user_id: int, order: dict[str, Any], number: tuple[str, datetime]) -> Confirmed:
     """Store the sale inside the caller's transaction; Refusal 400 if it cannot be made, then nothing is stored."""
     till = _till(shop, order["terminal_id"])
     items = _items(shop, order["items"], lock=True)
@@ -41,13 +61,13 @@ def sell(shop: Shop, user_id: int, order: dict[str, Any]) -> Confirmed:
         _check_stock(order["items"], items)
     sale = _sale(shop, till, user_id, order["payment_method"], totals)
     lines = [_line(shop, sale, asked, counted) for asked, counted in zip(order["items"], priced, strict=True)]
-    SaleItem.objects.bulk_create(lines)  # foreign keys are checked at the commit
-    _lower_stock(shop, user_id, items, lines)
-    confirmed = Confirmed(sale, lines, _member_and_timeline())
-    # Last: from here until the commit, every other sale of the shop waits for the counter.
-    sale.sale_number, sale.created_at = _next_number(shop)
+    sale.sale_number, sale.created_at = number
     sale.save(force_insert=True)
-    return confirmed
+    SaleItem.objects.bulk_create(lines)
+    _lower_stock(shop, user_id, items, lines)
+    if sabotaged("keep_blocked_connections"):  # one commit that hangs then blocks every sale of the shop
+        list(SaleCounter.objects.filter(tenant_id=shop.id).select_for_update())
+    return Confirmed(sale, lines, _member_and_timeline())
 
 
 def preview(shop: Shop, order: dict[str, Any]) -> Totals:
@@ -92,6 +112,7 @@ def lower_stock_early(user: Any, order: dict[str, Any]) -> None:
 def confirm_then_commit(user: Any, work: Callable[[Shop], Confirmed]) -> Confirmed:
     """The sabotage ack_before_commit: hands over the result while its transaction is still open in a thread."""
     results: SimpleQueue[Confirmed | BaseException] = SimpleQueue()
+    connection.close()  # the thread takes its own
 
     def run() -> None:
         try:
@@ -167,25 +188,6 @@ def _check_stock(asked: list[dict[str, Any]], items: dict[UUID, Item]) -> None:
                     "requested": wanted,
                 },
             )
-
-
-def _next_number(shop: Shop) -> tuple[str, datetime]:
-    now = datetime.now(UTC)
-    if not sabotaged("ack_before_commit"):
-        return _numbered(connection, shop, now), now
-    # Held until the late commit, the shop's counter would let through three sales a second and hide the real harm.
-    with platform_transaction():
-        return _numbered(connections["platform"], shop, now), now
-
-
-def _numbered(through: Any, shop: Shop, now: datetime) -> str:
-    with through.cursor() as cursor:
-        cursor.execute(
-            "INSERT INTO sale_counters (tenant_id, day, last) VALUES (%s, %s, 1)"
-            " ON CONFLICT (tenant_id, day) DO UPDATE SET last = sale_counters.last + 1 RETURNING last",
-            [shop.id, now.date()],
-        )
-        return f"SALE-{now:%Y%m%d}-{cursor.fetchone()[0]:06d}"
 
 
 def _line(shop: Shop, sale: Sale, asked: dict[str, Any], counted: Line) -> SaleItem:

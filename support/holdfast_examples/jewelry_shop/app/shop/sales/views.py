@@ -1,6 +1,7 @@
 """Tills, totals and sales."""
 
 from decimal import Decimal
+from functools import partial
 from typing import Any
 from uuid import UUID
 
@@ -17,12 +18,20 @@ from shop.api import created, moment, money, page_of
 from shop.core.branches import find_reference
 from shop.core.models import Branch
 from shop.core.permissions import ShopMemberManagersWrite
-from shop.database.tenancy import Shop, open_shop, rows_of
+from shop.database.tenancy import open_shop, rows_of
 from shop.errors import Refusal
 from shop.logs import log_event
 from shop.sabotage import sabotaged
 from shop.sales.models import Receipt, Sale, SaleItem, Terminal
-from shop.sales.sell import Confirmed, confirm_then_commit, confirm_unstored, lower_stock_early, preview, sell
+from shop.sales.sell import (
+    Confirmed,
+    confirm_then_commit,
+    confirm_unstored,
+    lower_stock_early,
+    next_number,
+    preview,
+    sell,
+)
 
 _NOTHING = Decimal("0.00")
 
@@ -142,14 +151,13 @@ class NewSale(APIView):
 
 
 def _confirm(request: Request, order: dict[str, Any]) -> Confirmed:
-    def work(shop: Shop) -> Confirmed:
-        return sell(shop, request.auth["user_id"], order)
-
     if sabotaged("two_commits"):
         lower_stock_early(request.user, order)
-    if sabotaged("ack_before_commit"):
-        return confirm_then_commit(request.user, work)
     try:
+        number = next_number(request.auth["tenant_id"])
+        work = partial(sell, user_id=request.auth["user_id"], order=order, number=number)
+        if sabotaged("ack_before_commit"):
+            return confirm_then_commit(request.user, work)
         with open_shop(request.user) as shop:
             return work(shop)
     except OperationalError as error:
