@@ -4,10 +4,13 @@
 POSTGRES_PLATFORM_PASSWORD, POSTGRES_READONLY_PASSWORD, POSTGRES_PROBE_PASSWORD and MIGRATE_TARGET (`app:name`).
 """
 
+import hashlib
+import hmac
 import logging
 import os
 import sys
 import time
+from base64 import b64encode
 from typing import Any
 
 import psycopg
@@ -47,9 +50,9 @@ def main() -> None:
         _OWNER: ("", os.environ["POSTGRES_OWNER_PASSWORD"]),
         app_user: ("", app_password),
         platform: ("BYPASSRLS", config.postgres_platform_password),
-        "jewelry_readonly": ("BYPASSRLS", os.environ["POSTGRES_READONLY_PASSWORD"]),
+        "jewelry_readonly": ("BYPASSRLS", _quick_verifier(os.environ["POSTGRES_READONLY_PASSWORD"])),
         _GUEST: ("BYPASSRLS", os.environ["POSTGRES_READONLY_PASSWORD"]),
-        "holdfast_probe": ("", os.environ["POSTGRES_PROBE_PASSWORD"]),
+        "holdfast_probe": ("", _quick_verifier(os.environ["POSTGRES_PROBE_PASSWORD"])),
     }
     with _leader("postgres") as server:
         server.execute("SELECT pg_advisory_lock(%s)", [_LOCK])
@@ -92,6 +95,18 @@ def _leader(database: str) -> psycopg.Connection[Any]:
             sys.exit(f"no leader that accepts writes within {_LEADER_LIMIT_S} s: {problem}")
         log_event("migrate", f"waiting for a leader: {problem}", logging.DEBUG)
         time.sleep(_LOOK_EVERY_S)
+
+
+def _quick_verifier(password: str) -> str:
+    """SCRAM with one iteration, for the suite's roles, which log in anew for every statement.
+
+    The usual 4096 cost the client up to 20 ms each time, and add nothing to a random password.
+    """
+    salt = os.urandom(16)
+    salted = hashlib.pbkdf2_hmac("sha256", password.encode(), salt, 1)
+    client, server = (hmac.digest(salted, name, "sha256") for name in (b"Client Key", b"Server Key"))
+    parts = (b64encode(one).decode() for one in (salt, hashlib.sha256(client).digest(), server))
+    return "SCRAM-SHA-256$1:{}${}:{}".format(*parts)
 
 
 def _make_roles(server: psycopg.Connection[Any], roles: dict[str, tuple[str, str]]) -> None:
