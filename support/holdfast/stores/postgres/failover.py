@@ -139,7 +139,7 @@ def why_late(served: Sequence[Attempt]) -> str:
     failing = sorted({one.instance for one in served if not one.ok and one.instance} - connected)
     if connected and not failing:
         failed = sum(not one.ok for one in served)
-        return f"pods confirm writes again, but {failed} of {len(served)} failed while the leader confirmed ours"
+        return f"pods confirm writes again, but {failed} of {len(served)} failed although the leader confirmed ours"
     return f"pods confirm no write although the leader does{': ' * bool(failing)}{', '.join(failing)}"
 
 

@@ -509,7 +509,7 @@
   kind: switch
   change: "keep_blocked_connections: who has waited for a lock in vain goes on with the same database member"
   must_fail: [JS-508]
-  named_cause: "pods confirm no write although the leader does"
+  named_cause: "although the leader"  # some or all writes fail: a pool that grows meanwhile reaches the new one
   origin: own
   steps: [{switch: keep_blocked_connections}]
 # Every instance answers at its own port, and nobody reaches one.
