@@ -34,7 +34,7 @@ Feature: Status and output of workloads
 
   Rule: Nobody has to wait for a workload that takes long
 
-    @PC-401 @critical @slow
+    @PC-401 @critical @slow @serial
     Scenario: Slow workloads are accepted at once, and their progress is shown
       When customers order 20 web servers, jobs of a minute and repositories that take half a minute one after the other
       Then every answer comes within 2 seconds

@@ -12,7 +12,7 @@ Feature: Speed of the cloud under load
       When customers order 20 workloads of all kinds at the same moment
       Then every workload runs exactly once within 60 seconds
 
-    @PC-702 @critical @slow
+    @PC-702 @critical @slow @serial
     Scenario: Almost all orders of a busy time are carried out
       When customers order 30 workloads of all kinds a minute for 2 minutes
       Then more than 95 % of each kind run within 60 seconds
