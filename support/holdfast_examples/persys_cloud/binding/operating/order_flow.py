@@ -76,7 +76,7 @@ def _order(cloud: PersysCloud) -> Traffic:
         within=ANSWER_S,
         tls=way.tls,
     )
-    run = cloud.observer.start(ProbePlan([probe], LONGEST_S))
+    run = cloud.observer.start(ProbePlan([probe], LONGEST_S, spares="always"))
     return Orders(
         run, "", probe.name, titles=_TITLES, written="orders", ids=ids, needed=_NEEDED, needed_in_failure=_NEEDED
     )
