@@ -126,6 +126,18 @@ def test_without_a_quorum_nothing_is_confirmed_and_the_lost_member_is_named(etcd
     assert f"{replica.name} does not answer" in " ".join(store.unsettled(Deadline(1)))
 
 
+def test_the_writer_keeps_its_leader_until_a_write_fails(etcd, monkeypatch):
+    monkeypatch.setattr("holdfast_etcd.probe._FRESH_S", HUNG_S)
+    store, processes = etcd
+    probe, leader, sought = writer(store), store.leading_pod(), []
+    status = probe._status
+    monkeypatch.setattr(probe, "_status", lambda ip: sought.append(ip) or status(ip))
+    assert ([asyncio.run(probe.attempt(seq)).outcome for seq in range(3)], len(sought)) == (["ok"] * 3, 1)
+    processes[leader.name].kill()
+    processes[leader.name].wait()
+    assert ([asyncio.run(probe.attempt(seq)).outcome for seq in (3, 4)], len(sought)) == (["fail"] * 2, 2)
+
+
 def test_a_member_without_fsync_is_a_risk(etcd):
     store, _ = etcd
     assert store.risks(Deadline(1)) == []

@@ -5,22 +5,26 @@ from __future__ import annotations
 import asyncio
 import base64
 import json
+import math
 import socket
+import time
 from collections.abc import Mapping
 from typing import Any
 
 from holdfast.plugin.probe import LedgerProbe, Reply, Result, exchange
 
 _FIND_S, _PUT_S = 1.0, 2.0  # seconds to find the leader, and for it to confirm
+_FRESH_S = 0.5  # for which it is not sought again, which costs three times a write; no election ends so soon
 
 
 class EtcdProbe(LedgerProbe):
-    """Puts one key through `member`, or else through the one that calls itself the leader at each attempt."""
+    """Puts one key through `member`, or else through the one that calls itself the leader."""
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
         super().__init__(spec, _FIND_S + _PUT_S)
         self._host, self._port, self._prefix, self._lease = spec["host"], spec["port"], spec["prefix"], spec["lease"]
         self._member: str = spec.get("member", "")
+        self._found, self._fresh_until = ("", 0), -math.inf
 
     async def attempt(self, seq: int) -> Result:
         """ok: confirmed. fail: nothing was sent. info: etcd may apply a request that it has not confirmed."""
@@ -33,6 +37,7 @@ class EtcdProbe(LedgerProbe):
         key, value = (base64.b64encode(text.encode()).decode() for text in texts)
         reply = await self._post(leader, "kv/put", {"key": key, "value": value, "lease": self._lease}, _PUT_S)
         if reply.status != 200:
+            self._fresh_until = -math.inf
             return Result("info" if reply.sent else "fail", reply.error or reply.body.decode(errors="replace"))
         if int(reply.json()["header"]["raft_term"]) != term:  # it may have passed the request on to another member
             return Result("ok")
@@ -40,6 +45,8 @@ class EtcdProbe(LedgerProbe):
 
     async def _leader(self) -> tuple[str, int]:
         """Its address and term. All members are asked at once: a frozen one must not hold up the attempt."""
+        if (now := time.monotonic()) < self._fresh_until:
+            return self._found
         loop = asyncio.get_running_loop()
         found = await loop.getaddrinfo(self._host, self._port, family=socket.AF_INET, type=socket.SOCK_STREAM)
         asked = [asyncio.create_task(self._status(str(address[0]))) for *_, address in found]
@@ -47,7 +54,8 @@ class EtcdProbe(LedgerProbe):
             for answer in asyncio.as_completed(asked):
                 ip, status = await answer
                 if status and status.get("leader") == status["header"]["member_id"]:
-                    return ip, int(status["raftTerm"])
+                    self._found, self._fresh_until = (ip, int(status["raftTerm"])), now + _FRESH_S
+                    return self._found
         finally:
             for task in asked:
                 task.cancel()
