@@ -44,8 +44,8 @@ def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path, tmp_
         psql=f"{asked} -h /run/postgresql -U postgres -v ON_ERROR_STOP=1",
         namespace=HOME,
         # The shop has no page at /, and this cluster reaches no registry. Every write opens a connection:
-        # 20 a second take a whole core of a slow host, and holdfast then refuses the fault.
-        more=f"    page: /accounts/login/\nobserver: {{image: {OWN_IMAGE}}}\nmost_per_second: 10",
+        # 10 a second take 0.6 of a slow core, more than the shop may leave, and holdfast then refuses the fault.
+        more=f"    page: /accounts/login/\nobserver: {{image: {OWN_IMAGE}}}\nmost_per_second: 5",
         kubeconfig=str(kubeconfig),
     )
     path = f"{Path(HOLDFAST).parent}{os.pathsep}{os.environ['PATH']}"
