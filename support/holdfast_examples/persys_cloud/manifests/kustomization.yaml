@@ -20,3 +20,8 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu
         value: 40m
+  - target: {kind: Deployment, name: api-gateway}   # on a busy node its TLS handshakes must not come last
+    patch: |-
+      - op: replace
+        path: /spec/template/spec/containers/0/resources/requests/cpu
+        value: 80m
