@@ -36,6 +36,11 @@ class Seen:
         return sum(one["status"] == "running" for one in self.containers)
 
     @property
+    def ending(self) -> bool:
+        """Whether the engine is stopping or removing a container."""
+        return any(one["status"] in ("stopping", "removing") for one in self.containers)
+
+    @property
     def whole(self) -> bool:
         """Whether every service runs."""
         return bool(self.containers) and self.running == self.containers[0]["services"]

@@ -75,7 +75,10 @@ def _lost(workload: Workload, seen: Seen, settings: Scheduler) -> Decision:
         return workload.shown_as("Failed", f"gave up after {most} repairs, {reason}", exit_code=code, **failed), ""
     lost = workload.shown_as(status, reason, exit_code=code, lost_at=workload.lost_at or now(), **failed)
     due = endless or not workload.next_retry_at or age(workload.next_retry_at) >= 0
-    return lost, (RESTART if status == "Exited" else RECREATE) if due else ""
+    if status != "Exited":
+        return lost, RECREATE if due else ""
+    # A container that is being deleted ends first. Started again in that moment, it would be gone and keep its port.
+    return lost, RESTART if due and workload.status != "Running" and not seen.ending else ""
 
 
 def under_repair(workload: Workload, action: str, settings: Scheduler) -> Workload:
