@@ -49,6 +49,7 @@ from holdfast.runner.guard import NothingRunGuard
 from holdfast.runner.installations import installation_for
 from holdfast.runner.needs import Needs
 from holdfast.runner.run_hooks import hooks_for
+from holdfast.runner.steal import CpuTicks
 from holdfast.runner.subjects import Subject, for_every_subject, subject_of
 from holdfast.runner.tags import needs, promise_ids, waived
 from holdfast.runner.versions import versions_of
@@ -170,6 +171,8 @@ def begin(suite: Suite, tags: set[str], subject: str = "") -> World:
     name = f"{first}w{suite.settings.worker}n{next(_NUMBERS)}"
     world = World(suite, name, subject, changes_before=len(suite.cluster.mutations), tags=frozenset(tags))
     world.installation = installation_for(world)
+    if suite.platform.name == "embedded":  # its nodes run on this host
+        world.things.put(CpuTicks.now())
     expect_red(known_defects(suite.profile, tags, datetime.now(UTC).date()))
     world.contradiction = contradiction(lambda: _set_up(world))
     return world
@@ -369,6 +372,8 @@ def _explain(world: World) -> None:
     except Exception as error:  # a diagnosis must never hide what went wrong before it
         attach_text("The platform could not be diagnosed", f"{type(error).__name__}: {error}")
         return
+    if began := world.things.find(CpuTicks):
+        meanwhile = [*began.steal_since(), *meanwhile]
     explain(causes, meanwhile)
     attach_text(
         "Diagnosis of the platform",

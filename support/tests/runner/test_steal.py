@@ -1,0 +1,34 @@
+"""A red scenario on the embedded cluster tells when the hypervisor took the host's CPU time."""
+
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.runner import lifecycle, steal
+from holdfast.scenario.world import Things
+
+BEFORE = "cpu  700 0 200 50 0 0 0 50 0 0\ncpu0 1 2 3\n"
+TOLD = "Meanwhile: the cluster's host lost 20 % of its CPU time to its hypervisor (steal)"
+
+
+@pytest.mark.parametrize(
+    ("after", "told"),
+    [
+        ("cpu  1400 0 300 50 0 0 0 250 99 0\n", TOLD),
+        ("cpu  1560 0 300 50 0 0 0 90 0 0\n", ""),
+        (BEFORE, ""),
+        ("cpu  1400 0 300 50\n", ""),
+        (None, ""),
+    ],
+    ids=["a fifth", "little", "no time", "no column", "no file"],
+)
+def test_steal_is_told_where_it_is_enough_to_matter(tmp_path, monkeypatch, capfd, after, told):
+    for name in ("faults_of_others", "unexplained_restarts", "known_causes", "logged_errors", "collect"):
+        monkeypatch.setattr(lifecycle, name, lambda *_: [])
+    monkeypatch.setattr(steal, "_STAT", stat := tmp_path / "stat")
+    stat.write_text(BEFORE)
+    world = MagicMock(things=Things(), contradiction="")
+    world.things.put(steal.CpuTicks.now())
+    stat.write_text(after) if after else stat.unlink()
+    lifecycle.finish(world, failed=True, abort=str)
+    assert capfd.readouterr().out.strip() == told
