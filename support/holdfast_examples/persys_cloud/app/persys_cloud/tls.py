@@ -58,6 +58,7 @@ def serving(folder: Path, client_certificate: ClientCertificate) -> dict[str, An
     context = _with_own_certificate(ssl.PROTOCOL_TLS_SERVER, folder)
     context.verify_mode = ssl.CERT_REQUIRED if client_certificate == "required" else ssl.CERT_OPTIONAL
     context.sslobject_class = _Telling
+    context.num_tickets = 0  # no caller resumes a session, and tickets are a quarter of a handshake's cost
     return {"ssl_context_factory": lambda *_: context, "http": _Knowing}
 
 

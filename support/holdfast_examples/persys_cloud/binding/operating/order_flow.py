@@ -25,7 +25,7 @@ _RATE, _TIMES = 20, 30  # orders a second, and how often each is sent: two in th
 _NEEDED, _IN_RELEASE = 40, 1500  # accepted before and after a failure: two seconds; requests, as promised
 _NEW = 130  # orders, which two servers have room for; then the first ones are sent again
 # Requests a second, fifty in all, and the seconds for which one on a slow line is on its way.
-_ON_NEW, _ON_KEPT, _ON_SLOW, _SENDING_S = 20.0, 25.0, 5.0, 1.0
+_ON_NEW, _ON_KEPT, _ON_SLOW, _SENDING_S = 10.0, 35.0, 5.0, 1.0
 # What surely was not carried out; any other failure leaves it open.
 _SURE = ("store_unavailable", "scheduler_unavailable", "no_nodes", "starting")
 _REFUSED = (Sign(400, 499), *(Sign(503, 503, "error.code", code) for code in _SURE))

@@ -27,6 +27,8 @@ _MINUTE_S = 60
 _TOGETHER = 5  # orders that the observer is given at once, each with its moment
 _AHEAD_S = 1.0  # seconds in which the first of them reaches the observer
 _RATE, _LONGEST_S = 5.0, 12.0  # requests a second to each page; seconds for one, so that a late answer is seen as such
+# Pages asked for on a new connection each time. With all of them, the handshakes alone take a slow core.
+_ON_NEW = ("status", "order", "sign-in")
 _UNDER_LOAD = "under load"
 
 
@@ -169,6 +171,7 @@ def ask_every_page(world: World, number: int) -> Pages:
             (status,),
             within=_LONGEST_S,
             tls=one.way.tls,
+            kept=name not in _ON_NEW,
         )
         for name, (one, status) in _every_page(world, cloud).items()
     ]
