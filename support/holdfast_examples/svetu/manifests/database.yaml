@@ -11,7 +11,7 @@ spec:
       containers:
         - name: postgres
           resources:
-            requests: {cpu: 60m, memory: 96Mi}   # it works within the 500 ms of a call, too
+            requests: {cpu: 120m, memory: 96Mi}   # it works within the 500 ms of a call, too
             limits: {memory: 384Mi}
   volumeClaimTemplates:
     - metadata: {name: data}

@@ -35,3 +35,9 @@ patches:
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu
         value: 80m
+  # It uses that much at the promised 50 requests a second, and must not wait for a pod that starts beside it.
+  - target: {kind: Deployment, name: monolith}
+    patch: |-
+      - op: replace
+        path: /spec/template/spec/containers/0/resources/requests/cpu
+        value: 250m
