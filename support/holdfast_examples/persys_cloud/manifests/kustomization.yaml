@@ -15,11 +15,11 @@ labels:
   - pairs: {app.kubernetes.io/part-of: persys-cloud}
     includeTemplates: true
 patches:
-  - target: {kind: Deployment, name: prow-scheduler}   # it uses that much at rest
+  - target: {kind: Deployment, name: prow-scheduler}   # it uses 40m at rest, and four times that under load
     patch: |-
       - op: replace
         path: /spec/template/spec/containers/0/resources/requests/cpu
-        value: 40m
+        value: 100m
   - target: {kind: Deployment, name: api-gateway}   # on a busy node its TLS handshakes must not come last
     patch: |-
       - op: replace

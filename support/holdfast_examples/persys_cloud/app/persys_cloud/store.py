@@ -13,7 +13,7 @@ from ref_common import calls, log
 from ref_common.errors import Refusal
 
 from persys_cloud.settings import Cloud
-from persys_cloud.web import KEPT
+from persys_cloud.web import KeptConnections
 
 ABSENT = 0  # the revision of a key that is not there
 
@@ -54,7 +54,9 @@ class Store:
     """Every call raises Away when the database does not answer."""
 
     def __init__(self, settings: Cloud) -> None:
-        self._client = calls.client(f"http://{settings.etcd_endpoints}/v3", settings.store_timeout_s, limits=KEPT)
+        self._client = calls.client(
+            f"http://{settings.etcd_endpoints}/v3", settings.store_timeout_s, transport=KeptConnections()
+        )
         self.mode = "starting"  # until the first answer; then normal, or degraded
         self.since = time.time()  # of the mode
 

@@ -1,13 +1,41 @@
 """What the cloud's programs share beyond the common package: bounded bodies, and kept connections."""
 
+import ssl
+import time
+
 import httpx
 from ref_common.errors import Refusal
 from starlette.requests import ClientDisconnect, Request
 
 LONGEST_BODY = 256 * 1024  # bytes
-# The other side closes an idle connection after 5 s: it is given up before, so that no request meets that moment.
-# With more than 20 at once none is kept, and each call costs a handshake just when there is the least time for it.
-KEPT = httpx.Limits(max_connections=200, max_keepalive_connections=20, keepalive_expiry=3)
+_KEPT_S = 3.0  # the other side closes an idle connection after 5 s: no request must meet that moment
+
+
+class KeptConnections(httpx.AsyncBaseTransport):
+    """Gives each call the newest idle connection to its server, or a new one; answers are read whole.
+
+    httpx's own pool looks at every connection for each call, and beyond its limit closes all that fall idle. After one
+    burst each call then costs a handshake, which makes the next burst.
+    """
+
+    def __init__(self, tls: ssl.SSLContext | None = None) -> None:
+        self._tls = tls or ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)  # which trusts nobody
+        self._idle: list[tuple[float, bytes, httpx.AsyncHTTPTransport]] = []  # since when, to whom; the oldest first
+
+    async def handle_async_request(self, request: httpx.Request) -> httpx.Response:
+        """One that has failed is closed by httpx, and forgotten."""
+        while self._idle and time.monotonic() - self._idle[0][0] > _KEPT_S:
+            await self._idle.pop(0)[2].aclose()
+        server = request.url.netloc
+        at = next((at for at in reversed(range(len(self._idle))) if self._idle[at][1] == server), None)
+        line = httpx.AsyncHTTPTransport(verify=self._tls, trust_env=False) if at is None else self._idle.pop(at)[2]
+        answer = await line.handle_async_request(request)
+        try:
+            body = b"".join([piece async for piece in answer.aiter_raw()])
+        finally:
+            await answer.aclose()
+        self._idle.append((time.monotonic(), server, line))
+        return httpx.Response(answer.status_code, headers=answer.headers, stream=httpx.ByteStream(body))
 
 
 async def body_of(request: Request) -> bytes:

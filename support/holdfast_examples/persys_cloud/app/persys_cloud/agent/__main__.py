@@ -15,7 +15,7 @@ from persys_cloud.agent.engine import Engine
 from persys_cloud.agent.pages import Pages
 from persys_cloud.settings import Agent
 from persys_cloud.signatures import SCHEDULERS, Signatures
-from persys_cloud.web import KEPT
+from persys_cloud.web import KeptConnections
 
 _CALL_S = 1.0  # for a heartbeat: the next one may reach another scheduler
 _LOOK_S = 0.5  # between two looks whether one is due; after a failure it is due at once
@@ -26,7 +26,7 @@ class Membership:
 
     def __init__(self, settings: Agent, engine: Engine, signed: Signatures) -> None:
         self._settings, self._engine, self._signed = settings, engine, signed
-        self._client = calls.client(settings.central_url, _CALL_S, limits=KEPT)
+        self._client = calls.client(settings.central_url, _CALL_S, transport=KeptConnections())
         self._known = self._ever_known = False
         self._due = 0.0  # on the monotonic clock
 

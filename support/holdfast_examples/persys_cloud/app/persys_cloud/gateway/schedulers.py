@@ -22,7 +22,7 @@ from ref_common.sabotage import sabotaged
 
 from persys_cloud import tls
 from persys_cloud.settings import Gateway
-from persys_cloud.web import KEPT
+from persys_cloud.web import KeptConnections
 
 KNOWN = Gauge("api_gateway_schedulers", "Schedulers in use", ["source"])
 ATTEMPTS = Counter("api_gateway_scheduler_attempts_total", "Calls to schedulers", ["outcome"])
@@ -52,7 +52,7 @@ class Schedulers:
 
     def __init__(self, settings: Gateway) -> None:
         self._settings, self._tls = settings, tls.calling(settings.certificates, settings.prow_tls_verify)
-        self._client = calls.client("", settings.prow_deadline_s, verify=self._tls, limits=KEPT)
+        self._client = calls.client("", settings.prow_deadline_s, transport=KeptConnections(self._tls))
         self._configured = [Scheduler(settings.prow_scheduler_addr)] if settings.prow_scheduler_addr else []
         self._known: dict[str, Scheduler] = {}
         self._kept: list[Scheduler] = []

@@ -19,7 +19,7 @@ from starlette.responses import JSONResponse, Response
 from persys_cloud.settings import Gateway
 from persys_cloud.signatures import REFUSED
 from persys_cloud.store import Store
-from persys_cloud.web import KEPT
+from persys_cloud.web import KeptConnections
 
 ISSUER = "persys-gateway"
 _STATES, _TOKENS = "/gateway/oauth-states/", "/gateway/github-tokens/"
@@ -47,7 +47,9 @@ class SignIn:
 
     def __init__(self, settings: Gateway, store: Store) -> None:
         self._settings, self._store, self._key = settings, store, settings.jwt_key.get_secret_value()
-        self._github = calls.client(settings.github_url, _GITHUB_S, limits=KEPT, headers={"accept": "application/json"})
+        self._github = calls.client(
+            settings.github_url, _GITHUB_S, transport=KeptConnections(), headers={"accept": "application/json"}
+        )
         self._checks = not sabotaged("trust-anyone")
 
     async def begin(self, _request: Request) -> Response:

@@ -12,7 +12,7 @@ from persys_cloud.orders import COMPOSE, CONTAINER, REPOSITORY, Command
 from persys_cloud.scheduler.records import Node, Workload
 from persys_cloud.settings import Scheduler
 from persys_cloud.signatures import Signatures
-from persys_cloud.web import KEPT
+from persys_cloud.web import KeptConnections
 
 _RUN = {CONTAINER: "/docker/run", COMPOSE: "/compose/run", REPOSITORY: "/compose/clone"}
 _AS_ORDERED = {"spec_hash", "image", "command", "ports", "volumes", "resources", "compose", "compose_dir", "branch"}
@@ -55,7 +55,7 @@ class Agents:
     """No call raises: an agent that does not answer is asked again at the next look."""
 
     def __init__(self, settings: Scheduler, signed: Signatures) -> None:
-        self._client, self._signed = calls.client("", settings.agent_timeout_s, limits=KEPT), signed
+        self._client, self._signed = calls.client("", settings.agent_timeout_s, transport=KeptConnections()), signed
 
     async def look(self, node: Node) -> dict[str, Seen] | None:
         """Workload -> what the server has of it; None when it does not tell."""
