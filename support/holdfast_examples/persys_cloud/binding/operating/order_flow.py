@@ -91,7 +91,7 @@ def _use(cloud: PersysCloud) -> Traffic:
         HttpProbe("kept", _ON_KEPT, page, expect_fields=shown, tls=way.tls, kept=True),
         HttpProbe("slow", _ON_SLOW, [way.base + ORDER], method="POST", json=body, sending_s=_SENDING_S, tls=way.tls),
     ]
-    run = cloud.observer.start(ProbePlan(probes, LONGEST_S, spares="until_fault"))
+    run = cloud.observer.start(ProbePlan(probes, LONGEST_S, spares="always"))
     return Traffic(run, "", probes[0].name, titles=_TITLES, needed=_NEEDED, needed_in_release=_IN_RELEASE)
 
 
