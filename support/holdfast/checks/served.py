@@ -29,6 +29,7 @@ from holdfast.verdicts.own_load import REMEDY
 from holdfast.verdicts.verdict import came_with_our_rate, service
 
 # Requests without which nothing is said.
+_FOR_A_MEDIAN = 20
 _DURING_GROWTH = 1000  # a tenth of a percent of them is one
 _SLACK_S = 0.5  # seconds by which the observer may see an answer later than the promise counts it
 _UNAVAILABLE = 503
@@ -210,14 +211,16 @@ def _demand_enough(seen: Served) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Waits:
-    """Median latency in seconds: before a lasting fault, and during it."""
+    """Median latency in seconds: without a lasting fault, and during it."""
 
     before: float
     meanwhile: float
     turned_away: str = ""  # how many requests failed meanwhile, when so many that the median says little
 
     def __str__(self) -> str:
-        return f"{self.before * 1000:.0f} ms before, {self.meanwhile * 1000:.0f} ms meanwhile"  # milliseconds
+        return (
+            f"{self.before * 1000:.0f} ms without the fault, {self.meanwhile * 1000:.0f} ms meanwhile"  # milliseconds
+        )
 
 
 def waits(incident: Incident) -> Waits:
@@ -229,10 +232,13 @@ def waits(incident: Incident) -> Waits:
     meanwhile = service(attempts, incident.in_effect, ends)
     if min(before.attempts - before.failed, meanwhile.attempts) < incident.traffic.needed_in_failure:
         raise Unknown(f"too few customers came: {before.attempts} before, {meanwhile.attempts} meanwhile")
+    # Before the fault holdfast hurries and checks the cluster, which can itself make answers slow.
+    after = service(attempts, ends, inf)
+    usual = min(before.p50, after.p50) if after.attempts - after.failed >= _FOR_A_MEDIAN else before.p50
     if meanwhile.failed * 2 < meanwhile.attempts:  # the median of the successes then stands for most requests
-        return Waits(before.p50, meanwhile.p50)
+        return Waits(usual, meanwhile.p50)
     told = f"{meanwhile.failed} of {meanwhile.attempts} customers got nothing: {next(iter(meanwhile.errors))}"
-    return Waits(before.p50, meanwhile.p50, told)
+    return Waits(usual, meanwhile.p50, told)
 
 
 def grew_by(least: float, most: float) -> ComplaintMatcher[Waits]:

@@ -122,6 +122,16 @@ def test_customers_who_wait_longer_are_told_from_those_of_before(longer: float, 
         served.waits(few)
 
 
+@pytest.mark.parametrize(("longer", "kept"), [(0.5, True), (0.9, False)])
+def test_answers_that_were_slow_just_before_the_fault_are_not_the_usual_ones(longer: float, kept: bool) -> None:
+    ends = IN_EFFECT + 20
+    added = [(one, 0.3 if one.start < FAULT else longer if one.start <= ends else 0) for one in attempts(SALES)]
+    incident = happened(Incident(NO_WORLD, customers([replace(one, end=one.end + more) for one, more in added]), None))
+    incident.injection = fake(fault=fake(seconds=20), before=INJECTION.before, after=INJECTION.after)
+    incident.world = fake(things=fake(get=lambda _: fake(open=[])))
+    assert served.grew_by(0.45, 0.75).matches(served.waits(incident)) is kept
+
+
 def test_customers_who_get_nothing_while_others_should_only_wait_are_told_of() -> None:
     away = [replace(one, outcome="fail", error="504") if one.start >= IN_EFFECT else one for one in attempts(SALES)]
     incident = happened(Incident(NO_WORLD, customers(away), None))
