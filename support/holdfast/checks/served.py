@@ -218,9 +218,7 @@ class Waits:
     turned_away: str = ""  # how many requests failed meanwhile, when so many that the median says little
 
     def __str__(self) -> str:
-        return (
-            f"{self.before * 1000:.0f} ms without the fault, {self.meanwhile * 1000:.0f} ms meanwhile"  # milliseconds
-        )
+        return f"{self.before * 1000:.0f} ms without the fault, {self.meanwhile * 1000:.0f} ms meanwhile"
 
 
 def waits(incident: Incident) -> Waits:

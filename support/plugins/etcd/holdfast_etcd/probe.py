@@ -14,7 +14,7 @@ from typing import Any
 from holdfast.plugin.probe import LedgerProbe, Reply, Result, exchange
 
 _FIND_S, _PUT_S = 1.0, 2.0  # seconds to find the leader, and for it to confirm
-_FRESH_S = 0.5  # for which it is not sought again, which costs three times a write; no election ends so soon
+_FRESH_S = 0.5  # seconds for which the leader is remembered: half of etcd's default election timeout
 
 
 class EtcdProbe(LedgerProbe):
