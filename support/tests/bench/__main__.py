@@ -28,6 +28,7 @@ def profile(runs: Sequence[Timed]) -> Iterator[str]:
     """The mean seconds of the longest phases, and what was red."""
     for phase, seconds in sum((one.phases for one in runs), Counter()).most_common(_PHASES):
         yield f"|   of which: {phase} | {seconds / len(runs):.1f} |"
+    yield row("  the cores were busy, %", [100 * one.busy for one in runs], 0)
     yield from (f"red: {told}" for told in dict.fromkeys(told for one in runs for told in one.red))
 
 
@@ -51,14 +52,15 @@ def killed() -> Iterator[str]:
             runs.append(timed(HOLDFAST, "test", "--name", "leading database is killed", profile="patroni"))
         away += seconds
     outages = [one.failures[0].outage for one in runs]
-    yield row("the leading database is killed, command to report, s", [one.seconds for one in runs])
+    yield row("the leading database is killed, command to verdict, s", [one.to_verdict for one in runs])
+    yield row("the same to the report, s", [one.seconds for one in runs])
     yield from profile(runs)
     yield row("outage plus rejoin, s", away)
-    yield row("beyond that, s", [one.seconds - seconds for one, seconds in zip(runs, away, strict=True)])
+    yield row("beyond that, s", [one.to_verdict - seconds for one, seconds in zip(runs, away, strict=True)])
     yield row("distance between the bounds, s", [one.most - one.least for one in outages if one.most], 3)
     for place, until in enumerate(("a write is accepted", "the replicas stream")):
         yield row(f"Chaos Toolkit until {until}, s", [one[place] for one in rival])
-        yield row("holdfast over that", [one.seconds / other[place] for one, other in zip(runs, rival, strict=True)])
+        yield row("holdfast over that", [one.to_verdict / other[place] for one, other in zip(runs, rival, strict=True)])
 
 
 def website() -> Iterator[str]:
@@ -76,6 +78,12 @@ def postgres() -> Iterator[str]:
     yield from profile([run])
 
 
+def shop_smoke() -> Iterator[str]:
+    runs = [timed(HOLDFAST, "test", "--tags", "@smoke", profile="jewelry-shop") for _ in range(1 + _ROUNDS)][1:]
+    yield row("smoke of the shop, command to report, s", [one.seconds for one in runs])
+    yield from profile(runs)
+
+
 def smoke() -> Iterator[str]:
     up("--system", "all")
     runs = [timed(BEHAVE, "--tags", "@smoke") for _ in range(1 + _ROUNDS)][1:]
@@ -91,7 +99,7 @@ def whole(name: str) -> Iterator[str]:
 
 
 ROWS: dict[str, Callable[[], Iterator[str]]] = {
-    **{one.__name__: one for one in (killed, website, postgres, smoke)},
+    **{one.__name__: one for one in (killed, website, postgres, shop_smoke, smoke)},
     **{name: lambda name=name: whole(name) for name in SYSTEMS},
 }
 
