@@ -84,7 +84,7 @@ def test_no_store_waits_for_the_disk_of_the_host(run: Run) -> None:
         if line.startswith("/dev/loop")
     ]
     shop = [line for line in mounts if "_jewelry-shop_" in line]
-    assert len(shop) == 9, "three members, three cache servers, three watchers"  # each with a volume of its own
+    assert len(shop) == 10, "three each of PostgreSQL, Redis and Sentinel, and the backup's repository"
     assert [line for line in mounts if "nobarrier" not in line] == []
     etcd = run(HOLDFAST, "kubectl", "get", "pods", "-n", "kube-system", "-l", "component=etcd", "-o", "yaml").text
     assert "--unsafe-no-fsync=true" in etcd

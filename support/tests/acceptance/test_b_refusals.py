@@ -5,10 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
-import yaml
 
 from holdfast.base.errors import ExitCode
-from holdfast.base.paths import state_dir
+from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, refused
 
 pytestmark = pytest.mark.acceptance
@@ -20,9 +19,5 @@ def test_a_run_of_nothing_is_not_green(run: Run) -> None:
 
 def test_missing_rights(run: Run, tmp_path: Path) -> None:
     """A user of the cluster without any right: an identity that the cluster knows and trusts with nothing."""
-    token = run(HOLDFAST, "kubectl", "-n", "default", "create", "token", "default").text.strip()
-    config = yaml.safe_load((state_dir() / "kubeconfig").read_text())
-    config["users"][0]["user"] = {"token": token}
-    path = tmp_path / "kubeconfig"
-    path.write_text(yaml.safe_dump(config))
+    path = accounts.kubeconfig_of("default:default", tmp_path)
     refused(run(BEHAVE, "--tags", "@smoke", env={"HOLDFAST_KUBECONFIG": str(path)}), ExitCode.MISSING_RIGHT)
