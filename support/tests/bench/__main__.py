@@ -9,9 +9,8 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from statistics import median
 
-from holdfast.clusters import choice
 from holdfast.profiles.systems import SYSTEMS
-from holdfast_lab import kubectl, platforms
+from holdfast_lab import commands, delivery, kubectl, systems
 from support.tests.bench.rival import chaos_toolkit, incomplete_for
 from support.tests.bench.timed import BEHAVE, HOLDFAST, Timed, timed
 
@@ -37,13 +36,15 @@ def up(*what: str) -> None:
 
 
 def warm(name: str) -> None:
-    """Deploys a set-up and the observer."""
+    """Deploys a set-up and the observer, and removes the examples: each run would scale them down and up again."""
     timed(HOLDFAST, "test", "--tags", "@smoke", profile=name)
+    for system in systems.named(systems.ALL):
+        delivery.remove(system, commands.own_platform())
 
 
 def killed() -> Iterator[str]:
     warm("patroni")
-    platform = platforms.by_name(choice.settle(lambda _: None).platform.name)
+    platform = commands.own_platform()
     command = f"{kubectl.program(platform)} --kubeconfig {platform.kubeconfig}"
     runs, away, rival = [], [], []
     for _ in range(_ROUNDS):
