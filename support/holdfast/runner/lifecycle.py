@@ -73,8 +73,9 @@ def for_whom(features: Sequence[Any], config: Any) -> list[Any]:
     """
     where = choice.settle(lambda line: sys.stdout.write(f"{line}\n"))
     found, hooks = for_every_subject(features, choice.settle_profiles(where)), hooks_for(where.platform)
+    undelivered = {name: hooks.why_undelivered(name) for name in {subject_of(one).profile for one in found}}
     for feature in found:
-        if reason := hooks.why_undelivered(subject_of(feature).profile):
+        if reason := undelivered[subject_of(feature).profile]:
             feature.subject = replace(subject_of(feature), missing=reason)
     asked = [subject_of(feature).missing for feature in found if order.chosen_tags([feature], config)]
     reasons = list(filter(None, dict.fromkeys(asked)))

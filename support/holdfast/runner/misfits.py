@@ -33,7 +33,10 @@ _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
     """A line with the reason and the remedy for each such step of these scenarios, and for each undescribed fault."""
     subjects = cache(partial(_subjects, vocabulary.readable(profile_names())))
-    running = [(one, [of for of in subjects(str(one.feature.filename)) if not of.skips(one)]) for one in scenarios]
+    first: dict[Path, str] = {}  # the files of one folder have the same subjects
+    files = [first.setdefault(Path(one.feature.filename).parent, str(one.feature.filename)) for one in scenarios]
+    pairs = zip(scenarios, files, strict=True)
+    running = [(one, [of for of in subjects(file) if not of.skips(one)]) for one, file in pairs]
     steps = [(step, of) for one, of in running for step in one.all_steps]
     definitions = [(step, of, known.find_step_definition(step)) for step, of in steps if of]
     check = _Check(vocabulary.registered())
