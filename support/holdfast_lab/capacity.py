@@ -20,6 +20,7 @@ class SystemScheduler(Scheduler):
     steps: Steps = field(default_factory=Steps)
     everybody: Sequence[ExampleSystem] = field(default_factory=lambda: systems.named(systems.ALL))
     _namespaces: Sequence[str] = ()  # of the systems that are running
+    _taken: set[str] = field(default_factory=set)  # names of those that it has scaled to zero
 
     def make_for(self, *namespaces: str) -> None:
         """Scales the systems of these namespaces up and all others to zero. Raises Refusal unless they get Ready."""
@@ -27,11 +28,12 @@ class SystemScheduler(Scheduler):
             return
         self._namespaces = namespaces
         here = [one for one in self.everybody if one.namespace in namespaces]
-        delivery.put_to_sleep([one for one in self.everybody if one not in here], self.platform, self.steps)
+        others = delivery.awake([one for one in self.everybody if one not in here], self.platform)
+        self._taken |= {one.name for one in others}  # first: a signal may come midway
+        delivery.put_to_sleep(others, self.platform, self.steps)
         delivery.wake(here, self.platform, self.steps)
 
     def give_back(self) -> None:
-        """Scales all systems up again, if any may have been scaled down."""
-        if self._namespaces:
-            delivery.wake(self.everybody, self.platform, self.steps)
-            self._namespaces = ()
+        """Scales up again what it has scaled down."""
+        delivery.wake([one for one in self.everybody if one.name in self._taken], self.platform, self.steps)
+        self._namespaces, self._taken = (), set()

@@ -66,15 +66,23 @@ def deliver_all(wanted: Collection[ExampleSystem], platform: LabProvider, steps:
             deliver(system, platform, steps)
 
 
+def awake(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[ExampleSystem]:
+    """Those that are deployed, and not wholly asleep."""
+    return [each.system for each, _ in _running(systems, platform)]
+
+
+def _running(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[tuple[_Delivery, list[Object]]]:
+    deliveries = _deliveries(systems, platform)
+    present = deliveries[0].workloads_of_cluster() if deliveries else []
+    return [(each, workloads) for each in deliveries if (workloads := each.awake_among(present))]
+
+
 def put_to_sleep(systems: Iterable[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
     """Scales systems to zero, keeping their data and remembering their replica counts.
 
     An HPA is inactive at zero replicas. Skips systems that are not deployed.
     """
-    deliveries = _deliveries(systems, platform)
-    present = deliveries[0].workloads_of_cluster() if deliveries else []
-    running = [(each, awake) for each in deliveries if (awake := each.awake_among(present))]
-    if not running:
+    if not (running := _running(systems, platform)):
         return
     with steps.step(f"putting {', '.join(each.system.name for each, _ in running)} to sleep", usually_s=ASLEEP_S):
         for delivery, workloads in running:
@@ -96,14 +104,15 @@ def wake(systems: Iterable[ExampleSystem], platform: LabProvider, steps: Steps) 
 
 @contextmanager
 def only_awake(system: ExampleSystem, platform: LabProvider, steps: Steps) -> Iterator[None]:
-    """Let every other system sleep while the block runs; afterwards all reference systems are awake, but no set-up."""
+    """Every other system sleeps during the block. Then the examples that were awake are woken, and set-ups sleep."""
     references, setups = named(ALL, SHIPPED if system.home == SETUPS else system.home), named(ALL, SETUPS)
+    found = awake(references, platform)
     try:
         put_to_sleep([one for one in (*references, *setups) if one != system], platform, steps)
         yield
     finally:
         put_to_sleep(setups, platform, steps)
-        wake(references, platform, steps)
+        wake(found, platform, steps)
 
 
 def _deliveries(systems: Iterable[ExampleSystem], platform: LabProvider) -> list[_Delivery]:

@@ -17,7 +17,9 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import project_dir, state_dir
+from holdfast.base.progress import Steps
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast_lab import commands, delivery, systems
 from support.tests.acceptance.harm.watch import Watch, may_inject
 
 # Reference systems of the project's own tests, as small as they can be.
@@ -114,6 +116,18 @@ def _images_meanwhile() -> Iterator[None]:
     )
     with subprocess.Popen(["nice", "-n", "19", sys.executable, "-c", code], stderr=subprocess.DEVNULL):
         yield  # what fails there is built again, and told, by the `up` that needs it
+
+
+@pytest.fixture(scope="module")
+def _examples_asleep() -> Iterator[None]:
+    """For tests of set-ups: otherwise each run with faults scales the shop down and up again."""
+    platform = commands.own_platform()
+    found = delivery.awake(systems.named(systems.ALL), platform)
+    try:
+        delivery.put_to_sleep(found, platform, Steps())
+        yield
+    finally:
+        delivery.wake(found, platform, Steps())
 
 
 def refused(ran: Ran, code: ExitCode, *words: str) -> None:

@@ -18,7 +18,7 @@ from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.sabotage import Saboteur
 from support.tests.acceptance.conftest import HOLDFAST
 
-pytestmark = pytest.mark.acceptance
+pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("_examples_asleep")]
 
 # A sabotage, or a set-up that is red as it is delivered; what is run; the findings that the red result must name.
 CASES = [

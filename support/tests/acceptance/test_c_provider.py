@@ -10,7 +10,7 @@ from holdfast.base.errors import ExitCode
 from holdfast.profiles.files import file_of
 from support.tests.acceptance.conftest import HOLDFAST
 
-pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("_delivered")]
+pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("_examples_asleep", "_delivered")]
 ARGUMENT, VARIABLE = "sesame-in-an-argument", "sesame-in-a-variable"
 SAYS = 'echo $$ > pid; echo "the cloud has heard $1 and $CLOUD_LOGIN"'
 

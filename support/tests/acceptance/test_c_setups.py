@@ -16,7 +16,7 @@ from holdfast.runner.conclusion import verdict_of
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Ran, Run
 
-pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("delivered")]
+pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("_examples_asleep", "delivered")]
 
 TAGS = {"patroni": "@smoke or @PG-110", "sentinel": "@smoke or @RD-105 or @RD-107"}
 ASYNCHRONOUS = "replicas are asynchronous"

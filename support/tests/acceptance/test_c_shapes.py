@@ -10,7 +10,7 @@ from holdfast_lab.embedded.system_images import environment_of
 from holdfast_lab.systems import SETUPS
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, within
 
-pytestmark = [pytest.mark.acceptance, pytest.mark.shapes]
+pytestmark = [pytest.mark.acceptance, pytest.mark.shapes, pytest.mark.usefixtures("_examples_asleep")]
 # Under repmgr the two scenarios of PG-108 are skipped while the primary is on the control plane node.
 CHECKS = {
     "single": "7 4",

@@ -28,7 +28,7 @@ from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import HOLDFAST, Run
 from support.tests.scenario.stop_conditions.prometheus import Prometheus, prometheus
 
-pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("delivered")]
+pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("_examples_asleep", "delivered")]
 
 HOME, WITHIN_S, LONG_S = "databases", 5.0, 240.0
 FOREIGN = {"HOLDFAST_PLATFORM": "existing", "HOLDFAST_CHOSEN_IMAGE": OWN_IMAGE}

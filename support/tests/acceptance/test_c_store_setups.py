@@ -5,7 +5,7 @@ import pytest
 from holdfast.runner.conclusion import verdict_of
 from support.tests.acceptance.conftest import BEHAVE, HOLDFAST
 
-pytestmark = [pytest.mark.acceptance, pytest.mark.shapes]
+pytestmark = [pytest.mark.acceptance, pytest.mark.shapes, pytest.mark.usefixtures("_examples_asleep")]
 # Set-up -> what it keeps. A cut or a drain is not among it: one that would hit the control plane's node is skipped.
 KEPT = {
     "galera": {"DB-101", "DB-104", "DB-111"},

@@ -15,7 +15,8 @@ from support.tests.acceptance.conftest import SYSTEMS
 SHOP, ROOMS = ExampleSystem("jewelry-shop"), ExampleSystem("two-rooms", SYSTEMS)
 
 
-def test_systems_take_turns_and_all_are_awake_at_the_end(monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.fixture
+def done(monkeypatch):
     done: list[str] = []
 
     def note(word: str, of: Iterable[ExampleSystem]) -> None:
@@ -23,6 +24,31 @@ def test_systems_take_turns_and_all_are_awake_at_the_end(monkeypatch: pytest.Mon
 
     monkeypatch.setattr(delivery, "put_to_sleep", lambda of, *_: note("sleep", of))
     monkeypatch.setattr(delivery, "wake", lambda of, *_: note("wake", of))
+    monkeypatch.setattr(delivery, "awake", lambda of, _: of)
+    return done
+
+
+def test_a_system_that_was_asleep_stays_so(done, monkeypatch):
+    monkeypatch.setattr(delivery, "awake", lambda of, _: [one for one in of if one != SHOP])
+    room = SystemScheduler(MagicMock(), everybody=[SHOP, ROOMS])
+    room.make_for("elsewhere")
+    room.give_back()
+    assert done == ["sleep two-rooms", "wake two-rooms"]
+    with delivery.only_awake(ExampleSystem("svetu"), MagicMock(), MagicMock()):
+        done.clear()
+    assert ("wake hello-dd" in done, "wake jewelry-shop" in done) == (True, False)
+
+
+def test_a_system_that_was_interrupted_on_its_way_down_is_woken(done, monkeypatch):
+    monkeypatch.setattr(delivery, "put_to_sleep", MagicMock(side_effect=KeyboardInterrupt))
+    room = SystemScheduler(MagicMock(), everybody=[SHOP])
+    with pytest.raises(KeyboardInterrupt):
+        room.make_for("elsewhere")
+    room.give_back()
+    assert done == ["wake jewelry-shop"]
+
+
+def test_systems_take_turns_and_all_are_awake_at_the_end(done):
     room = SystemScheduler(MagicMock(), everybody=[SHOP, ROOMS])
     room.give_back()
     assert done == [], "who has never been put to sleep is not looked at"
