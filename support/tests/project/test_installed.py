@@ -8,6 +8,7 @@ import subprocess
 import tarfile
 import zipfile
 from collections.abc import Callable, Iterator
+from importlib import metadata
 from pathlib import Path
 
 import pytest
@@ -225,6 +226,8 @@ def test_what_is_sent_to_a_pod_runs_there(
     code, text = run("behave --dry-run --tags @smoke", cwd=pod / "project", PYTHONPATH=str(pod / archives.PACKAGES))
     assert (code, "A website under" in text, "Our own promises" in text) == (ExitCode.OK, True, of_team), text
     assert not list(pod.rglob("secret.txt"))
+    (sent,) = metadata.distributions(name="holdfast", path=[str(pod / archives.PACKAGES)])
+    assert (sent.version, sent.requires) == (metadata.version("holdfast"), metadata.requires("holdfast"))
 
 
 def test_init_keeps_a_behave_project_as_it_is(run: Command, tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ import io
 import tarfile
 import tempfile
 from collections.abc import Iterable, Mapping, Sequence
-from importlib.metadata import distributions
+from importlib.metadata import distribution, distributions
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -30,6 +30,9 @@ def suite(project: str, named: Iterable[Path]) -> dict[str, Path | str]:
         raise Refusal(f"{outside[0]} is outside the workspace {home}.", "Move it there.", ExitCode.USAGE)
     folders = (package_dir(), package_dir().with_name(lab.PACKAGE), examples_dir())
     contents: dict[str, Path | str] = {f"{PACKAGES}/{folder.name}": folder for folder in folders}
+    ours = distribution("holdfast")  # the run looks up its version and its extras
+    metadata = ours.read_text("METADATA") or ours.read_text("PKG-INFO") or ""
+    contents[f"{PACKAGES}/holdfast-{ours.version}.dist-info/METADATA"] = metadata
     if is_checkout():
         contents |= {f"{SHIPPED}/{name}": shipped_dir() / name for name in ("features", "steps")}
     names = [*_SETTINGS, *(["support/__init__.py"] if home == shipped_dir() else _FOLDERS)]
