@@ -122,7 +122,8 @@ class Audit:
     def _lines(self) -> list[Json]:
         """Oldest first, whole lines only: the last one may just be in the making."""
         audit_log = Folders.of_user().node(EmbeddedNode(1)) / "log" / "kubernetes" / "audit.log"  # see node/audit.yaml
-        whole, _, _ = audit_log.read_text(encoding="utf-8").rpartition("\n")
+        rotated = "".join(one.read_text(encoding="utf-8") for one in sorted(audit_log.parent.glob("audit-*.log")))
+        whole, _, _ = (rotated + audit_log.read_text(encoding="utf-8")).rpartition("\n")
         found = (json.loads(line) for line in whole.splitlines() if self.user in line)
         return [one for one in found if one["user"]["username"] == self.user]
 

@@ -8,6 +8,7 @@ import yaml
 
 from holdfast.base.errors import ExitCode
 from holdfast.profiles.files import file_of
+from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import HOLDFAST
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.usefixtures("_examples_asleep", "_delivered")]
@@ -73,7 +74,10 @@ def test_the_owner_is_warned_and_nothing_is_run(run, tmp_path, command):
     ],
     ids=["no consent", "stop_when", "in cluster"],
 )
-def test_it_is_skipped_with_the_reason(run, tmp_path, option, more, why):
+def test_it_is_skipped_with_the_reason(run, tmp_path, request, option, more, why):
+    if option:
+        accounts.grant(roles := in_workspace(run, tmp_path, "exit 0", "rights").text)
+        request.addfinalizer(lambda: accounts.withdraw(roles))
     ran = in_workspace(run, tmp_path, "exit 0", "test", "--tags", "@PG-115", option, **more)
     assert ran.code == ExitCode.NOTHING_RUN, ran.trouble
     assert why in " ".join(ran.text.split())
