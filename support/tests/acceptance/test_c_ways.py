@@ -16,7 +16,7 @@ from support.tests.acceptance.conftest import HOLDFAST, Run
 
 pytestmark = pytest.mark.acceptance
 
-LAG_S = 40  # by which the label follows a lost master, as under an operator that looks seldom
+LAG_S = 40  # by which the label follows a new master, as under an operator that looks seldom
 SERVICE = {
     "apiVersion": "v1",
     "kind": "Service",
@@ -50,14 +50,17 @@ def late_service(run: Run, folder: Path) -> Iterator[None]:
     """The Service `front`, which selects the master by a label that a new pod gets late."""
     kubectl, over = (HOLDFAST, "kubectl", "-n", "caches"), threading.Event()
 
-    def label() -> None:
+    def master() -> str:
         pods, role = (f"redis-{number}" for number in range(3)), ("redis-cli", "role")
-        master = next(pod for pod in pods if "master" in run(*kubectl, "exec", pod, "--", *role).text.split())
-        run(*kubectl, "label", "pod", master, "chosen=yes")
+        return next((pod for pod in pods if "master" in run(*kubectl, "exec", pod, "--", *role).text.split()), "")
+
+    def label() -> None:
+        run(*kubectl, "label", "pod", master(), "chosen=yes")
 
     def follow() -> None:
         while not over.wait(2):
-            if "pod/" not in run(*kubectl, "get", "pods", "-l", "chosen", "-o", "name").text and not over.wait(LAG_S):
+            lost = "pod/" not in run(*kubectl, "get", "pods", "-l", "chosen", "-o", "name").text
+            if lost and master() and not over.wait(LAG_S):
                 label()
 
     (folder / "front.json").write_text(json.dumps(SERVICE))
