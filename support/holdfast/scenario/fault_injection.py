@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime, timedelta
 from math import inf
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped
@@ -40,14 +39,13 @@ from holdfast.scenario.recovery import (
     sizes,
 )
 from holdfast.scenario.traffic_guard import guard_of
+from holdfast.scenario.turnover import await_arrivals, await_departures
 from holdfast.scenario.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
 
 _CALM_AFTER_CALLS_S = 1.0  # no pod was touched, so no endpoint changes: a few polls for circuit breakers
 # After a node has come back its pods, addresses and routes are announced anew for a while (seen: once more at 19 s).
 _CALM_AFTER_MACHINE_S = 25.0
-_KILLED_S = 10.0  # seconds after its grace period until a pod that does not exit is gone
-_LONGEST_DEPARTURE_S = 600.0  # far above the usual grace periods of 30 to 120 s
 
 
 @dataclass(slots=True)
@@ -206,7 +204,8 @@ def injector(world: World) -> Injector:
             raise Refusal(sentence, remedy, ExitCode.USAGE) from None
         system, runner = world.installation, world.suite.faults().runner
         refuse_cordoned(system)
-        _await_departures(world)
+        await_arrivals(world)
+        await_departures(world)
         runner.check(system.namespace)
         _demand_running(world)
         _demand_complete(world)
@@ -222,26 +221,12 @@ def warm_up(world: World) -> None:
     In this order: checking every component takes seconds of CPU, and a request that fails between the steady ones and
     the fault spoils the verdict.
     """
-    injector(world)
+    made = injector(world)
     guard_of(world).warm_up()
-
-
-def _await_departures(world: World) -> None:
-    """Waits for terminating pods, such as those that a rollout has just replaced, within their grace periods.
-
-    One that takes longer is not waited for: the guards refuse any fault beside it.
-    """
-    system = world.installation
-
-    def leaving(_: Deadline) -> list[str]:
-        due = system.cluster.now() - timedelta(seconds=_KILLED_S)
-        metadata = [body["metadata"] for part in system.profile.entries for body in system.parts.bodies(part)]
-        dated = {one["name"]: one["deletionTimestamp"] for one in metadata if "deletionTimestamp" in one}
-        return [name for name, until in dated.items() if datetime.fromisoformat(until) > due]
-
-    nobody: ComplaintMatcher[list[str]] = without_complaints("no terminating pod", list)
-    reason = "Instances that are on their way out must have left before anything is broken"
-    world.eventually(leaving, nobody, _LONGEST_DEPARTURE_S, reason)
+    if made.sizes and not made.struck:  # an autoscaler may have answered the warm-up, or the scenario before it
+        await_arrivals(world)
+        await_departures(world)
+        made.sizes = {name: max(size, made.sizes[name]) for name, size in sizes(made.system).items()}
 
 
 def _demand_running(world: World) -> None:

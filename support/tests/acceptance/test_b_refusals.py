@@ -8,7 +8,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from support.tests.acceptance import accounts
-from support.tests.acceptance.conftest import BEHAVE, HOLDFAST, Run, refused
+from support.tests.acceptance.conftest import BEHAVE, Run, refused
 
 pytestmark = pytest.mark.acceptance
 

@@ -131,6 +131,52 @@ class Clock:
         self.time += seconds
 
 
+def scaling(cluster, clock, *, ready_after):
+    """A world with an autoscaled workload, and a function that lets db-1 be a pod of it that is so many seconds old."""
+    world, pod = world_of(cluster), cluster.objects["pods", "shop", "db-1"]
+    ready = pod["status"]["conditions"]
+
+    def bodies(_):
+        if clock.time >= ready_after:
+            pod["status"]["conditions"] = ready
+        return [pod]
+
+    def add(age):
+        pod["status"]["conditions"] = []
+        pod["metadata"]["creationTimestamp"] = (datetime.now(UTC) - timedelta(seconds=age)).isoformat()
+
+    world.installation.profile.entries = {"database": fake(autoscaler="hpa")}
+    world.installation.parts.bodies, world.eventually = bodies, partial(eventually, clock=clock)
+    return world, add
+
+
+def test_a_pod_that_an_autoscaler_has_just_added_is_waited_for():
+    world, add = scaling(shop(), clock := Clock(), ready_after=10)
+    add(age=2)
+    fault_injection.injector(world)
+    assert 10 <= clock.time < 15
+
+
+@pytest.mark.parametrize(("age", "waited"), [(2, 120), (600, 0)])
+def test_an_autoscaled_pod_that_stays_unready_is_refused(age, waited):
+    world, add = scaling(shop(), clock := Clock(), ready_after=1000)
+    add(age)
+    with pytest.raises(Refusal, match="db-1 in shop is not ready"):
+        fault_injection.injector(world)
+    assert clock.time == pytest.approx(waited, abs=2)
+
+
+@pytest.mark.parametrize(("struck", "size"), [(False, 4), (True, 3)])
+def test_a_pod_that_is_added_during_the_warm_up_counts_as_there_before_the_fault(monkeypatch, struck, size):
+    world, add = scaling(shop(), clock := Clock(), ready_after=10)
+    made = fault_injection.injector(world)
+    made.sizes, made.struck = {"database": 3}, struck
+    monkeypatch.setattr(fault_injection, "guard_of", lambda _: fake(warm_up=lambda: add(age=0)))
+    monkeypatch.setattr(fault_injection, "sizes", lambda _: {"database": 4})
+    fault_injection.warm_up(world)
+    assert (made.sizes, clock.time >= 10) == ({"database": size}, not struck)
+
+
 def restarted(cluster: FakeCluster, clock: Clock) -> World:
     """db-1 is ready just now, after its fifth run, which lasted 15 s."""
     now = datetime.now(UTC)
