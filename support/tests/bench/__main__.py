@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from statistics import median
 
+from holdfast.base.progress import Steps
 from holdfast.profiles.systems import SYSTEMS
 from holdfast_lab import commands, delivery, kubectl, systems
 from support.tests.bench.rival import chaos_toolkit, incomplete_for
@@ -36,10 +37,9 @@ def up(*what: str) -> None:
 
 
 def warm(name: str) -> None:
-    """Deploys a set-up and the observer, and removes the examples: each run would scale them down and up again."""
+    """Deploys a set-up and the observer. The examples sleep, or each run would scale them down and up again."""
     timed(HOLDFAST, "test", "--tags", "@smoke", profile=name)
-    for system in systems.named(systems.ALL):
-        delivery.remove(system, commands.own_platform())
+    delivery.put_to_sleep(systems.named(systems.ALL), commands.own_platform(), Steps())
 
 
 def killed() -> Iterator[str]:
