@@ -28,10 +28,12 @@ from holdfast.base.paths import shipped_dir, workspace_dir
 from holdfast.base.stops import StopNote
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
-from holdfast.profiles import load_profile, profile_names
+from holdfast.profiles import GENERAL, load_profile, profile_names
+from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import junit
 from holdfast.report.console import WithoutRunnerName, print_anything
 from holdfast.report.folders import refuse_unwritable, results_dir
+from holdfast.report.labels import system_of
 from holdfast.runner import shared_faults, workspace
 from holdfast.runner.console.formatter import ConsoleFormatter
 from holdfast.runner.order import is_chosen
@@ -170,12 +172,17 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             return
         from holdfast.runner import vocabulary
 
+        folders = [home / self.config.steps_dir for home in workspace.homes() if home != shipped_dir()]
+        own = [str(folder) for folder in folders if folder.is_dir()]
         if "everything" in self.config.userdata:
             vocabulary.load()
         else:
-            vocabulary.load(one.filename for one in self._in_play(selection.locations(self.config, lambda _: None)))
-        folders = [home / self.config.steps_dir for home in workspace.homes() if home != shipped_dir()]
-        own = [str(folder) for folder in folders if folder.is_dir()]
+            named = selection.locations(self.config, lambda _: None)
+            # Without a profile, the cluster tells whose steps are needed. A team's own files may use any system's.
+            theirs = own or {system_of(one.filename) for one in named} - {*SYSTEMS, *GENERAL}
+            if not (theirs or self.config.dry_run or profile_names()):
+                choice.settle_profiles(choice.chosen())
+            vocabulary.load(one.filename for one in self._in_play(named))
         if self.config.use_nested_step_modules:
             own += [below for folder in own for below in select_subdirectories(folder)]
         try:
