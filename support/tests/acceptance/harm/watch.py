@@ -88,6 +88,9 @@ class Watch:
         """A namespace that has not agreed to faults, with a pod on each node."""
 
         def running(_):
+            named = cluster.list("namespaces", fields=f"metadata.name={NEIGHBOUR}")
+            if any("deletionTimestamp" in one["metadata"] for one in named):  # that of an earlier pytest
+                return []
             if not cluster.list("deployments", NEIGHBOUR):
                 for body in _neighbour(nodes):
                     cluster.apply(body, NEIGHBOUR)
