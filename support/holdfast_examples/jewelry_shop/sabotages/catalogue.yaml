@@ -525,6 +525,11 @@
         name: django-service
         type: json
         body: [{op: replace, path: /spec/ports/0/targetPort, value: 8001}]
+    - patch:   # behind a policy that drops its packets, a closed port cannot be told from an open one
+        kind: networkpolicy
+        name: allow-to-django
+        type: json
+        body: [{op: add, path: /spec/ingress/0/ports/-, value: {port: 8001}}]
 # Whoever waits for the database is restarted in vain, and serves later than it.
 - id: JS-S-78
   kind: live
