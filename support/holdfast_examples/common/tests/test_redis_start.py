@@ -149,6 +149,12 @@ def test_a_master_is_open_for_writes_when_two_watchers_are_connected_and_see_it(
     assert bool(commands(tmp_path)) == opens
 
 
+def test_a_replica_that_was_promoted_before_its_first_look_is_open_for_writes(tmp_path):
+    told = start(tmp_path, [f"{OWN} master"] * 3, role="master", connected="0 1 2", REDIS_START_ROLE="by-name")
+    assert "replicaof redis-0" in told
+    assert commands(tmp_path) == "CONFIG SET min-replicas-to-write 1\n"
+
+
 def test_a_master_whose_successor_has_been_chosen_stays_closed(tmp_path):
     answers = [f"{OTHER} master"] * 3
     start(tmp_path, answers, ends="closed", role="master", connected="0 1 2", REDIS_START_ROLE="by-name")

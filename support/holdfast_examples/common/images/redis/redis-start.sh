@@ -26,14 +26,16 @@ master_by_watchers() {
 # Whether enough watchers see the server in this container as the master and none is about to replace it. What they say
 # alone may still be about the container before: those count that are on this server's own list of clients.
 watched() {
-  local watcher state id clients named=$'\nip\n'$master$'\n' sound=0
+  local watcher state id clients ip=$'\nip\n' sound=0
   clients=$(redis-cli CLIENT LIST)
   for watcher in "${watchers[@]}"; do
     state=$(ask "$watcher" SENTINEL MASTER "$REDIS_MASTER_NAME")
     id=$(ask "$watcher" SENTINEL MYID)
     [[ $state == *failover_in_progress* ]] && return 1
     [[ -n $id && $clients == *" name=sentinel-${id:0:8}-cmd "* ]] || continue
-    [[ $state == *"$named"* && $state != *_down* ]] && sound=$((sound + 1))
+    # Not $master: a server that started as a replica may have been promoted since.
+    [[ $state == *"$ip$own_name"$'\n'* || $state == *"$ip$POD_IP"$'\n'* ]] || continue
+    [[ $state != *_down* ]] && sound=$((sound + 1))
   done
   ((sound >= needed))
 }
