@@ -21,6 +21,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import patiently
 from holdfast.base.progress import Steps
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clusters.asleep import AWAKE_SIZE
 from holdfast.clusters.base import ImageArchive
 from holdfast_lab import kubectl, manifests, ownership, secret_values
 from holdfast_lab.deployed import BACKUPS, MISSING, READY_WITHIN_S, Deployed, Object
@@ -96,10 +97,23 @@ def put_to_sleep(systems: Iterable[ExampleSystem], platform: LabProvider, steps:
 
 def wake(systems: Iterable[ExampleSystem], platform: LabProvider, steps: Steps) -> None:
     """Restores the replica counts of sleeping systems, and waits until they are Ready."""
-    woken = [one for one in _deliveries(systems, platform) if one.restore_awake_sizes()]
-    for one in woken:
+    for one in _scale_up(_deliveries(systems, platform)):
         with steps.step(f"waking {one.system.name}", usually_s=RETURN_S):
             one.wait()
+
+
+def _scale_up(deliveries: Iterable[_Delivery]) -> list[_Delivery]:
+    """Restores the replica counts of sleeping workloads, and returns the systems that had any.
+
+    All StatefulSets come first: a local volume ties their pods to one node, which Deployments could fill.
+    """
+    asleep = [(each, workloads) for each in deliveries if (workloads := each.sleeping())]
+    pairs = [(each, item) for each, workloads in asleep for item in workloads]
+    for each, item in sorted(pairs, key=lambda pair: pair[1]["kind"] != "StatefulSet"):
+        each.resize(item, int(item["metadata"]["annotations"][AWAKE_SIZE]), awake=None)
+    for each, _ in asleep:
+        each.suspend(asleep=False)
+    return [each for each, _ in asleep]
 
 
 @contextmanager
@@ -157,7 +171,7 @@ class _Delivery(Deployed):
             steps.say(f"{self.system.name} {reason}; delivering it anew")
             restore_sizes(self.platform)
             self.remove()
-        woken = self.restore_awake_sizes()  # before anything is looked at: 0 of 0 instances would count as ready
+        woken = _scale_up([self])  # before anything is looked at: 0 of 0 instances would count as ready
         if self.as_delivered():
             if woken or self.comes_back_by_itself():
                 with steps.step(f"waiting until {self.system.name} is back", usually_s=RETURN_S):

@@ -71,15 +71,8 @@ class Deployed:
         patch = json.dumps({"metadata": {"annotations": annotation}, "spec": {"replicas": size}})
         self._in_namespace("patch", item["kind"].lower(), item["metadata"]["name"], "--type=merge", f"--patch={patch}")
 
-    def restore_awake_sizes(self) -> bool:
-        """Restores the replica counts of sleeping workloads; returns whether there were any."""
-        sizes = [(item, item["metadata"].get("annotations", {}).get(AWAKE_SIZE)) for item in self.workloads()]
-        asleep = [(item, int(size)) for item, size in sizes if size is not None]
-        for item, size in asleep:
-            self.resize(item, size, awake=None)
-        if asleep:
-            self.suspend(asleep=False)
-        return bool(asleep)
+    def sleeping(self) -> list[Object]:
+        return [item for item in self.workloads() if AWAKE_SIZE in item["metadata"].get("annotations", {})]
 
     def _cronjobs(self) -> list[Object]:
         names = self.system.delivery.get("cronjobs")

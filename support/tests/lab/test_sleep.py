@@ -61,6 +61,15 @@ def test_who_is_woken_gets_the_size_of_before(asked: FakeKubectl, monkeypatch: p
     assert "get deployments,statefulsets" in asked.asked[-1], "who is awake is not waited for"
 
 
+def test_pods_that_are_tied_to_a_node_get_their_room_first(asked, monkeypatch):
+    monkeypatch.setattr(delivery._Delivery, "wait", lambda _: None)
+    hall, cellar = (_workload_of(name, 0, **{AWAKE_SIZE: "1"}) for name in ("hall", "cellar"))
+    asked.workloads = [hall, cellar | {"kind": "StatefulSet"}]
+    delivery.wake([ROOMS, SHOP], EmbeddedProvider(), Steps())
+    kinds = [words.split(" patch ")[1].split()[0] for words in asked.asked if " patch " in words]
+    assert kinds == ["statefulset", "statefulset", "deployment", "deployment"]
+
+
 def test_who_sleeps_is_not_ready_for_a_run(asked: FakeKubectl, monkeypatch: pytest.MonkeyPatch) -> None:
     asked.workloads = [_workload_of("hall", 0, **{AWAKE_SIZE: "2"})]
     monkeypatch.setattr(delivery._Delivery, "_parts", [])
