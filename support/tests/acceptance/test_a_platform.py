@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from holdfast.base.paths import state_dir
 from holdfast.report import folders as places
 from holdfast_lab.embedded import images, platform_images
 from holdfast_lab.embedded.layout import BRIDGE, TEST_RANGE
@@ -23,6 +24,9 @@ pytestmark = pytest.mark.acceptance
 @pytest.mark.around
 @pytest.mark.every_time
 def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run: Run) -> None:
+    if (state_dir() / "kubeconfig").exists():  # examples of earlier work would take the CPU from every later test
+        down = run(HOLDFAST, "down")
+        assert down.code == 0, down.trouble
     began, folders = time.time(), EmbeddedProvider().folders
     ran = run("bash", "-c", first_report.embedded_run(), env={"KUBECONFIG": None})
     assert ran.code == 0, ran.trouble
