@@ -643,6 +643,8 @@
   origin: "commonest trouble on Kubernetes"
   profile: support/holdfast_examples/jewelry_shop/profiles/shop-cache.yaml
   steps:
+    # After any failover its peers have the higher epoch, and their hello messages would correct it.
+    - run: {in: Pod/redis-sentinel-0, container: sentinel, command: redis-cli -e -p 26379 ACL SETUSER default -publish}
     - run: {in: Pod/redis-sentinel-0, container: sentinel, command: redis-cli -e -p 26379 SENTINEL REMOVE mymaster}
     - run:
         in: Pod/redis-sentinel-0
