@@ -67,9 +67,9 @@ class PostgresStore(Postgres):
         return ledger.rows_at(self, pod.ip, traffic)
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
-        position = str(self.sql.value(leader.ip, ledger.WRITTEN))
+        position, timeline = str(self.sql.value(leader.ip, ledger.WRITTEN)), ledger.timeline_of(self, leader)
         for pod in replicas:
-            ledger.catch_up(self, pod, position, comeback_of(world).patience(ledger.CATCH_UP_S))
+            ledger.catch_up(self, pod, position, comeback_of(world).patience(ledger.CATCH_UP_S), timeline)
 
     def incident(self, world: World) -> PostgresFailover:
         """With the manager's live settings."""

@@ -8,6 +8,7 @@ from holdfast.clients.sql import QuestionFailed, Row, SqlClient
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.cluster import Postgres
+from holdfast.stores.postgres.members import OWN_VIEW
 from holdfast.verdicts.ledger import StoredRow, row_of_table
 
 _READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy node
@@ -32,11 +33,21 @@ def _direct(ledger: str, row: Row) -> StoredRow:
     return row_of_table(ledger, str(row["client"]), int(row["seq"]), str(row["payload"]), str(row["checksum"]))
 
 
-def catch_up(database: Postgres, pod: Pod, position: str, within: float = CATCH_UP_S) -> None:
-    def caught_up(_: Deadline) -> bool:
-        return bool(database.sql.value(pod.ip, _REPLAYED, [position]))
+def timeline_of(database: Postgres, pod: Pod) -> int:
+    """Raises QuestionFailed."""
+    return int(database.sql.ask(pod.ip, OWN_VIEW)[0]["timeline"])
 
-    matcher: ComplaintMatcher[bool] = without_complaints(
-        "caught up", lambda done: [] if done else ["it has not replayed the leader's writes"]
-    )
-    eventually(caught_up, matcher, within, f"{pod.name} does not catch up", retrying=(QuestionFailed,))
+
+def catch_up(database: Postgres, pod: Pod, position: str, within: float = CATCH_UP_S, timeline: int = 0) -> None:
+    """Waits until a replica has replayed up to this position of this timeline.
+
+    The position alone proves nothing: until it is rewound, a former primary may be beyond it on its old timeline.
+    """
+
+    def lacks(_: Deadline) -> list[str]:
+        if (own := timeline_of(database, pod)) < timeline:
+            return [f"it is on timeline {own}, and the leader on {timeline}"]
+        return [] if database.sql.value(pod.ip, _REPLAYED, [position]) else ["it has not replayed the leader's writes"]
+
+    matcher: ComplaintMatcher[list[str]] = without_complaints("caught up", list)
+    eventually(lacks, matcher, within, f"{pod.name} does not catch up", retrying=(QuestionFailed,))
