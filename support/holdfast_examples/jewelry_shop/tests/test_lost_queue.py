@@ -1,4 +1,4 @@
-"""A job that ends after its connection does not end the worker; with the shop's own kombu and a real Redis."""
+"""A lost connection neither ends nor blocks the worker; with the shop's own kombu and a real Redis."""
 
 from __future__ import annotations
 
@@ -28,6 +28,24 @@ getattr(job, answer)()
 with Connection(address) as other:
     print(other.default_channel.client.hexists("unacked", job.delivery_tag))
 """
+_DROPPING = """
+import os, runpy, sys
+from kombu import Connection, Exchange, Queue
+from kombu.asynchronous import Hub
+
+code, address, client = sys.argv[1:]
+runpy.run_path(code)["install"]()
+connection, hub = Connection(address), Hub()
+connection.Consumer([Queue("jobs"), Queue("control", Exchange("control", "fanout"))]).consume()
+connection.register_with_event_loop(hub)
+for tick in hub.on_tick:
+    tick()
+stale = getattr(connection.default_channel, client).connection
+descriptor = stale._sock.fileno()
+os.dup(descriptor)  # as a fork does
+stale.disconnect()
+print(descriptor in dict(hub.poller.poll(0)))
+"""
 
 
 def _listens(port: int) -> bool:
@@ -37,14 +55,14 @@ def _listens(port: int) -> bool:
 
 @pytest.fixture(scope="module")
 def worker(tmp_path_factory):
-    """Runs it to its end; whether the queue still waits for the job."""
+    """Runs a script to its end, and gives the truth value that it printed last."""
     folder, port = tmp_path_factory.mktemp("queue"), free_port()
     pinned = (HOME / "requirements" / "shop.txt").read_text().splitlines()
     (folder / "packages.txt").write_text("\n".join(line for line in pinned if line.startswith(_PACKAGES)))
     settings = surroundings(folder / "packages.txt")
 
-    def run(*words: str) -> bool:
-        command = [PYTHON, "-c", _WORKER, HOME / "app/shop/jobs/lost_queue.py", f"redis://{HERE}:{port}", *words]
+    def run(script: str, *words: str) -> bool:
+        command = [PYTHON, "-c", script, HOME / "app/shop/jobs/lost_queue.py", f"redis://{HERE}:{port}", *words]
         ran = subprocess.run(command, env=settings, capture_output=True, text=True, check=False)
         assert ran.returncode == 0, ran.stderr
         return ran.stdout.split()[-1] == "True"
@@ -60,9 +78,14 @@ def worker(tmp_path_factory):
 
 @pytest.mark.parametrize("answer", ["ack", "reject"])
 def test_the_queue_is_told_while_it_can_be(worker, answer):
-    assert not worker(answer, "none")
+    assert not worker(_WORKER, answer, "none")
 
 
 @pytest.mark.parametrize("answer", ["ack", "reject"])
 def test_after_the_loss_of_the_connection_the_job_is_left_to_the_queue(worker, answer):
-    assert worker(answer, "collected")
+    assert worker(_WORKER, answer, "collected")
+
+
+@pytest.mark.parametrize("client", ["client", "subclient"])
+def test_a_dropped_socket_that_a_pool_process_has_inherited_is_no_longer_polled(worker, client):
+    assert not worker(_DROPPING, client)

@@ -1,8 +1,11 @@
 """A worker outlives the loss of its connection to the queue, whatever it had not acknowledged yet."""
 
+import os
 from typing import Any
 
 from kombu.transport import redis as transport
+
+_CONNPARAMS = transport.Channel._connparams
 
 
 class Unacknowledged(transport.QoS):
@@ -34,6 +37,24 @@ class Unacknowledged(transport.QoS):
         return super().restore_unacked(client)
 
 
+def _unregistering_first(channel: Any, asynchronous: bool = False) -> dict[str, Any]:
+    """Parameters of connections that leave the event loop before they close; kombu 5.7 closes first.
+
+    A pool process that replaces a dead one inherits the sockets, and epoll reports a closed socket while a copy is
+    open. The next socket with that descriptor would seem readable, and the worker would block on it without a timeout.
+    """
+    parameters = _CONNPARAMS(channel, asynchronous)
+
+    class Connection(parameters["connection_class"]):
+        def disconnect(self, *args: Any, **kwargs: Any) -> None:
+            if channel._registered and self.pid == os.getpid():  # a pool process shares its parent's epoll
+                channel._on_connection_disconnect(self)
+            super().disconnect(*args, **kwargs)
+
+    return {**parameters, "connection_class": Connection} if asynchronous else parameters
+
+
 def install() -> None:
     """For every connection that is made from now on."""
     transport.Channel.QoS = Unacknowledged
+    transport.Channel._connparams = _unregistering_first
