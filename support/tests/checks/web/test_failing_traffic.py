@@ -44,7 +44,7 @@ class Site:
     def __init__(self, folder, port_of):
         self.status = lambda probe, seq: 200
         self.worker = None  # a lock, while the site serves ten requests a second, and sheds what waits for too long
-        self.asked = []
+        self.asked, self.has_shed = [], False
         self.folder, self.home, self.worlds = folder, Watched(folder), []
         site = self
 
@@ -66,6 +66,7 @@ class Site:
         self.asked += [asked] * ours
         if worker := self.worker:
             if not worker.acquire(timeout=0.5):
+                self.has_shed = True
                 return 503
             time.sleep(0.1)
             worker.release()
@@ -206,7 +207,7 @@ def test_traffic_that_overloads_a_website_ends_without_the_run_and_is_not_repeat
     site.worker = threading.Lock()
     assert [site.get() for _ in range(3)] == [200] * 3
     world = site.visited()
-    until(lambda: site.get() == 503)  # other clients suffer
+    until(lambda: site.has_shed)
     until(lambda: not site.home.runs.running)  # and nobody has called the observer
     assert [site.get() for _ in range(3)] == [200] * 3
     assert len(site.asked) < 50 * WITHIN_S / 8
