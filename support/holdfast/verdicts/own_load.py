@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import product
 from math import inf
@@ -34,7 +34,7 @@ def own_failures(journal: Journal, since: float, until: float = inf) -> set[tupl
     found = [one for span in _overloads(slowed, _at_once(phases)) for one in _between(slowed, *span)]
     for probe in {one.probe for one in later if one.extra == "hurried"}:
         its = [one for one in later if one.probe == probe]
-        found += [one for span in _bursts(its) for one in _between(its, *span)]
+        found += [one for span in _bursts(its, journal.marks.values()) for one in _between(its, *span)]
     return {(one.probe, one.seq) for one in (*found, *_collisions(later)) if not one.ok}
 
 
@@ -133,7 +133,7 @@ def _onset(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
     return next((one.start for one in _between(attempts, start, phase.start) if one.ok), phase.start)
 
 
-def _bursts(attempts: Sequence[Attempt]) -> Iterator[Span]:
+def _bursts(attempts: Sequence[Attempt], marks: Collection[float]) -> Iterator[Span]:
     """Failures among successes that began when the observer hurried, and ended as the first of them slowed it."""
     failed, first = [one for one in attempts if not one.ok], 0
     for number, last in enumerate(failed):
@@ -143,8 +143,15 @@ def _bursts(attempts: Sequence[Attempt]) -> Iterator[Span]:
         start, count, first = failed[first].start, number + 1 - first, number + 1
         if count >= _BURST and last.start - start <= _BURST_S and attempts[-1].start - last.start >= _QUIET_S:
             among = _between(attempts, start, last.start)
-            if any(one.extra == "hurried" for one in among) and _BURST_SHARE <= count / len(among) < 1:
+            if _failed_in_a_hurry(among, marks) and _BURST_SHARE <= count / len(among) < 1:
                 yield start, last.start
+
+
+def _failed_in_a_hurry(attempts: Sequence[Attempt], marks: Collection[float]) -> bool:
+    """Not if a mark lies between the hurry and the first failure: a fault cuts off slow requests of the warm-up."""
+    hurried = [one.start for one in attempts if one.extra == "hurried"]
+    failed = min(one.end for one in attempts if not one.ok)
+    return bool(hurried) and not any(hurried[-1] <= mark <= failed for mark in marks)
 
 
 def _between(attempts: Sequence[Attempt], start: float, end: float) -> Sequence[Attempt]:

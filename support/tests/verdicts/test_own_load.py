@@ -203,6 +203,17 @@ def test_a_burst_among_hurried_requests_is_ours_but_no_single_failure_and_no_out
     assert len(own_failures(customers.journal(attempts), 0.0)) == ours
 
 
+@pytest.mark.parametrize(("fault", "ours"), [(3.2, 0), (1.0, 15), (5.0, 15)])
+def test_slow_requests_of_the_warm_up_that_a_fault_cuts_off_are_no_burst_of_ours(fault, ours):
+    attempts = [Attempt(PAGE, seq, seq / 100, seq / 100, seq / 100 + 0.5, "ok") for seq in range(1000)]
+    attempts[303].extra = "hurried"
+    for one in attempts[300:330:2]:
+        one.outcome, one.end = "fail", 3.3
+    journal = customers.journal(attempts)
+    journal.marks["before"] = fault
+    assert len(own_failures(journal, 0.0)) == ours
+
+
 def test_a_result_that_was_earned_at_a_lower_rate_says_so():
     assert "times a second, not 50" in lowered_rate(simulate(Queue(from_the_fault(20)), 120).attempts(), 50)
     assert not lowered_rate(simulate(down((FAULT, FAULT + 20)), 45).attempts(), 50)
