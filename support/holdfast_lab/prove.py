@@ -146,14 +146,14 @@ def _add_programs(
 def variants(wanted: Sequence[str], home: Path = systems.SHIPPED) -> list[tuple[systems.ExampleSystem, Sabotage]]:
     """The variants that are asked for, each with the system that ships it.
 
-    A word is an id, with its suffix for one system's alone; the name of a system for all that breaks it, `all` for this
-    of every system, or `harmless` for all that break nothing. Raises Refusal for any other.
+    A word is an id, with its suffix or its system for one system's alone; the name of a system for all that breaks it,
+    `all` for this of every system, or `harmless` for all that break nothing. Raises Refusal for any other.
     A set-up that is `only_by_name` is meant only by its own name, or by that of one of its variants.
     """
     words: dict[str, list[tuple[systems.ExampleSystem, Sabotage]]] = {}
     for system in systems.every(home):
         for one in catalogue(system).values():
-            own = (one.name, system.name) if one.must_fail else (one.name,)
+            own = (one.name, f"{one.id}.{system.name}", system.name) if one.must_fail else (one.name,)
             shared = (one.id, systems.ALL if one.must_fail else HARMLESS)
             for word in own if system.only_by_name else (*own, *shared):
                 words.setdefault(word, []).append((system, one))

@@ -97,6 +97,7 @@ def test_sabotages_with_one_id_have_a_proof_each_and_can_be_proved_alone() -> No
     assert len(names) == len(set(names)), "give one of them a `suffix`"
     assert [system.name for system, _ in variants(["WB-S-05"])] == ["django", "hello-dd"]
     assert [system.name for system, _ in variants(["WB-S-05.django"])] == ["django"]
+    assert [system.name for system, _ in variants(["WB-S-05.hello-dd"])] == ["hello-dd"]
 
 
 def _tried(*wanted: str) -> list[list[str]]:
