@@ -42,6 +42,7 @@ class PromiseOutcome:
     statuses: list[str] = field(default_factory=list)
     messages: list[str] = field(default_factory=list)
     cut: list[str] = field(default_factory=list)  # the whole text of messages that were shortened
+    of_steps: list[str] = field(default_factory=list)  # of a second red step, the scenario's message has only one line
 
     @property
     def red(self) -> bool:
@@ -63,6 +64,8 @@ def outcomes(results: Path) -> dict[str, PromiseOutcome]:
                 outcome.cut += [
                     (results / one["source"]).read_text("utf-8") for one in attached if one["name"] == WHOLE
                 ]
+                red = (step for step in stored.get("steps", ()) if step.get("status") == "failed")
+                outcome.of_steps += [step.get("statusDetails", {}).get("message", "") for step in red]
     return found
 
 
@@ -81,7 +84,7 @@ def judge(sabotage: Sabotage, seen: dict[str, PromiseOutcome], promises: Iterabl
         for promise in promises
         if promise not in seen or not seen[promise].red
     ]
-    messages = [_first(message) for outcome in seen.values() for message in (*outcome.messages, *outcome.cut)]
+    messages = [_first(message) for one in seen.values() for message in (*one.messages, *one.cut, *one.of_steps)]
     if not any(_plain(sabotage.named_cause) in _plain(message) for message in messages):
         complaints.append(f"no message names the cause {sabotage.named_cause!r} in its first {FIRST_LINES} lines")
     return complaints
@@ -204,7 +207,7 @@ def _prove(tried: Sequence[Sabotage], saboteur: Saboteur, selection: Sequence[st
     seen = outcomes(run_dir / "results")
     complaints = judge(sabotage, seen, promises) if promises else judge_harmless(seen, code)
     _tell(sabotage, seen, complaints, steps)
-    red = [f"{promise}: {message}" for promise, outcome in sorted(seen.items()) for message in outcome.messages]
+    red = [f"{promise}: {text}" for promise, one in sorted(seen.items()) for text in (*one.messages, *one.of_steps)]
     several = complaints and len(tried) > 1
     if several:
         steps.say(f"Nobody knows which of them it was. Try them one by one: {_one_by_one(tried, _turned(seen))}")

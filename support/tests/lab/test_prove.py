@@ -59,6 +59,15 @@ def test_results_are_read_per_promise(tmp_path: Path) -> None:
     assert seen["JS-206"].messages == ["why"]
 
 
+@pytest.mark.parametrize(("status", "caught"), [("failed", True), ("broken", False)])
+def test_a_second_red_step_may_name_the_cause(tmp_path: Path, status: str, caught: bool) -> None:
+    first = {"name": "first", "status": "failed", "statusDetails": {"message": "Too late."}}
+    second = {"name": "second", "status": status, "statusDetails": {"message": f"Wrong.\nSeen: {BROKEN.named_cause}"}}
+    result = {**first, "labels": [{"name": "requirement", "value": "JS-206"}], "steps": [first, second]}
+    (tmp_path / "1-result.json").write_text(json.dumps(result))
+    assert (judge(BROKEN, outcomes(tmp_path), ["JS-206"]) == []) == caught
+
+
 def test_a_harmless_variant_leaves_everything_green() -> None:
     seen = {"JS-206": PromiseOutcome(["passed", "skipped"])}
     assert judge_harmless(seen, code=0) == []
