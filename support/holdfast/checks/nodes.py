@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.checks import places
 from holdfast.checks.workloads.replacement import await_full_number
 from holdfast.faults import means
@@ -24,13 +24,14 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.lost_nodes import node_lost
 from holdfast.scenario.measured_way import MeasuredWay
-from holdfast.scenario.traffic import THROUGH
+from holdfast.scenario.traffic import THROUGH, Traffic
 from holdfast.scenario.victim import VictimAction
 from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.stores import failures
 from holdfast.stores.store import Store
 from holdfast.verdicts import recovery_budget
+from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Measurement, measure
 
 _UNREACHABLE = "node.kubernetes.io/unreachable"
@@ -61,6 +62,15 @@ class LostNode(Incident):
 
     node: DoomedNode
     entrances: Sequence[str] = field(kw_only=True)  # the remaining ingress nodes
+
+    def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
+        """Also for the slower probes through each ingress node, which need a sample of their own."""
+        watch = Deadline(limit + self.world.suite.limits.settle)
+        Incident.settle(self, limit, since)
+        if self.entrances and self.traffic.journal is None and not self.traffic.given_up:
+            run, (first, *beside) = self.traffic.others[-1], (f"{THROUGH}-{name}" for name in self.entrances)
+            looks = Traffic(run, "", first, beside=beside, needed=_LOOKED)
+            looks.settle(run.marks[self.injection.before], watch.left())
 
     def other_ways(self, ways: Sequence[MeasuredWay], limit: float) -> Sequence[MeasuredWay]:
         """The downtime through each remaining ingress node."""

@@ -31,6 +31,7 @@ from holdfast.runner.vocabulary import all_victims
 from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.victim import Victim
 from holdfast.scenario.world import World
+from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 from support.tests.fakes.notes_fake import PAGE, Notes
@@ -339,6 +340,21 @@ def test_a_website_that_was_on_the_lost_machine_alone_is_told(world: World) -> N
     lost.instances = {"front": before, "server": before[:1], "other": before[:1]}
     assert lost.explain(NOTHING, 60) == ["every pod was on the lost node: server"]
     assert lost.other_ways([], 60) == ()
+
+
+def test_the_probe_through_an_ingress_node_is_awaited_when_the_customers_are_back(world: World, monkeypatch) -> None:
+    monkeypatch.setattr(nodes.Incident, "settle", lambda *_: None)
+    counts = iter([37, 49, 60, 70])
+
+    def attempts(probe):
+        return [Attempt(probe, seq, seq / 10, seq / 10, seq / 10, "ok") for seq in range(next(counts))]
+
+    run = fake(attempts=attempts, marks={"before": 0.0}, journal=Journal())
+    traffic = fake(others=[run], journal=None, given_up=None)
+    lost = nodes.LostNode(world, traffic, None, nodes.DoomedNode("two", {}), entrances=["one"])
+    lost.injection = fake(before="before")
+    lost.settle(60)
+    assert list(counts) == [70]
 
 
 def test_a_readiness_check_that_cannot_notice_a_hanging_instance_is_the_cause(world: World, home: Home) -> None:
