@@ -36,3 +36,14 @@ def test_the_list_of_an_image_is_complete(recipe: images.Recipe, tmp_path: Path)
     asked = [uv, "pip", "compile", "--quiet", "--no-header", "--python-version", PYTHON, str(tmp_path / "all.txt")]
     needed = subprocess.run(asked, capture_output=True, text=True, check=True).stdout
     assert _named(needed) - _named("\n".join(texts)) == set()
+
+
+def test_one_name_means_one_image():
+    """All systems share the nodes, where a later image would replace an earlier one."""
+    sources = {}
+    for folder in set(FOLDERS) - {system_images.COMMON}:
+        for entry in system_images.entries(folder):
+            for name in entry.get("names", ()):
+                source = (folder / entry["containerfile"]).resolve()
+                assert sources.setdefault(name, source) == source, name
+    assert sources

@@ -1,3 +1,3 @@
 # The gateway is the Traefik of the embedded cluster's route `prebuilt`.
-- names: [docker.io/holdfast/nginx:1]
+- names: [docker.io/holdfast/gateway-backend:1]
   containerfile: images/Containerfile
