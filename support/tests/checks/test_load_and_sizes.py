@@ -367,6 +367,12 @@ def test_what_is_due_is_what_use_and_target_give_at_the_end_or_gave_when_it_grew
     assert load_peak._due(story(seen)) == due
 
 
+@pytest.mark.parametrize("desired", [3, 4])
+def test_at_the_edge_of_its_tolerance_the_hpa_may_scale_up_and_need_not(desired: int) -> None:
+    seen = replace(SAMPLE, desired=desired, use={"cpu": 0.499})  # the target of three replicas is 0.45
+    assert load_peak._due(story(every_second(10, 80, seen))) == desired
+
+
 def test_two_loads_of_the_same_time_are_judged_as_one() -> None:
     one, other = (LoadResult((attempt(at),), planned) for at, planned in ((0.0, 4), (1.0, 3)))
     assert together([one, other]) == LoadResult((*one.attempts, *other.attempts), 7)

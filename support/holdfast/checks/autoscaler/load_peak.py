@@ -185,7 +185,8 @@ def _due(story: LoadPeak) -> int:
     use = {name: median(one[name] for one in plateau) for name in plateau[0]}
     least = needed(use, story.request, agreed, SLACK)
     # Usage may fall just below the threshold after the scale-up, if the CPUs have become faster.
-    asked = max((must_have(one.use, story.request, agreed, agreed.min) for one in story.during if one.use), default=0)
+    # No slack here: the HPA may act before it must, and the load stops rising as soon as it has.
+    asked = max((needed(one.use, story.request, agreed) for one in story.during if one.use), default=0)
     return max(least, min(asked, story.peak))
 
 
