@@ -18,7 +18,7 @@ CHECKS = {
     "redis-cluster": "8",
     "pgbouncer": "15",
     "repmgr": "1[123]",
-    "gateway": "11",
+    "gateway": "10",
 }
 # Two servers share a node and their volumes are local: the first evicted one stays Pending, and uses up the budget.
 NOT_KEPT = {"redis-cluster": ["--tags", "not @RD-111"]}
