@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass
 
 from holdfast.discovery.hints import pattern
@@ -12,6 +12,8 @@ _SECTION = re.compile(r"(?m)^[ \t]*(global|defaults|listen|frontend|backend|reso
 _BOUND = re.compile(r"(?m)^\s*bind\s+\S*:(\d+)")
 _BACKEND = re.compile(r"(?m)^\s*(?:default_backend|use_backend)\s+(\S+)")
 _SERVER = re.compile(r"(?m)^\s*server(?:-template\s+\S+)?\s+\S+\s+(\S+):(\d+)(.*)")
+_QUOTED_SERVER = re.compile(r'(?m)^([ \t]*server(?:-template)?[ \t][^"\n]*)"([^"\s]*)"')
+_VARIABLE = re.compile(r"\$(?:(\w+)|\{(\w+)\})")
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +23,15 @@ class Bound:
     for_writes: bool
     hosts: frozenset[str]
     notices_s: float = 0.0  # until its health checks have followed a change of roles; 0: it has none
+
+
+def with_plain_addresses(text: str, variables: Mapping[str, str]) -> str:
+    """Unquotes the servers' addresses and expands their variables, as HAProxy does. An unknown variable stays."""
+
+    def plain(line: re.Match[str]) -> str:
+        return line[1] + _VARIABLE.sub(lambda one: variables.get(one[1] or one[2]) or one[0], line[2])
+
+    return _QUOTED_SERVER.sub(plain, text)
 
 
 def bound_ports(files: Iterable[str], ports: Collection[int], checks: re.Pattern[str]) -> dict[int, Bound]:

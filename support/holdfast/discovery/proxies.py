@@ -6,7 +6,7 @@ import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.discovery.haproxy import Bound, bound_ports
+from holdfast.discovery.haproxy import Bound, bound_ports, with_plain_addresses
 from holdfast.discovery.hints import hint, named_in, pattern
 from holdfast.discovery.upstreams import hosts_in, is_elsewhere, is_for_reads, leads_to, service_at
 from holdfast.discovery.workload import DeclaredWorkload, nearest, program_of
@@ -84,7 +84,12 @@ def proxies_in(one: DeclaredWorkload, ports: Collection[int], kind: str) -> list
 def _files(one: DeclaredWorkload) -> list[str]:
     """Wherever a configuration may stand: a command or a variable may hold one, too."""
     own, *early = map(one.sources, (one.containers[0], *one.template.get("initContainers", [])))
-    return [*(text for its in (*early, own) for text in its.each_file()), *own.settings.values(), own.command]
+    texts = [*(text for its in (*early, own) for text in its.each_file()), *own.settings.values(), own.command]
+    variables = own.settings
+    for variable in own.container.get("env", []):
+        if variable.get("valueFrom", {}).get("fieldRef", {}).get("fieldPath") == "metadata.namespace":
+            variables[variable["name"]] = one.around.name
+    return [with_plain_addresses(text, variables) for text in texts]
 
 
 def _is_usual(port: Json, target: int, ports: Collection[int], kind: str) -> bool:

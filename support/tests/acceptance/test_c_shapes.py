@@ -38,6 +38,7 @@ def setup(run, request):
 def test_it_keeps_its_promises(run, setup):
     checked = run(HOLDFAST, "--profile", setup, "profile", "check")
     assert (checked.code, "Signed in and asked" in checked.text) == (0, True), checked.trouble
+    assert "writes-reach-replicas" not in checked.text
     ran = run(HOLDFAST, "--profile", setup, "test", *NOT_KEPT.get(setup, []))
     assert ran.code == 0, ran.trouble
     assert all(re.search(rf"\b({one}) of \1 checks are green", ran.text) for one in CHECKS[setup].split()), ran.text

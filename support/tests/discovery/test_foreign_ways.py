@@ -52,6 +52,21 @@ def test_each_port_of_a_shared_haproxy_belongs_to_the_store_behind_it(tmp_path: 
     assert named(documents, tmp_path) == {"carts": ["lb:7001", "carts"], "jobs": ["lb:7002", "jobs"]}
 
 
+@pytest.mark.parametrize("address", ['"cache.$NS.svc:6379"', '"cache.${NS}.svc":6379'])
+@pytest.mark.parametrize(
+    ("variable", "ours"),
+    [
+        ({"valueFrom": {"fieldRef": {"fieldPath": "metadata.namespace"}}}, True),
+        ({"value": "billing"}, False),
+        ({"valueFrom": {"secretKeyRef": {"name": "lb", "key": "namespace"}}}, False),
+    ],
+)
+def test_a_variable_in_haproxys_server_address(address: str, variable: Any, ours: bool, tmp_path: Path) -> None:
+    more = haproxy({"haproxy.cfg": f"listen way\n  bind :6379\n  server a {address}\n"}, 6379)
+    more[1]["spec"]["template"]["spec"]["containers"][0]["env"] = [{"name": "NS", **variable}]
+    assert named([*single("cache"), *more], tmp_path) == {"cache": ["lb"] * ours + ["cache"]}
+
+
 @pytest.mark.parametrize(
     ("lines", "writes"),
     [
