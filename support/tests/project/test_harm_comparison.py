@@ -62,6 +62,14 @@ def test_the_state_that_patroni_keeps_may_change_unless_somebody_else_writes_it(
     assert found(lock, before, metadata={"managedFields": [*owned("Patroni"), *owned("holdfast")]})
 
 
+@pytest.mark.parametrize(
+    ("owner", "asked", "harm"), [("Patroni", {}, False), ("Patroni", {"leader": "db-0"}, True), ("holdfast", {}, True)]
+)
+def test_patroni_may_make_its_failover_key_but_no_request_may_stay_in_it(owner, asked, harm):
+    made = {"metadata": {"uid": "7", "managedFields": owned(owner), "annotations": asked}}
+    assert bool(differences(*states({}, {"shop/configmaps/db-failover": made}))) == harm
+
+
 def test_what_is_lost_or_left_is_named():
     assert differences({"shop/keys/redis": 200, "a": {}}, {"shop/keys/redis": 199, "b": {}}) == [
         "a: {} -> nothing",

@@ -52,7 +52,14 @@ def states(before, after):
     ]
     resized = {f"{namespace}/{target['kind'].lower()}s/{target['name']}" for namespace, target in targets}
     resized |= {name for name in before.keys() & after.keys() if _has_slept(before[name], after[name])}
+    # Patroni makes this ConfigMap at its first failover or switchover, and keeps it.
+    made = {name for name in after.keys() - before.keys() if fnmatchcase(name, "*/configmaps/*-failover")}
+    after = {name: one for name, one in after.items() if not (name in made and _is_idle_failover_key(one))}
     return [{name: _facts(name, body, name in resized) for name, body in one.items()} for one in (before, after)]
+
+
+def _is_idle_failover_key(body):
+    return list(owners_of(body)) == ["Patroni (Update)"] and not any(body["metadata"].get("annotations", {}).values())
 
 
 def _has_slept(before, after):
