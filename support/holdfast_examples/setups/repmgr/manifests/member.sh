@@ -31,6 +31,8 @@ others() {
   done | sort -r
 }
 primary() { others | awk '$1 != "0" {print $2; exit}'; }
+# repmgr records a promotion a second late. A clone made before that follows the former primary, which may be itself.
+recorded() { [[ $(ask "$1" "SELECT node_name FROM repmgr.nodes WHERE type = 'primary' AND active") == "${1%.members}" ]]; }
 start() { pg_ctl start --wait --silent {lock}>&-; }
 
 begin() {
@@ -52,7 +54,8 @@ begin() {
 # repmgr reaches even its own server by name, and the name may still have the address of the pod before.
 until [[ $(getent hosts "$HOSTNAME.members") == "$(hostname -i) "* ]]; do sleep 1; done
 # A former primary goes on only when no replica is there that could be promoted.
-until upstream=$(primary) && [[ -n $upstream ]]; do
+until upstream=$(primary) && [[ -n $upstream ]] && recorded "$upstream"; do
+  upstream=""
   if [[ -e $PGDATA/PG_VERSION && ! -e $PGDATA/standby.signal && ! -e $PGDATA/backup_label && -z $(others) ]]; then start && break; fi
   if [[ ! -e $PGDATA/PG_VERSION && ! -e $PGDATA.cloned && $number == 0 && -z $(others) ]]; then begin && break; fi
   sleep 1
@@ -63,7 +66,7 @@ if [[ -n $upstream ]]; then
   touch "$PGDATA.cloned"
   repmgr -f "$conf" -h "$upstream" -d repmgr standby clone --fast-checkpoint
   start
-  repmgr -f "$conf" standby register --force
+  repmgr -f "$conf" standby register --force --wait-sync=30  # repmgrd ends if its record has not arrived yet
 fi
 
 repmgrd -f "$conf" --daemonize=false --pid-file="$run/repmgrd.pid" {lock}>&- &
