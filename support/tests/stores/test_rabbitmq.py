@@ -11,6 +11,7 @@ from pydantic import ValidationError
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import AccessDenied, Deadline, Unknown
 from holdfast.kube.execution import ExecResult
+from holdfast.stores.rabbitmq import store as module
 from holdfast.stores.rabbitmq.queues import Queue, unfit
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 from support.tests.profiles.test_settings import written
@@ -149,7 +150,16 @@ def test_without_statistics_an_alarm_in_effect_stops_the_senders(api, opened):
         opened().write()
 
 
-def test_without_statistics_the_volume_must_be_where_the_data_is_known_to_be(api, opened):
+@pytest.mark.parametrize("late", [1, 2])
+@pytest.mark.parametrize(("folder", "findings"), [("/data/mq", 0), ("/elsewhere", 1)])
+def test_a_node_that_has_just_started_is_judged_by_its_first_statistics(opened, monkeypatch, late, folder, findings):
+    store, answers = opened(), iter([[]] * late)
+    monkeypatch.setattr(store, "data_folders", lambda _: next(answers, [folder]))
+    assert len(store.risks(Deadline(1))) == findings
+
+
+def test_without_statistics_the_volume_must_be_where_the_data_is_known_to_be(api, opened, monkeypatch):
+    monkeypatch.setattr(module, "_FIRST_STATISTICS_S", 0)
     api["nodes"], store = [{"name": node, "running": True} for node in NODES], opened()
     servers = [store.system.cluster.objects["pods", SPACE, pod.name]["spec"]["containers"][0] for pod in store.pods()]
     with pytest.raises(Unknown, match="does not tell where it keeps its data"):

@@ -9,6 +9,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from hamcrest import equal_to
+
 from holdfast.plugin.faults import ApiError
 from holdfast.plugin.probe import read_note
 from holdfast.plugin.store import (
@@ -18,6 +20,7 @@ from holdfast.plugin.store import (
     MINORITY,
     AccessDenied,
     AtLeastOnce,
+    Broken,
     Checker,
     Deadline,
     Failover,
@@ -39,6 +42,7 @@ from holdfast.plugin.store import (
     WayWriters,
     World,
     attach_caveat,
+    eventually,
     new_ledger,
     row_of_note,
     the,
@@ -52,6 +56,7 @@ from holdfast.stores.rabbitmq.servers import PLAIN, Servers, Silent
 _PROBE = f"{__package__}.probe"
 _RATE, _BESIDE, _READS = 20.0, 10.0, 5.0  # attempts a second
 _DRAIN_S = 120.0
+_FIRST_STATISTICS_S = 10.0  # a node has none for the first 5 seconds in which it serves
 _MIB = 2**20
 _ROOM = 64 * _MIB  # of memory and of disk before an alarm: a kilobyte for each message of the longest scenario
 _OWN = re.compile(rf"{re.escape(PREFIX)}[\w-]+-[0-9a-f]{{6}}")
@@ -107,8 +112,9 @@ class RabbitMq(PartitionedStore):
 
     def risks(self, deadline: Deadline) -> list[str]:
         del deadline
+        told = self._tells_its_folder(pod := self._servers.answering())  # first: without it, any volume passes
         found = [*(one for one in self._of_queues() if one.rule.stops is Stops.PRIMARY), *self.not_persistent()]
-        if not found and not self.data_folders(pod := self._servers.answering()):
+        if not found and not told:
             raise Unknown(
                 f"{pod.name} does not tell where it keeps its data, so that may lie beside its volume\n"
                 "Remedy:    Set `management_agent.disable_metrics_collector = false`, or RABBITMQ_MNESIA_BASE."
@@ -225,6 +231,13 @@ class RabbitMq(PartitionedStore):
             self._servers.amqp(pod, "delete", {"queue": name})
         self.system.left_data.swept(_LEFT, 0.0)
         return f"the queues {', '.join(left)}" if left else ""
+
+    def _tells_its_folder(self, pod: Pod) -> bool:
+        try:
+            eventually(lambda _: bool(self.data_folders(pod)), equal_to(True), _FIRST_STATISTICS_S, "no data folder")
+        except Broken:
+            return False
+        return True
 
     def _teams(self) -> list[Queue]:
         """With their statistics, which tell of transient messages. Raises Unknown when none is there."""
