@@ -137,10 +137,11 @@ def test_a_crash_loses_commits_only_if_they_are_not_flushed() -> None:
             traffic = store.write()
             assert {write(traffic) for _ in range(20)} == {("ok", "orders-0")}
             servers_seen.add(outside.identity().server)
+            until(lambda: int(lab.do("SHOW STATUS LIKE 'Uptime'")[0][1]), "the second of its start is over")
             lab.kill(0)
             assert (write(traffic)[0], "does not answer" in store.unsettled(None)[0]) == ("fail", True)
             lab.start(0)
             kept[flush] = len(store.stored(store.leading_pod(), traffic))
         servers_seen.add(outside.identity().server)
         assert kept[0] < kept[1] == 20
-        assert len(servers_seen) > 1
+        assert len(servers_seen) == 3
