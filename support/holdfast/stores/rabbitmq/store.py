@@ -9,8 +9,6 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from hamcrest import equal_to
-
 from holdfast.plugin.faults import ApiError
 from holdfast.plugin.probe import read_note
 from holdfast.plugin.store import (
@@ -47,6 +45,7 @@ from holdfast.plugin.store import (
     row_of_note,
     the,
     unsafe_target,
+    without_complaints,
 )
 from holdfast.stores.rabbitmq import members, rules
 from holdfast.stores.rabbitmq.queues import LIFE_S, MOST_PER_S, POLICY, PREFIX, Queue, policy_of, unfit
@@ -233,8 +232,9 @@ class RabbitMq(PartitionedStore):
         return f"the queues {', '.join(left)}" if left else ""
 
     def _tells_its_folder(self, pod: Pod) -> bool:
+        known: Any = without_complaints("a data folder", lambda folders: [] if folders else ["none"])
         try:
-            eventually(lambda _: bool(self.data_folders(pod)), equal_to(True), _FIRST_STATISTICS_S, "no data folder")
+            eventually(lambda _: self.data_folders(pod), known, _FIRST_STATISTICS_S, f"{pod.name} has no statistics")
         except Broken:
             return False
         return True
