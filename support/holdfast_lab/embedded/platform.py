@@ -24,7 +24,7 @@ from holdfast_lab.embedded.cluster import EmbeddedCluster
 from holdfast_lab.embedded.compiled import Compiled
 from holdfast_lab.embedded.engine import PodmanEngine
 from holdfast_lab.embedded.layout import HERE, RUN_DIR, EmbeddedNode, Folders
-from holdfast_lab.embedded.nodes import NodeContainers
+from holdfast_lab.embedded.nodes import NodeContainers, unmount_below
 from holdfast_lab.embedded.outside import Outside
 from holdfast_lab.embedded.routes import InstallRoute
 from holdfast_lab.node_faults import ContainerNodeFaults
@@ -207,11 +207,19 @@ class EmbeddedProvider:
         with host.only_one(self.steps):
             with self.steps.step("removing the cluster", usually_s=3):
                 self._remove()
+                self._remove_interrupted_builds()
             if purge:
                 with self.steps.step("removing build results", usually_s=10):
                     images.remove_store(self.folders)
                     shutil.rmtree(self.folders.cache, ignore_errors=True)
         shutil.rmtree(RUN_DIR, ignore_errors=True)
+
+    def _remove_interrupted_builds(self) -> None:
+        """A killed buildah leaves its working container mounted. Finished images stay in the cache."""
+        store = images.build_store(self.folders)
+        if store.root.exists() and shutil.which("buildah"):
+            run(["buildah", *store.storage_flags(), "rm", "--all"], env=store.env(), check=False)
+        unmount_below(store.root)
 
     def _remove(self) -> None:
         if shutil.which("podman"):

@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.programs import conda
+from holdfast.programs import commands, conda
+from holdfast_lab.embedded import images
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from holdfast_lab.embedded.prebuilt import Prebuilt
 from support.tests.acceptance import accounts
@@ -97,8 +98,17 @@ def test_without_a_conda_client_the_cluster_is_compiled_and_the_systems_hold_und
 @pytest.mark.every_time
 def test_down_leaves_nothing(run: Run) -> None:
     tables = subprocess.run(["nft", "list", "tables"], capture_output=True, text=True, check=False).stdout
+    store = images.build_store(EmbeddedProvider().folders)
+
+    def buildah(*words: str) -> str:
+        return commands.run(["buildah", *store.storage_flags(), *words], env=store.env()).stdout.strip()
+
+    built = sorted(buildah("images", "--quiet").split())
+    buildah("mount", buildah("from", "scratch"))  # as a killed build leaves it
     down = run(HOLDFAST, "down")
     assert down.code == 0, down.trouble
     left = _traces()
+    assert not buildah("containers", "--quiet")
+    assert sorted(buildah("images", "--quiet").split()) == built
     assert left.pop("tables") == tables, "the cluster's tables live in its machines only"
     assert not any(left.values()), left
