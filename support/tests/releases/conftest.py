@@ -18,19 +18,25 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return shared(tmp_path_factory)
 
 
+@pytest.fixture(scope="session", params=["16cc32e4", "92e8eda2"])
+def plugin_release(request: pytest.FixtureRequest) -> str:
+    """The name of each release that has a plugin API."""
+    return request.param
+
+
 @pytest.fixture(scope="session")
-def old_plugin(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """For PYTHONPATH: the etcd plugin of 16cc32e4, as it was released."""
-    return install_plugin(tmp_path_factory.mktemp("plugin"))
+def old_plugin(plugin_release: str, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """For PYTHONPATH: the etcd plugin, as it was released."""
+    return install_plugin(tmp_path_factory.mktemp("plugin"), plugin_release)
 
 
-@pytest.fixture(scope="session", params=["15a9604", "16cc32e4"])
+@pytest.fixture(scope="session", params=["15a9604", "16cc32e4", "92e8eda2"])
 def old(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The files of each release whose programs keep working. Tests must not change them."""
     return unpack(request.param, tmp_path_factory.mktemp("release") / request.param)
 
 
-@pytest.fixture(params=["c1a437c", "15a9604", "16cc32e4"])
+@pytest.fixture(params=["c1a437c", "15a9604", "16cc32e4", "92e8eda2"])
 def release(request: pytest.FixtureRequest, tmp_path: Path) -> Path:
     """The files of each earlier release, with what it has stored."""
     return unpack(request.param, tmp_path / request.param)

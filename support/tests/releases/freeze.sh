@@ -21,3 +21,6 @@ freeze 15a9604 features steps environment.py pyproject.toml support/tests/contro
 freeze 16cc32e4 features steps environment.py pyproject.toml support/tests/controls/features reports/latest/outcomes.json \
     support/plugins/etcd support/docs/extending.md support/holdfast/init/template 'support/holdfast_examples/*/binding' \
     'support/holdfast_examples/*/profile*' 'support/holdfast_examples/setups/*/profile.yaml'
+freeze 92e8eda2 features steps environment.py pyproject.toml support/tests/controls/features reports/latest selections.json \
+    support/plugins/etcd support/docs/extending.md support/holdfast/init/template 'support/holdfast_examples/*/binding' \
+    'support/holdfast_examples/*/profile*' 'support/holdfast_examples/setups/*/profile.yaml' support/holdfast/plugin

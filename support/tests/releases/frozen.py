@@ -43,9 +43,9 @@ def with_todays_tests(folder: Path, wheel: Path) -> Path:
     return folder
 
 
-def install_plugin(folder: Path) -> Path:
-    """Installs the etcd plugin of 16cc32e4. First on PYTHONPATH, the folder that is returned hides today's."""
-    source = unpack("16cc32e4", folder / "16cc32e4") / "support/plugins/etcd"
+def install_plugin(folder: Path, release: str = "16cc32e4") -> Path:
+    """Installs the etcd plugin of a release. First on PYTHONPATH, the folder that is returned hides today's."""
+    source = unpack(release, folder / release) / "support/plugins/etcd"
     uv("pip", "install", "--python", sys.executable, "--target", folder / "plugin", source)
     return folder / "plugin"
 

@@ -23,6 +23,9 @@ for file in run.glob("results/*"):  # tracebacks name where the packages are ins
 report.build(run / "results", Path("unused.html"), run_name="old")  # which writes the history
 if Path("support/holdfast/report/changes.py").exists():  # from 16cc32e4 on
     import_module("holdfast.report.changes").compare_and_keep(run / "results")
+if Path("support/holdfast/report/exports").exists():  # from 92e8eda2 on
+    import_module("holdfast.runner.conclusion").conclude(run)  # writes results.json and metrics.prom
+    subprocess.run([sys.executable, Path(__file__).with_name("selections.py")], check=True)
 
 remedies = [
     intents.InContainer("shop", "db-0", "uid-1", "postgres", ["kill", "-CONT", "1"]),
@@ -32,6 +35,8 @@ remedies = [
 ]
 if hasattr(intents, "ByJob"):  # from 16cc32e4 on
     remedies += [intents.ByDeletion("shop", "app=web"), intents.ByJob("holdfast", "fault-1")]
+if hasattr(intents, "ByRemoval"):  # from 92e8eda2 on
+    remedies.append(intents.ByRemoval("copies", [("batch/v1/jobs", "restore-1")], derived=True))
 fault = intents.Intent("fault-1", "old", "freeze", "pod db-0", "running", 45, remedies)
 
 commands = next(one for one in cli._parser()._actions if isinstance(one, argparse._SubParsersAction)).choices

@@ -1,4 +1,4 @@
-"""What extending.md of 16cc32e4 taught works with today's wheel: a team's steps, a system, and the etcd plugin."""
+"""What a release's extending.md taught works with today's wheel: a team's steps, a system, and the etcd plugin."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from support.tests.releases.frozen import CHECKOUT, KEEP, installed, python, unp
 
 
 @pytest.fixture(scope="module")
-def files(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return unpack("16cc32e4", tmp_path_factory.mktemp("16cc32e4")) / "support"
+def files(plugin_release: str, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return unpack(plugin_release, tmp_path_factory.mktemp(plugin_release)) / "support"
 
 
 def shown(files: Path, language: str) -> list[str]:
@@ -22,7 +22,10 @@ def shown(files: Path, language: str) -> list[str]:
 
 
 def test_what_plugins_import_and_the_page_names_takes_the_old_arguments(files: Path, wheel: Path) -> None:
-    linked = re.findall(r"\[`(\w+)`\]\(\.\./(holdfast/\S+)\.py\)", (files / "docs/extending.md").read_text())
+    page = (files / "docs/extending.md").read_text()
+    linked = re.findall(r"\[`(?!holdfast`)(\w+)`\]\(\.\./(holdfast/\S+)\.py\)", page)
+    for module, names in re.findall(r"^\| \[`(holdfast[\w.]*)`\].*\| (.*) \|$", page, re.MULTILINE):
+        linked += [(name, module) for name in re.findall(r"`(\w+)`", names)]
     assert len(linked) >= 7
     Path("page.py").write_text("".join(f"from {path.replace('/', '.')} import {name}\n" for name, path in linked))
     plugins = [*files.glob("plugins/**/*.py"), *files.glob("holdfast_examples/*/binding/**/*.py")]
@@ -34,7 +37,7 @@ def test_a_teams_repository_with_its_steps_a_system_and_etcd_passes_a_dry_run(
     files: Path, wheel: Path, old_plugin: Path, tmp_path: Path
 ) -> None:
     team = shutil.copytree(files / "holdfast/init/template", tmp_path / "team")
-    steps, system = shown(files, "python")
+    steps, system, *_ = shown(files, "python")
     texts = {
         "team/holdfast.yaml": (
             "promises: [bakery, database, web]\ncluster: {namespace: bakery}\nown: {ovens: 2}\n"

@@ -1,4 +1,4 @@
-"""The features, steps, hooks and behave settings of 15a9604 and 16cc32e4 work with the library of today's wheel."""
+"""The features, steps, hooks and behave settings of earlier releases work with the library of today's wheel."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ from support.tests.releases.frozen import (
     with_todays_tests,
 )
 
-CONTROLS = {"15a9604": 202, "16cc32e4": 384}
+CONTROLS = {"15a9604": 202, "16cc32e4": 384, "92e8eda2": 400}
 # Their stores are fakes with today's method names only; the real ones have a test of their own here.
-FAKE_STORES = {"15a9604": ("The other servers of a cache", "The other members of a database"), "16cc32e4": ()}
+FAKE_STORES = {"15a9604": ("The other servers of a cache", "The other members of a database")}
 
 
 def sources(old: Path) -> dict[str, ast.Module]:
@@ -110,6 +110,7 @@ def test_old_steps_are_green_over_a_sound_fake_and_red_over_a_broken_one(
     wrong = [
         f"{one['name']}: {one['status']}: {one.get('statusDetails', {}).get('message')}"
         for one in results
-        if one["status"] != wanted[one["parameters"][0]["value"]] and not one["name"].startswith(FAKE_STORES[old.name])
+        if one["status"] != wanted[one["parameters"][0]["value"]]
+        and not one["name"].startswith(FAKE_STORES.get(old.name, ()))
     ]
     assert not wrong, "\n".join(wrong)

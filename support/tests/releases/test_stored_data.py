@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import json
 import os
+import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
@@ -22,6 +23,7 @@ from holdfast.profiles import load_profile
 from holdfast.report.changes import compare_and_keep
 from holdfast.report.verdict import read_results
 from holdfast.runner import rerun
+from holdfast.runner.conclusion import conclude
 from holdfast.runner.reading import selection
 from support.tests.fakes.small_api import small_api
 from support.tests.releases.frozen import CHECKOUT, installed, known, unpack
@@ -122,7 +124,7 @@ def test_halt_goes_to_the_cluster_of_a_profile_of_format_1(first: Path, capsys: 
 def test_a_fault_record_is_read_whole(release: Path) -> None:
     fault = known(release)["fault"]
     [found] = intents.read_all(MagicMock(list=lambda *_, **__: [fault["record"]]))
-    assert list(differences(fault["meaning"], dataclasses.asdict(found))) == []
+    assert list(differences(fault["meaning"], json.loads(json.dumps(dataclasses.asdict(found))))) == []
 
 
 def test_results_and_history_make_a_report_and_a_catalogue(release: Path, wheel: Path) -> None:
@@ -151,8 +153,34 @@ def rerun_of(release: Path, features: Path) -> list[Any]:
     return [one for feature in found for one in feature.walk_scenarios() if not one.should_skip]
 
 
-def test_a_later_run_is_compared_with_the_outcomes_of_16cc32e4(tmp_path: Path) -> None:
-    (unpack("16cc32e4", tmp_path) / "holdfast.yaml").touch()
+def without_wording(document: Any) -> Any:
+    """Replaces each message in results.json by its type: messages may be reworded, everything else must stay."""
+    if isinstance(document, list):
+        return [without_wording(item) for item in document]
+    if isinstance(document, dict):
+        messages = ("headline", "notes", "why", "text", "title", "causes")
+        return {key: type(value) if key in messages else without_wording(value) for key, value in document.items()}
+    return document
+
+
+def test_the_exports_of_92e8eda2_keep_their_keys_and_series(tmp_path: Path) -> None:
+    (unpack("92e8eda2", tmp_path) / "holdfast.yaml").touch()
+    shutil.rmtree(tmp_path / "features")
+    released = shutil.copytree(tmp_path / RUN, tmp_path / "released")
+    conclude(tmp_path / RUN)
+    before, after = (json.loads((run / "results.json").read_text()) for run in (released, tmp_path / RUN))
+    for document in (before, after):  # result files have random names, and a later release adds promises
+        document["checks"] = {check["id"]: check for check in document["checks"]}
+        document["promises"] = {(promise["subject"], promise["id"]): promise for promise in document["promises"]}
+    assert list(differences(without_wording(before), without_wording(after))) == []
+    series = re.findall(r"^(holdfast_.*) \S+$", (released / "metrics.prom").read_text(), re.MULTILINE)
+    assert series
+    assert [name for name in series if name not in (tmp_path / RUN / "metrics.prom").read_text()] == []
+
+
+@pytest.mark.parametrize("name", ["16cc32e4", "92e8eda2"])
+def test_a_later_run_is_compared_with_the_stored_outcomes(name: str, tmp_path: Path) -> None:
+    (unpack(name, tmp_path) / "holdfast.yaml").touch()
     stored = json.loads((tmp_path / "reports/latest/outcomes.json").read_text())["scenarios"]
     for file in tmp_path.glob(f"{RUN}/results/*-result.json"):
         result = json.loads(file.read_text())
