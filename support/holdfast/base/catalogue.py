@@ -11,7 +11,7 @@ from typing import Any
 
 from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import feature_dirs, is_checkout, workspace_dir
+from holdfast.base.paths import feature_dirs
 
 _TEXTS = ("id", "title", "capability", "harm", "source", "priority", "limit", "tests")  # the keys that are read
 _HARMS = ("none", "disruptive", "destructive")
@@ -101,9 +101,6 @@ def _catalogues(folder: Path | None) -> Sequence[tuple[str, Any]]:
 
 
 def _refusal(file: Path, mistake: str) -> Refusal:
-    if not is_checkout() and (workspace_dir() / "support/holdfast/base/catalogue.py").is_file():
-        sentence = "This folder is a clone of holdfast, so the installed holdfast finds every promise twice."
-        return Refusal(sentence, "Run it in a folder of your own, or `.ci/uv run holdfast` here.", ExitCode.USAGE)
     return Refusal(f"The catalogue {file} has a mistake: {mistake}", "", ExitCode.USAGE)
 
 

@@ -14,7 +14,7 @@ from typing import Any
 from behave.parser import Parser, ParserError, State
 
 from holdfast.base import own_needs
-from holdfast.base.paths import feature_dirs, is_own, workspace_dir
+from holdfast.base.paths import feature_dirs, is_own, shipped_dir, workspace_dir
 from holdfast.base.releases import table
 from holdfast.base.topics import ALL, TOPICS
 
@@ -24,6 +24,14 @@ _MARKS = (
 )
 # The first word of a line between what cannot be seen: a tab, a no-break space, a character without width.
 _KEYWORD = re.compile(r"^(\s*)[\u200b\u2060\ufeff]*([^\s|]+)\s+")
+
+_configured_language = "en"
+
+
+def use_language(language: str | None) -> None:
+    """Set the language of the team's feature files that have no `# language:` line: behave's `lang` setting."""
+    global _configured_language
+    _configured_language = language or "en"
 
 
 class Unreadable(Exception):
@@ -99,6 +107,8 @@ def text_of(file: Path, errors: str = "strict") -> str:
 def read(file: Path, language: str | None = None) -> Any:
     """The feature in a file, None when the file is empty. Raises Unreadable."""
     text = ""
+    if language != "en" and file.absolute().is_relative_to(shipped_dir() / "features"):
+        language = language if workspace_dir() == shipped_dir() else "en"  # a team's setting is for its own files
     try:
         text = text_of(file)
         if "\0" in text:  # UTF-16 without its mark
@@ -120,10 +130,10 @@ def read(file: Path, language: str | None = None) -> Any:
         raise Unreadable(file, 1, str(error.strerror)) from error
 
 
-def shared(file: Path, language: str = "en") -> Any:
+def shared(file: Path, language: str | None = None) -> Any:
     """Like `read`, but parsed once for all callers, who must neither run nor change the feature."""
     try:
-        return _parsed(file.absolute(), language, file.read_bytes(), Path.cwd())
+        return _parsed(file.absolute(), language or _configured_language, file.read_bytes(), Path.cwd())
     except OSError as error:
         raise Unreadable(file, 1, str(error.strerror)) from error
 

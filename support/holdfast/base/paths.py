@@ -7,6 +7,9 @@ from functools import cache
 from pathlib import Path
 
 PROFILE_FILE = "holdfast.yaml"  # the default profile, which also marks the root of a workspace
+_CLONE_FILES = ("support/holdfast/base/paths.py", "features/requirements", "steps")
+
+_project_dir: Path | None = None
 
 
 def cache_dir() -> Path:
@@ -52,16 +55,37 @@ def is_checkout() -> bool:
 
 
 @cache
+def clone_dir() -> Path | None:
+    """Return the clone of holdfast that is in use: the source of an editable install, or the one we were started in."""
+    if is_checkout():
+        return package_dir().parents[1]
+    here = Path.cwd()
+    for folder in (here, *here.parents):
+        if all(os.path.exists(folder / name) for name in _CLONE_FILES):
+            return folder
+    return None
+
+
+@cache
 def shipped_dir() -> Path:
-    """The folder that holds the shipped `features/`, `steps/` and the renderer's settings in `reports/`."""
-    return package_dir().parents[1] if is_checkout() else package_dir() / "shipped"
+    """Return the folder with the shipped `features/`, `steps/` and the renderer's settings in `reports/`.
+
+    In a clone, its files take the place of the wheel's copies. Otherwise every feature and step would exist twice.
+    """
+    return clone_dir() or package_dir() / "shipped"
 
 
 def workspace_dir() -> Path:
-    """Where behave runs and reports go: the nearest folder with a holdfast.yaml, else the checkout or the cwd."""
-    here = Path.cwd()
+    """Where behave runs and reports go: the nearest folder with a holdfast.yaml, else the clone or the cwd."""
+    here = _project_dir or Path.cwd()
     marked = (folder for folder in (here, *here.parents) if os.path.isfile(folder / PROFILE_FILE))
-    return next(marked, shipped_dir() if is_checkout() else here)
+    return next(marked, clone_dir() or Path.cwd())
+
+
+def use_workspace_of(project: Path) -> None:
+    """Search for the workspace from a behave project's folder, for a run that was started somewhere else."""
+    global _project_dir
+    _project_dir = project.resolve()
 
 
 @cache

@@ -8,10 +8,10 @@ from os.path import lexists
 from pathlib import Path
 
 import yaml
-from behave.configuration import config_filenames
 
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import PROFILE_FILE
+from holdfast.init import behave_project
 from holdfast.init.joining import joined
 from holdfast.init.openapi import drafted
 from holdfast.init.recording import from_curl, from_har
@@ -31,6 +31,8 @@ def init(
     The draft from the file `openapi`, `har` or `curl` becomes the profile, or lies beside it where there is another.
     A recording's goes into a discovered profile.
     """
+    settings = behave_project.behave_settings()
+    project = behave_project.configured_project(settings)
     readers = (("openapi", openapi, drafted), ("har", har, from_har), ("curl", curl, from_curl))
     drafts = ((kind, read(file)) for kind, file, read in readers if file is not None)
     kind, draft = next(drafts, ("", None))  # first: if it fails, nothing is written
@@ -54,20 +56,21 @@ def init(
         files[beside := _place_for(kind, draft.profile)] = draft.profile
         wanted = "the `actions` that you need" if kind == "openapi" else "`journey` and `actions`"
         told.append(f"Copy {wanted} from {beside} below your website in {PROFILE_FILE}.")
-    if any(Path("features").rglob("*.feature")):
+    if project or any(Path("features").rglob("*.feature")):
         del files["features/example.feature"], files["steps/example_steps.py"]
-    if Path("features/environment.py").exists():
+    if project:
+        del files["environment.py"]
+    elif Path("features/environment.py").exists():
         del files["environment.py"]
         yield "kept    features/environment.py; its hooks run in addition to holdfast's"
-    if settings := _behave_settings():  # a behave.ini would silently override them
-        wanted = files.pop("behave.ini").partition("\n")[2].rstrip()
-        ours = any("holdfast.runner" in text for text in settings.values())
-        advice = (
-            "" if ours else f"; `holdfast test` works as it is, plain `behave` needs these settings there:\n{wanted}"
-        )
-        yield f"kept    {', '.join(settings)}{advice}"
+    elif Path("features/steps").is_dir() and not Path("environment.py").exists():
+        # behave looks for the hooks beside the steps.
+        files["features/environment.py"] = files.pop("environment.py")
+    if settings:  # a new behave.ini would silently override them
+        del files["behave.ini"]
+        yield from behave_project.advice(settings)
     if Path("reports/results").exists():
-        yield "warning: plain `behave` empties reports/results on every run. Move away what you keep there."
+        yield "warning: plain `behave` replaces the Allure results in reports/results on every run."
     for name, text in files.items():
         Path(name).parent.mkdir(exist_ok=True)
         try:
@@ -96,10 +99,3 @@ def _place_for(kind: str, draft: str) -> str:
     """The first name that is free, or whose file has this very draft."""
     names = (Path(f"holdfast.{kind}{f'-{number}' * (number > 1)}.yaml") for number in count(1))
     return next(one for one in names if not lexists(one) or (one.is_file() and one.read_bytes() == draft.encode())).name
-
-
-def _behave_settings() -> dict[str, str]:
-    """Name and text of each file in this folder that configures behave."""
-    here = (file for file in map(Path, config_filenames()) if not file.is_absolute())
-    texts = {file.name: file.read_text(encoding="utf-8", errors="replace") for file in here}
-    return {name: text for name, text in texts.items() if "[behave" in text or "[tool.behave" in text}

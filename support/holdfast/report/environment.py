@@ -20,9 +20,7 @@ _PACKAGES = ("behave", "allure-behave", "kubernetes", "httpx", "psycopg")  # wha
 
 def read_environment(results_dir: Path) -> dict[str, str]:
     """By name; empty without the file."""
-    file = results_dir / _FILE
-    lines = file.read_text(encoding="utf-8").splitlines() if file.exists() else []
-    pairs = (line.partition(" = ") for line in lines)
+    pairs = (line.partition(" = ") for line in _lines(results_dir))
     return {_unescaped(name): _unescaped(value) for name, sign, value in pairs if sign}
 
 
@@ -31,11 +29,24 @@ def write_environment(results_dir: Path, values: Mapping[str, object]) -> None:
 
     May be called several times in a run; a later value of the same name wins.
     """
-    known = read_environment(results_dir)
-    known |= {_one_line(name): _one_line(value) for name, value in redact_tree(dict(values)).items()}
+    known = {_one_line(name): _one_line(value) for name, value in redact_tree(dict(values)).items()}
     suite = {"Python": sys.version.split()[0], **{package: version(package) for package in _PACKAGES}}
     known["Suite"] = ", ".join(f"{name} {number}" for name, number in suite.items())
-    write_whole(results_dir / _FILE, "".join(_line(name, value) for name, value in known.items()))
+    lines = []
+    for line in _lines(results_dir):  # a team's own lines stay exactly as they are
+        name = _unescaped(line.partition(" = ")[0])
+        lines.append(_line(name, known.pop(name)) if name in known else f"{line}\n")
+    lines += [_line(name, value) for name, value in known.items()]
+    write_whole(results_dir / _FILE, "".join(lines))
+
+
+def _lines(results_dir: Path) -> list[str]:
+    file = results_dir / _FILE
+    content = file.read_bytes() if file.exists() else b""
+    try:
+        return content.decode().splitlines()
+    except UnicodeDecodeError:  # the traditional encoding of .properties files
+        return content.decode("latin-1").splitlines()
 
 
 def _line(name: str, value: str) -> str:

@@ -10,10 +10,9 @@ its folder itself (see folders.results_dir), writes nothing in a dry run and lea
 from __future__ import annotations
 
 import os
-import shutil
 import sys
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from typing import Any, TextIO, cast
 
@@ -22,6 +21,7 @@ from allure_behave.formatter import AllureFormatter
 from behave.formatter.base import Formatter
 
 from holdfast.base.terminal import inert
+from holdfast.report import result_files, scenario_runs
 from holdfast.report.console import RedactingStream, redact_statement
 from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
 from holdfast.report.labels import WHOLE
@@ -106,27 +106,29 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self._runner: Any = None
         self._begun = self.hears_of_clean_ups = False
         self._reported = 0
+        self._wrapping = ExitStack()
         if not self.writes:
             return
         folder = results_dir()
         if RUN_DIR_VARIABLE not in os.environ:
-            shutil.rmtree(folder, ignore_errors=True)  # of the last plain `behave`; a run folder is shared by workers
+            result_files.clear(folder)  # of the last plain `behave`; a run folder is shared by workers
         self.file_logger = RedactingLogger(folder)
         allure_commons.plugin_manager.register(self.listener)
         allure_commons.plugin_manager.register(self.file_logger)
         sys.stdout = cast("TextIO", RedactingStream(sys.stdout))  # behave prints errors of hooks there
+        self._wrapping.enter_context(scenario_runs.wrapped_by(self._run))
         _active = self
 
     def uri(self, _uri: str) -> None:
+        if self._feature is not None:  # behave does not call `eof` for a feature that a hook has skipped
+            self.eof()
         self._begun = True
-        self.listener.start_file()
 
     def feature(self, feature: Any) -> None:
         """A feature begins: from here on its scenarios report themselves, wherever in it they stand."""
         self._feature = feature
+        self.listener.start_file()
         if self.writes:
-            for scenario in feature.walk_scenarios():
-                scenario.run = partial(self._run, scenario, scenario.run)
             for rule in (item for item in feature.run_items if item.type == "rule"):  # not `rules`: these may be copies
                 rule.run = partial(self._run_rule, rule.run)
 
@@ -157,7 +159,11 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
     def close(self) -> None:
         global _active
         if self.writes:
+            self._wrapping.close()
+            if self._feature is not None:
+                self.eof()
             self._report_rest()
+            self.listener.stop_session()
             _active = None
             for plugin in (self.file_logger, self.listener):
                 allure_commons.plugin_manager.unregister(plugin)
@@ -183,6 +189,8 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         return bool(run(runner))
 
     def _run(self, scenario: Any, run: Any, runner: Any) -> bool:
+        if self._feature is None:  # behave also walks through features of which nothing is selected
+            return bool(run(runner))
         self._runner = runner
         self._listen_to_clean_ups(runner.context)
         failed = self.listener.run_scenario(scenario, run, runner)

@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import json
+import os
 import uuid
 from collections.abc import Callable, Iterable, Mapping
 from functools import cached_property
@@ -25,6 +26,7 @@ from holdfast.base.seen import WHOLE
 from holdfast.base.waiting import whole_of
 from holdfast.report.advice import Advice
 from holdfast.report.attempts import CIRCUMSTANCES, SETTINGS, circumstances_of, contradiction, red_results
+from holdfast.report.caveats import attach_caveat
 from holdfast.report.folders import results_dir
 from holdfast.report.labels import (
     AROUND,
@@ -44,6 +46,7 @@ from holdfast.report.outages import failures_of, line_of
 from holdfast.report.outcome import (
     BROKEN,
     FAILED,
+    PASSED,
     CleanUpErrors,
     Outcome,
     explained,
@@ -67,7 +70,8 @@ class RedactingLogger(AllureFileLogger):
     """Writes result files. All results pass through here, so this is where they are redacted."""
 
     def _report_item(self, item: Any) -> None:
-        text = json.dumps(redact_tree(_written(item)), ensure_ascii=False)
+        indent = 4 if os.environ.get("ALLURE_INDENT_OUTPUT") else None
+        text = json.dumps(redact_tree(_written(item)), ensure_ascii=False, indent=indent)
         write_whole(Path(self._report_dir) / item.file_pattern.format(prefix=uuid.uuid4()), text)
 
     @allure_commons.hookimpl
@@ -108,14 +112,21 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self._shown: list[str] = []  # HTML for the description of the scenario that runs
         self._scenario: Any = None  # the running scenario
         self._circumstances = ""  # its digest, once known
+        self._failed_attempts: dict[str, Mapping[str, Any]] = {}  # results of this process, by history id
 
     @cached_property
     def _red_before(self) -> Mapping[str, Mapping[str, Any]]:
         """What earlier runs have left in the folder of this one."""
-        return red_results(results_dir())
+        results = red_results(results_dir())
+        return {history_id: result for history_id, result in results.items() if history_id not in self._failed_attempts}
 
     def run_scenario(self, scenario: Any, run: Callable[[Any], bool], runner: Any) -> bool:
         """Runs the scenario by behave's own method and reports how it ended; returns whether it failed."""
+        is_retry = history_id_of(scenario) in self._failed_attempts
+        if is_retry:
+            if scenario.should_skip or runner.aborted:  # behave would run no step, and call that a success
+                return True
+            _forget_errors(scenario)
         self.start_scenario(scenario)
         try:
             failed = run(runner)
@@ -125,7 +136,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
             )
             raise
         self.stop_scenario(scenario)
-        return failed
+        return failed or (is_retry and scenario.status.name == "skipped")
 
     def start_scenario(self, scenario: Any) -> None:
         """Opens a result; attachments from now on belong to it."""
@@ -164,7 +175,12 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
     def contradiction(self, platform: str) -> str:
         """The message for a flaky pass of the running scenario on this configuration; see attempts."""
         self._circumstances = circumstances_of(self._scenario, platform)
-        return contradiction(self._red_before.get(history_id_of(self._scenario)), self._circumstances)
+        history_id = history_id_of(self._scenario)
+        earlier = self._red_before.get(history_id)
+        if {"disruptive", "destructive"} & self._scenario.effective_tags:
+            # A retry must not hide that a failover loses data every other time.
+            earlier = self._failed_attempts.get(history_id, earlier)
+        return contradiction(earlier, self._circumstances)
 
     def stop_scenario(self, scenario: Any) -> None:
         """Writes the result, or drops it if the scenario was not selected."""
@@ -194,6 +210,9 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
                     result.labels.append(Label(name=CIRCUMSTANCES, value=self._circumstances))
                     if hasattr(scenario, "settings"):
                         result.labels.append(Label(name=SETTINGS, value=scenario.settings))
+                self._failed_attempts[result.historyId] = _written(result)
+            elif outcome.status == PASSED and result.historyId in self._failed_attempts:
+                self._mark_flaky(result)
             self.logger.close_test(self.current_scenario_uuid)
             self.group_context.append_test(self.current_scenario_uuid)
         else:
@@ -258,6 +277,12 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         if red is not None:  # the renderer shows an error once when step and scenario have the same
             red.statusDetails = result.statusDetails
 
+    def _mark_flaky(self, result: Any) -> None:
+        failure = self._failed_attempts[result.historyId]["statusDetails"]["message"].partition("\n")[0]
+        message = f'Flaky: "{result.name}" passed only on a retry. The attempt before failed with: {failure}'
+        result.statusDetails = StatusDetails(flaky=True, message=message)
+        attach_caveat(message)
+
     def _inside(self) -> bool:
         return self.current_scenario_uuid is not None
 
@@ -274,6 +299,13 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         output = str(scenario.captured.make_report()).strip(" -\n") if scenario.captured.has_output() else ""
         if output:
             self.attach_data(output[-_OUTPUT_KEPT:], "output of the scenario", AttachmentType.TEXT, None)
+
+
+def _forget_errors(scenario: Any) -> None:
+    """Clear what the last attempt has left. behave keeps it, and it would be reported for the retry."""
+    scenario.exception = scenario.exc_traceback = scenario.error_message = None
+    for step in scenario.all_steps:
+        step.reset()
 
 
 def _advised(result: TestResult, outcome: Outcome, advice: Mapping[str, Advice]) -> Outcome:

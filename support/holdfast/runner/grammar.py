@@ -72,6 +72,7 @@ def _declared(
         vocabulary.register_meanwhile()
 
     def declare(step: Step) -> Step:
+        vars(step)["holdfast_step"] = True
         if disruptive:
             vars(step)["disruptive"] = True
         if hits is not None:

@@ -14,6 +14,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.runner.subjects import subject_of
 
 SEED_VARIABLE = "HOLDFAST_SEED"
+DEFAULT_JOBS = "holdfast_default_jobs"  # for behave's -D: the user has asked neither for workers nor for a random order
 _SEEDS = 1_000_000  # a number that a person can type again; more orders than anybody will ever try
 # The later, the more it breaks: what a destructive scenario leaves in doubt must not spoil the verdict of another.
 _ALONE = {"serial": 1, "disruptive": 1, "needs.cluster_for_itself": 2, "destructive": 2}
@@ -113,6 +114,7 @@ def narrowed(container: Any, wanted: Any) -> Any:
     """The feature with this one scenario only, still inside its rule and outline; the scenario itself is no copy."""
     kept = copy.copy(container)
     kept.run_items = [_piece(item, wanted) for item in container.run_items if _holds(item, wanted)]
+    kept.scenarios = [item for item in kept.run_items if item.type != "rule"]  # what hooks iterate over
     return kept
 
 

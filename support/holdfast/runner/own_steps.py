@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
-from functools import cache
+from functools import cache, partial
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +13,7 @@ from behave.runner import the_step_registry
 from behave.step_registry import AmbiguousStep, StepRegistry
 
 from holdfast.base.paths import shipped_dir
+from holdfast.runner.context_state import holdfast_values
 
 # The one that behave's decorators fill and its runner reads. `behave.step_registry.registry` is replaced by an empty
 # one when a run starts.
@@ -35,7 +36,14 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         except AmbiguousStep:
             known, added = self.steps[keyword.lower()], make_step_matcher(func, step_text, keyword.lower())
             if _is_shipped(added):
-                raise
+                rivals = [definition for definition in known if definition.matches(step_text)]
+                if any(map(_is_shipped, rivals)):
+                    raise
+                # environment.py has imported the team's steps before the shipped ones were loaded.
+                known[:] = [*(definition for definition in known if definition not in rivals), added, *rivals]
+                for definition in rivals:
+                    definition.replaces = True
+                return
             others = StepRegistry()
             others.steps[keyword.lower()] = own = [one for one in known if not _is_shipped(one)]
             before = len(own)
@@ -51,7 +59,7 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
             return first
         yields = any(getattr(one.value, "yields", False) for one in first.match(step.name).arguments or ())
         known = (*self.steps[step.step_type], *self.steps["step"])
-        rivals = (one for one in known if (yields or hasattr(one, "replaces")) and one.match(step.name))
+        rivals = (one for one in known if (yields or _replaces(one, first)) and one.match(step.name))
         return next((one for one in rivals if not _is_shipped(one)), first)
 
     def _first(self, step: Any) -> Any:
@@ -65,7 +73,24 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
     def find_match(self, step: Any) -> Any:
         """That definition's function with the step's arguments, or None."""
         definition = self.find_step_definition(step)
-        return definition and definition.match(step.name)
+        if definition is None:
+            return None
+        match = definition.match(step.name)
+        if getattr(definition.func, "holdfast_step", False):  # declared with holdfast's decorators
+            match.run = partial(_run_with_holdfast_values, match.run)
+        return match
+
+
+def _replaces(definition: Any, shipped: Any) -> bool:
+    """Return whether a definition has the wording of a shipped one. behave does not compare `@step` with the others."""
+    if definition.step_type == "step":
+        return bool(shipped.matches(definition.pattern))
+    return hasattr(definition, "replaces")
+
+
+def _run_with_holdfast_values(run: Callable[[Any], None], context: Any) -> None:
+    with holdfast_values(context):
+        run(context)
 
 
 def prefer_own_steps() -> None:

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import multiprocessing
 import os
-import shutil
 import signal
 import sys
 import threading
@@ -19,16 +18,17 @@ from dataclasses import dataclass
 from multiprocessing.connection import Connection, wait
 from typing import Any
 
-from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.interrupts import ONCE_MORE, handled_by, raised
 from holdfast.clusters import choice
 from holdfast.kube.authentication import RENEWAL
+from holdfast.report import result_files
 from holdfast.report.dead_workers import report_lost
 from holdfast.report.folders import RUN_DIR_VARIABLE, reports_dir, results_dir
+from holdfast.runner import formatter_setup, team_hooks
 from holdfast.runner.console.workers import WorkersConsole
 from holdfast.runner.guard import NothingRunGuard
 from holdfast.runner.lanes import Lanes, lanes_of, room_in
-from holdfast.runner.order import Order, Unit, is_chosen, order_of, seed_from
+from holdfast.runner.order import DEFAULT_JOBS, Order, Unit, is_chosen, order_of, seed_from
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.runner import HoldfastRunner
 from holdfast.runner.subjects import subject_of
@@ -39,7 +39,6 @@ _FORK = multiprocessing.get_context("fork")
 _LAST_S = (
     60.0  # seconds for a worker to end after its last word: calls under way in its threads have limits of their own
 )
-_OWN_FORMATTER = ("holdfast.report.formatter:", "support.evidence.formatter:")  # the second: as in 15a9604
 
 
 @dataclass(slots=True)
@@ -65,6 +64,9 @@ class ParallelRunner(HoldfastRunner):
 
     def run_all(self) -> bool:
         """Runs the chosen scenarios; whether the run has failed."""
+        if self._why_one_process:
+            _say(f"Running in one process, in the order of the files, because {self._why_one_process}.\n")
+            return super().run_all()
         _prepare_results()
         order = order_of(self.features, self.config, seed_from())
         if not (order.beside or order.alone):
@@ -76,15 +78,22 @@ class ParallelRunner(HoldfastRunner):
         self._report()
         return failed
 
-    def run_with_paths(self) -> bool:
-        """As behave's own, without formatters in this process: those of the workers write the results."""
-        outputs, self.config.outputs = self.config.outputs, []
-        formats, self.config.format = self.config.format, []
-        if self.config.dry_run:
-            self.config.outputs, self.config.format = outputs, formats
-        self._outputs, self._formats = outputs, formats
-        _refuse_files(formats, outputs)
-        return bool(super().run_with_paths())
+    def load_hooks(self, filename: str | None = None) -> None:
+        """Load the hooks, and decide whether workers run. If they do, only they may create the formatters."""
+        super().load_hooks(filename)
+        self._why_one_process = self._obstacle_to_workers()
+        self._outputs, self._formats = self.config.outputs, self.config.format
+        if not (self.config.dry_run or self._why_one_process):
+            self.config.outputs, self.config.format = [], []
+
+    def _obstacle_to_workers(self) -> str:
+        """Return why the scenarios cannot be spread over workers, or an empty string."""
+        if formatters := formatter_setup.single_process_formatters(self.config):
+            return f'workers cannot share the output of the formatter "{formatters[0]}"'
+        shared_hooks = ", ".join(sorted(self.team_hooks & team_hooks.SHARED_SETUP))
+        if shared_hooks and DEFAULT_JOBS in self.config.userdata:
+            return f"workers would repeat your {shared_hooks}. If that does no harm, pass --jobs 2"
+        return ""
 
     def work(self, worker: _Worker, channel: Connection, others: Sequence[Connection]) -> None:
         """In a worker's process: its life."""
@@ -364,21 +373,10 @@ class _Crew:
         return feature, feature.walk_scenarios()[unit.scenario]
 
 
-def _refuse_files(formats: Sequence[str], outputs: Sequence[Any]) -> None:
-    """A formatter that writes one file cannot be shared by processes."""
-    for name, output in zip(formats, outputs, strict=False):  # those without an output print
-        if not name.startswith(_OWN_FORMATTER) and output.name not in (None, "-"):
-            raise Refusal(
-                f'The formatter "{name}" cannot write {output.name} from several processes.',
-                "Run plain `behave` for it. `holdfast test --failed` runs again what was red, and needs no such file.",
-                ExitCode.USAGE,
-            )
-
-
 def _prepare_results() -> None:
     """One folder for all workers; that of an earlier run without a folder of its own is emptied here, once."""
     if RUN_DIR_VARIABLE not in os.environ:
-        shutil.rmtree(results_dir(), ignore_errors=True)
+        result_files.clear(results_dir())
         os.environ[RUN_DIR_VARIABLE] = str(reports_dir())
 
 

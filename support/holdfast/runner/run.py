@@ -20,7 +20,7 @@ from holdfast.base.stops import BECAUSE
 from holdfast.base.terminal import HEARTBEAT, activity
 from holdfast.clusters import choice
 from holdfast.report import folders as places
-from holdfast.report import junit, report
+from holdfast.report import junit, report, result_files
 from holdfast.report.attempts import red_results
 from holdfast.report.caveats import read_caveats
 from holdfast.report.chat import messages, warning
@@ -28,9 +28,9 @@ from holdfast.report.dead_workers import report_run
 from holdfast.report.environment import LEFT, read_environment
 from holdfast.report.summary import post
 from holdfast.report.verdict import RunVerdict, last_told
-from holdfast.runner import behave_process, conclusion, rerun, workspace
-from holdfast.runner.order import SEED_VARIABLE
-from holdfast.runner.reading import selection
+from holdfast.runner import behave_process, conclusion, formatter_setup, rerun, workspace
+from holdfast.runner.order import DEFAULT_JOBS, SEED_VARIABLE
+from holdfast.runner.reading import allure_plan, selection
 from holdfast.runner.run_hooks import RunRequest, hooks_for
 
 _PARALLEL = "holdfast.runner.parallel:ParallelRunner"
@@ -125,8 +125,12 @@ def _test(
         environment = {places.RUN_DIR_VARIABLE: str(run_dir), "HOLDFAST_RUN": settings.run}
         environment |= {} if seed is None else {SEED_VARIABLE: str(seed)}
         profiles = choice.settle_profiles(where)
+        wants_workers = (
+            jobs or seed is not None or any("jobs" in profile.model_fields_set for profile in profiles.values())
+        )
         jobs = jobs or min(profile.jobs for profile in profiles.values())
         words = [f"--runner={_PARALLEL}", "--jobs", str(jobs), *rerun.ARGUMENTS[: 2 * failed]]
+        words += [] if wants_workers else ["-D", DEFAULT_JOBS]
         words += [word for word in arguments if word != workspace.RUNNER]
         if last and places.unfinished_mark(last).exists():  # what it never ran is not red, so it is not run now
             report_run(selection.settings_of(arguments), last / "results", _KILLED)
@@ -147,11 +151,17 @@ def _without_results(words: str, config: Any) -> str:
 def _junit_trouble(words: str, config: Any) -> None:
     if config and config.junit:
         with suppress(OSError):  # the console has said them
-            junit.write_trouble(words, _junit_file(config))
+            for file in _junit_files(config):
+                junit.write_trouble(words, file)
 
 
-def _junit_file(config: Any) -> Path:
-    return workspace_dir() / str(config.junit_directory) / junit.FILE
+def _junit_files(config: Any) -> set[Path]:
+    """Return where the JUnit file goes. A folder from a team's own configuration is in addition to reports/latest."""
+    folders = {str(config.junit_directory)}
+    has_own_configuration = workspace.FORMATTER not in config.defaults.get("format", ())
+    if has_own_configuration and config.junit_directory == config.defaults.get("junit_directory"):
+        folders.add("reports/latest")
+    return {workspace_dir() / folder / junit.FILE for folder in folders}
 
 
 def _notify(address: str, text: str, steps: Steps) -> None:
@@ -166,6 +176,8 @@ def behave(arguments: Sequence[str], environment: dict[str, str]) -> int:
     INTERRUPTED when the run was stopped by a signal; behave has cleaned up then.
     """
     variables = {**os.environ, **environment, interrupts.CALLER_VARIABLE: str(os.getpid())}
+    if plan := allure_plan.plan_file():  # behave runs in the workspace, which may not be the current folder
+        variables[allure_plan.VARIABLE] = str(plan)
     process = behave_process.start(selection.checked(arguments), variables)
     with HEARTBEAT.muted():
         code, interrupted = interrupts.wait_for(process)
@@ -212,9 +224,12 @@ def _conclude(run_dir: Path, code: int, config: Any, steps: Steps) -> int:
         why = "The console says why." if verdict.checked else "No scenario with the id of a promise was run."
         report_run(config, results, f"The run did not end well: its exit code is {code}.\n{why}")
     if config.junit:
-        junit.write(last_told(results), _junit_file(config))
+        for file in _junit_files(config):
+            junit.write(last_told(results), file)
     places.unfinished_mark(run_dir).unlink(missing_ok=True)
     verdict = conclusion.conclude(run_dir)
+    for folder in formatter_setup.allure_folders(config):  # behave has exported, but not the results added since
+        result_files.export(results, workspace_dir() / folder)
     left = read_environment(results).get(LEFT, "")
     said = [f"Mind: {one}" for one in read_caveats(results) if one in left]
     _tell(verdict, run_dir, steps, said=[*said, *(verdict.stops if workspace.has_console(config) else ())])

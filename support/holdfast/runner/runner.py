@@ -4,41 +4,39 @@ from __future__ import annotations
 
 import re
 import sys
-import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack, suppress
 from functools import partial
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any, TextIO, cast
 
 from behave import parser
 from behave.pathutil import select_subdirectories
-from behave.reporter.junit import JUnitReporter
 from behave.reporter.summary import SummaryReporter
 from behave.runner import Runner, the_step_registry
-from behave.runner_util import load_step_modules
+from behave.runner_util import load_step_modules, print_undefined_step_snippets
 from behave.step_registry import AmbiguousStep
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import read
+from holdfast.base.feature_files import read, use_language
 from holdfast.base.interrupts import end_with_caller
 from holdfast.base.loading import loading
-from holdfast.base.paths import shipped_dir, workspace_dir
+from holdfast.base.paths import is_own, shipped_dir, workspace_dir
 from holdfast.base.stops import StopNote
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
 from holdfast.profiles import GENERAL, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
-from holdfast.report import junit
+from holdfast.report import junit, result_files
 from holdfast.report.console import WithoutRunnerName, print_anything
 from holdfast.report.folders import refuse_unwritable, results_dir
 from holdfast.report.labels import system_of
-from holdfast.runner import shared_faults, workspace
+from holdfast.runner import formatter_setup, shared_faults, team_hooks, workspace
 from holdfast.runner.console.formatter import ConsoleFormatter
-from holdfast.runner.order import is_chosen
-from holdfast.runner.reading import mistakes, selection, topics
+from holdfast.runner.order import harm_of, is_chosen
+from holdfast.runner.reading import allure_plan, mistakes, selection, topics
 from holdfast.runner.reading.spelling import respell
+from holdfast.runner.reporters import replace_reporters
 from holdfast.runner.rerun import leave_out
 from holdfast.runner.scenario_checks import (
     refuse_foreign_parts,
@@ -56,34 +54,11 @@ _PUT_OFF = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are skipp
 _UNKNOWN = "a sentence does not exist."
 
 
-class TimedSummary(SummaryReporter):  # type: ignore[misc]
-    """behave's own, which begins to count when the first feature has ended, and adds some scenarios twice."""
-
-    def __init__(self, config: Any) -> None:
-        super().__init__(config)
-        self._begun = time.monotonic()
-
-    @property
-    def duration(self) -> float:
-        """Seconds since the run began."""
-        return time.monotonic() - self._begun
-
-    @duration.setter
-    def duration(self, _: float) -> None:
-        """behave adds the length of each feature here."""
-
-    def _do_print_problematic_scenarios(self, kind: str, scenarios: list[Any], stream: Any = None) -> None:
-        shown = [SimpleNamespace(location=workspace.shown(one.location), name=one.name) for one in scenarios]
-        super()._do_print_problematic_scenarios(kind, shown, stream)
-
-
-_OURS = {JUnitReporter: junit.JUnit, SummaryReporter: TimedSummary}  # in the place of behave's own reporters
-
-
 class HoldfastRunner(Runner):  # type: ignore[misc]
     """Runs as behave does, and ends with the exit codes that support/docs/cli.md lists."""
 
     features: list[Any]
+    hooks: dict[str, Any]
     undefined_steps: list[Any]
 
     def __init__(self, config: Any) -> None:
@@ -92,6 +67,12 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         self.unread = False  # whether the console's reader has gone
         self._reports = any(name.endswith(":HoldfastFormatter") for name in config.format or ())
         self._loading = ExitStack()
+        self.uses_holdfast = False  # stays False for an unrelated behave project, with its own hooks, tags and steps
+        self.loaded_environment: dict[str, Any] | None = None  # set by `handover`, so that environment.py runs once
+        self.team_hooks: set[str] = set()
+        self._allure_folders: list[Path] = []
+        self._has_default_paths = config.paths == (config.defaults.get("paths") or [])
+        use_language(config.lang)
         sys.stdout = cast(TextIO, WithoutRunnerName(sys.stdout))
 
     def run(self) -> bool:
@@ -113,9 +94,9 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         self._tell_unknown_sentences()
         if self.unread:
             raise SystemExit(int(ExitCode.UNREAD))
-        if self.config.dry_run and self.undefined_steps and self._is_ours():
-            raise SystemExit(int(ExitCode.USAGE))
         code = ExitCode.PROMISE_BROKEN if self.aborted else exit_code(self.features)
+        if self.undefined_steps and self.uses_holdfast and code != ExitCode.STOPPED:
+            raise SystemExit(int(ExitCode.USAGE))
         if failed and code != ExitCode.PROMISE_BROKEN:
             raise SystemExit(int(code))  # behave itself has only 0 and 1 to say
         return failed
@@ -130,7 +111,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             for console in self._consoles():
                 console.close()
                 self.unread |= bool(console.screen and console.screen.unread)
-        if self._reports and self.config.summary and self._is_ours():
+        if self._reports and self.config.summary and self.uses_holdfast:
             from holdfast.report.model import read_run  # an early refusal must not wait for these
             from holdfast.runner.conclusion import verdict_of
             from holdfast.runner.console.promises import print_table
@@ -148,31 +129,54 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def setup_paths(self) -> None:
         """Features run with the workspace's hooks and steps wherever they lie, unless they have their own."""
-        if workspace.is_foreign(self.config.paths):
+        project = workspace.other_project(self.config)
+        if project is None:
+            hooked = (home for home in workspace.homes() if (home / self.config.environment_file).is_file())
+            project = next(hooked, workspace_dir())
+        elif self.loaded_environment is None and not workspace.imports_hooks(project / self.config.environment_file):
             super().setup_paths()
             return
-        hooked = (home for home in workspace.homes() if (home / self.config.environment_file).is_file())
-        self.base_dir = self.config.base_dir = str(next(hooked, workspace_dir()))
-        self.path_manager.add(str(workspace_dir()))
+        self.uses_holdfast = True
+        refuse_foreign_start(self, project)
+        self.base_dir = self.config.base_dir = str(project)
+        for folder in (*self._project_folders(), workspace_dir()):  # hooks and steps may import modules beside them
+            if folder != shipped_dir() / "features":
+                self.path_manager.add(str(folder))
         self.config.paths = workspace.places(self.config.paths, sys.stderr.write)
+
+    def _project_folders(self) -> list[Path]:
+        """Return the folders that may hold the team's steps/ and environment.py."""
+        project = Path(self.base_dir)
+        return workspace.homes() if project in workspace.homes() else [project]
 
     def load_hooks(self, filename: str | None = None) -> None:
         """Ours, combined with those of the workspace's environment.py if there is one."""
-        super().load_hooks(filename)
-        if self._is_ours():
+        if self.loaded_environment is None:
+            super().load_hooks(filename)
+        else:
+            self.hooks = self.loaded_environment
+        if self._reports:
+            self._allure_folders += formatter_setup.remove_allure_hooks(self.hooks)
+        if self.uses_holdfast:
             from holdfast.runner import hooks  # takes seconds, which an early refusal must not wait for
 
-            workspace.combine_hooks(self.hooks, {name: getattr(hooks, name) for name in hooks.__all__})
+            # behave's default before_all only sets up logging. Ours takes its place, so do that here.
+            has_default_hook = isinstance(getattr(self.hooks["before_all"], "__self__", None), Runner)
+            if has_default_hook:
+                del self.hooks["before_all"]
+            self.team_hooks = team_hooks.combine(self.hooks, {name: getattr(hooks, name) for name in hooks.__all__})
+            if has_default_hook or ("before_all" not in self.team_hooks and not self.config.capture_log):
+                self.config.setup_logging()
 
     def load_step_definitions(self, extra_step_paths: Iterable[str] | None = None) -> None:
         """The shipped steps, then the workspace's."""
         # An environment.py of release 0.1 registers the types itself, and its steps/ holds all steps.
-        if not self._is_ours() or ("vocabulary" in self.hooks and "lifecycle" in self.hooks):
+        if not self.uses_holdfast or ("vocabulary" in self.hooks and "lifecycle" in self.hooks):
             super().load_step_definitions(extra_step_paths)
             return
         from holdfast.runner import vocabulary
 
-        folders = [home / self.config.steps_dir for home in workspace.homes() if home != shipped_dir()]
+        folders = [home / self.config.steps_dir for home in self._project_folders() if home != shipped_dir()]
         own = [str(folder) for folder in folders if folder.is_dir()]
         if "everything" in self.config.userdata:
             vocabulary.load()
@@ -197,12 +201,17 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def run_with_paths(self) -> bool:
         """Refuses what cannot be meant before hooks and steps are loaded: that takes most of five seconds."""
-        if self._is_ours():
+        if self.uses_holdfast:
             if not self.config.dry_run:
                 selection.refuse_mistakes_of(self.config, shipped=False)
                 refuse_unwritable()
                 choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect()
             selection.refuse_mistakes_of(self.config)
+        if (self.uses_holdfast or self._reports) and not self.config.dry_run:
+            self._allure_folders = [folder.absolute() for folder in formatter_setup.allure_folders(self.config)]
+            for folder in self._allure_folders:
+                result_files.prepare_export(folder)
+            self._reports = formatter_setup.put_holdfast_first(self.config)
         return bool(super().run_with_paths())
 
     def run_model(self, features: Iterable[Any] | None = None) -> bool:
@@ -211,31 +220,39 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             self._loading.close()
             return bool(super().run_model(features))
         selection.choose_as_reported(self.config, self.features)
+        allure_plan.deselect_unplanned(self.features, sys.stdout.write)
         topics.make_way(self.features, self.config)
         shared_faults.divide(self.features, self.config)
-        in_play = self._in_play(self.features) if self._is_ours() else self.features
+        in_play = self._in_play(self.features) if self.uses_holdfast else self.features
         meant = [one for one in in_play if selection.may_be_meant(Path(one.filename), self.config)]
         mistakes.refuse(mistakes.steps_in_descriptions(meant, the_step_registry))
         respell(self._chosen(in_play), the_step_registry)
-        if self._is_ours():
+        if self.uses_holdfast:
             refuse_hidden_harm(self.features, self.config, the_step_registry)
             refuse_foreign_parts(self.features, self.config, the_step_registry)
         if self.config.dry_run:
             return self._try_out()
         if "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
+        self._deselect_other_systems()
         leave_out(self.features, self.config)
         StopNote(results_dir()).remove()
-        if self._is_ours():
+        if self.uses_holdfast:
             self._refuse_unknown_sentences()
-        reporters = self.config.reporters
-        reporters[:] = [_OURS[type(one)](self.config) if type(one) in _OURS else one for one in reporters]
+        replace_reporters(self.config)
         self._loading.close()
-        return self.run_all()
+        try:
+            return self.run_all()
+        finally:
+            for folder in self._allure_folders if self._reports else ():
+                result_files.export(results_dir(), folder)
 
-    def _is_ours(self) -> bool:
-        """False for another behave project, which has its own hooks, tags and steps."""
-        return Path(self.base_dir).resolve() in workspace.homes()
+    def _deselect_other_systems(self) -> None:
+        """Keep the shipped features of systems that are not under test out of the report, unless a path names them."""
+        others = [feature for feature in self.features if subject_of(feature).missing and not is_own(feature.filename)]
+        if self._has_default_paths and len(self._chosen(others)) < len(self._chosen()):
+            for feature in others:
+                feature.mark_skipped()
 
     def _try_out(self) -> bool:
         """A dry run. behave's summary would say that nothing has passed; asked was whether the sentences exist."""
@@ -248,13 +265,15 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         return failed
 
     def _tell_unknown_sentences(self) -> None:
-        """In the place of behave's snippets: who writes a scenario wants a sentence that exists, not Python."""
+        """Suggest similar steps for each undefined one. For a team's own features, also print behave's snippets."""
         if self.undefined_steps and self.config.show_snippets:
             told = "\n".join(unknown_sentences(self.undefined_steps, the_step_registry))
             sys.stdout.write(
                 f"\n{told}\n`holdfast steps` lists all sentences, `holdfast steps WORD` those about a word.\n"
                 "`holdfast upgrade` rewrites the sentences of an earlier release.\n"
             )
+            own_steps = [step for step in self.undefined_steps if is_own(step.filename)]
+            print_undefined_step_snippets(own_steps, stream=sys.stdout, colored=False)
         self.config.show_snippets = False
 
     def run_all(self) -> bool:
@@ -285,7 +304,10 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def _refuse_unknown_sentences(self) -> None:
         """Found only when its turn has come, one would cost the faults before it."""
         promised = (one for one in self._chosen() if not subject_of(one.feature).missing)
-        steps = (step for one in filter(_is_due, promised) for step in one.all_steps)
+        due = list(filter(_is_due, promised))
+        if self.team_hooks & team_hooks.MAY_SKIP:  # such as by active tags; harmless scenarios can fail in their turn
+            due = [scenario for scenario in due if harm_of(scenario.effective_tags) or not is_own(scenario.filename)]
+        steps = (step for scenario in due for step in scenario.all_steps)
         self.undefined_steps.extend(step for step in steps if not the_step_registry.find_step_definition(step))
         if self.undefined_steps:
             self._tell_unknown_sentences()

@@ -19,7 +19,7 @@ from typing import Any, Literal
 
 from allure_commons.types import Severity
 from behave.configuration import config_filenames
-from behave.tag_expression import make_tag_expression
+from behave.tag_expression import TagExpressionProtocol, make_tag_expression
 
 from holdfast.base.catalogue import promises, selections
 from holdfast.base.errors import ExitCode, Refusal
@@ -31,8 +31,11 @@ from holdfast.profiles.differences import Lacks
 from holdfast.profiles.model import STORE_NEEDS, Profile
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.stores import DATABASE, KINDS, is_noun, nouns_of
+from holdfast.report.labels import REQUIREMENT
+from holdfast.runner.reading import tag_syntax
 from holdfast.runner.shared_faults import EachPromise
 
+_FAULT_TAGS = frozenset({"disruptive", "destructive"})
 # What Allure makes of a tag, as its documentation has it: @allure.label.layer:web, @allure.issue:https://...
 _ALLURE = (
     r"allure\.(label\.[\w-]+|id|epic|feature|story|parentSuite|suite|subSuite|tag|(link|issue|tms)(\.[\w-]+)?)[:=].+"
@@ -129,7 +132,7 @@ REGISTRY: tuple[Tag, ...] = (
     Tag("nightly", "when", "too long for every change: runs only where --tags names it"),
     Tag("disruptive", "harm", "stops parts of the system; runs alone in its namespace"),
     Tag("destructive", "harm", "stops the whole system, or a node under it; needs the cluster for itself"),
-    Tag("wip", "state", "in work: skipped with this reason, whatever --tags says"),
+    Tag("wip", "state", "work in progress: skipped unless it is selected by this tag and injects no fault"),
     Tag("slow", "when", "takes minutes: begins first, so that the others run meanwhile"),
     Tag("serial", "when", "must not run beside other scenarios"),
     *(Tag(severity.value, "report", "the severity that the report shows") for severity in Severity),
@@ -144,8 +147,13 @@ REGISTRY: tuple[Tag, ...] = (
     *(Tag(name, "needs", meaning) for name, meaning in (_profile_needs() | _PLATFORM_NEEDS).items()),
     *needs_of_noun(DATABASE),
     *(Tag(name, "report", f"no effect any more: {why}") for name, why in table("retired_tags").items()),
-    *own_tags(workspace_dir()),
 )
+
+
+@cache
+def _registry_of(workspace: Path) -> tuple[Tag, ...]:
+    """Return holdfast's tags together with those that the workspace declares."""
+    return (*REGISTRY, *own_tags(workspace))
 
 
 def find(word: str) -> Tag | None:
@@ -154,7 +162,11 @@ def find(word: str) -> Tag | None:
     if word in promises():
         return Tag(word, "trace", promises()[word].title)
     key = word.split(".")[1] if word.startswith("needs.") and word.count(".") == 2 else ""
-    known = needs_of_systems() if key == "own" else needs_of_kind(key) if key in KINDS else REGISTRY
+    known: Iterable[Tag] = _registry_of(workspace_dir())
+    if key == "own":
+        known = needs_of_systems()
+    elif key in KINDS:
+        known = needs_of_kind(key)
     if found := next((tag for tag in known if tag.covers(word)), None):
         return found
     return next((tag for tag in needs_of_noun(key) if tag.name == word and is_noun(key)), None)
@@ -170,13 +182,22 @@ def promise_ids(tags: Iterable[str]) -> list[str]:
     return sorted(tag for tag in tags if tag in promises())
 
 
+def is_requested_wip(scenario: Any, config: Any) -> bool:
+    """Return whether `behave --wip` or `--tags @wip` asks to run this unfinished scenario. Faults never qualify."""
+    tags = set(scenario.effective_tags)
+    if "wip" not in tags or tags & _FAULT_TAGS or not scenario.steps:
+        return False
+    return not config.tag_expression.check(tags - {"wip"})
+
+
 def waived(tags: Collection[str], today: date) -> str:
     """Why a scenario is not to be run whatever the selection says; empty when nothing speaks against it.
 
     Raises Refusal when the day of a quarantine has passed: nobody may forget it.
     """
     if "wip" in tags:
-        return "in work (@wip)"
+        injects_faults = not _FAULT_TAGS.isdisjoint(tags)
+        return "in work (@wip): remove that tag to let it inject faults" if injects_faults else "in work (@wip)"
     until = next((tag.removeprefix("quarantine.until.") for tag in tags if tag.startswith("quarantine.until.")), "")
     if not until:
         return ""
@@ -192,7 +213,7 @@ def refuse_unknown(words: Iterable[str], origin: str, also: Collection[str] = ()
         if find(word) or word in also:
             continue
         of_plugins = _needs_of_plugins() if "." in word or word.lower().startswith("need") else ()
-        known = [*(tag.name for tag in (*REGISTRY, *of_plugins)), *promises(), *also]
+        known = [*(tag.name for tag in (*_registry_of(workspace_dir()), *of_plugins)), *promises(), *also]
         close = difflib.get_close_matches(word, known, n=1, cutoff=0.5)  # half alike: a slip, not another word
         remedy = f"Did you mean @{close[0]}? " if close else ""
         own = f'To keep it, declare it in pyproject.toml, below [tool.holdfast.tags]: "{word}" = "what it means".'
@@ -215,15 +236,15 @@ def origin_of(expression: str) -> str:
 
 
 def words_of_selection(expressions: Iterable[str]) -> list[str]:
-    """The tags in the values of --tags. Raises Refusal for the old syntax, which selects nothing and looks green."""
+    """The tags in the values of --tags. Raises Refusal for a mix of old and new syntax, which behave misreads."""
     found: list[str] = []
     for expression in expressions:
-        for word in re.findall(r"[^\s()]+", expression):
-            if word.startswith(("~", "-")) or "," in word:
+        for word in re.findall(r"[^\s()]+", tag_syntax.translated(expression)):
+            if tag_syntax.is_old_syntax(word):
                 remedy = 'Write "@a or @b", "not @c".'
-                sentence = f'"{expression}" ({origin_of(expression)}) is the old way to select tags.'
+                sentence = f'"{expression}" ({origin_of(expression)}) mixes the old and the new tag syntax.'
                 raise Refusal(sentence, remedy, ExitCode.UNKNOWN_TAG)
-            if word.lower() not in ("and", "or", "not", "true", "false") and "*" not in word:
+            if word.lower() not in ("and", "or", "not", "true", "false") and not re.search(r"[*?[]", word):
                 found.append(word.removeprefix("@"))
     return found
 
@@ -234,10 +255,13 @@ def refuse_unknown_tags(
     named: Iterable[tuple[Path, Any]] = (),
     *,
     shipped: bool = True,
+    harmless: bool = False,
 ) -> None:
     """Raises Refusal for the first unknown tag in --tags, then in the workspace's features and the `named` ones.
 
     Without `shipped`, the shipped features are passed over: their tags import most of the library.
+    `harmless` says that the selection matches some scenarios and no fault. It may then name a tag that no feature has
+    yet, as in "not @skip", unless that looks like a typo.
     """
     found = [
         *features_of(features or workspace_dir() / "features"),
@@ -245,11 +269,20 @@ def refuse_unknown_tags(
     ]  # an unreadable file is the runner's business
     free = set() if features else {tag for file, feature in found if is_own(file) for tag in tags_in(feature)}
     for expression in selection:
-        refuse_unknown(words_of_selection([expression]), origin_of(expression), {*selections(), *free})
+        words = words_of_selection([expression])
+        if harmless:
+            words = [word for word in words if _resembles_a_tag(word, free)]
+        refuse_unknown(words, origin_of(expression), {*selections(), *free})
         if (word := expression.strip().removeprefix("@")) not in free and (why := table("retired_tags").get(word)):
             raise Refusal(f"@{word} selects nothing any more: {why}.", "", ExitCode.NOTHING_RUN)
     for file, feature in (one for one in found if shipped or is_own(one[0])):
         refuse_unknown(filter(_looks_like_ours if is_own(file) and not features else None, tags_in(feature)), file.name)
+
+
+def _resembles_a_tag(word: str, team_tags: Iterable[str]) -> bool:
+    known = [*(tag.name for tag in REGISTRY), *promises(), *selections(), *team_tags]
+    similar = difflib.get_close_matches(word.lower(), [tag.lower() for tag in known], cutoff=0.75)
+    return bool(similar or REQUIREMENT.fullmatch(word)) or _looks_like_ours(word)
 
 
 def _looks_like_ours(tag: str) -> bool:
@@ -261,7 +294,7 @@ def _looks_like_ours(tag: str) -> bool:
 
 def spelt_out(config: Any) -> Any:
     """behave's settings, changed: a selection is the promises that it stands for, and @nightly has to be asked for."""
-    chosen, meant = [config.tags] if isinstance(config.tags, str) else config.tags, dict(selections())
+    chosen, meant = tag_syntax.expressions_of(config), dict(selections())
     meant |= {old: (old, new) for old, new in table("tags").items()}
     meant |= {ALL + topic: (topic, ALL + topic) for topic in TOPICS}
 
@@ -271,7 +304,7 @@ def spelt_out(config: Any) -> Any:
 
     spelt = [re.sub(r"[^\s()]+", promised, expression) for expression in chosen if expression]
     by_day = [] if any("nightly" in expression for expression in spelt) else ["not @nightly"]
-    config.tag_expression = EachPromise(make_tag_expression([*spelt, *by_day]))
+    config.tag_expression = EachPromise(make_tag_expression([*spelt, *by_day], TagExpressionProtocol.V2))
     return config
 
 

@@ -32,6 +32,7 @@ from holdfast.profiles.stores import QUEUE, nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner.own_steps import prefer_own_steps, registry
+from holdfast.runner.step_matchers import parse_matcher, team_types_kept
 from holdfast.scenario import disturbances, incident, refusals
 from holdfast.scenario.victim import Victim, merged
 from holdfast.stores import words as store_words
@@ -275,6 +276,7 @@ def _one_of(words: Mapping[str, object], own: Mapping[str, Mapping[str, object]]
     return convert
 
 
+@parse_matcher()
 def register(scope: Scope | None = None) -> None:
     """Registers the parameter types with behave, by default of all systems; must run before steps are loaded."""
     _STATE.scope = scope = scope or _named()
@@ -288,6 +290,7 @@ def register(scope: Scope | None = None) -> None:
     behave.register_type(SiteAction=parse.with_pattern(doing.pattern(scope.profiles))(lambda text: text))
 
 
+@team_types_kept()
 def register_meanwhile() -> None:
     """For steps that are defined before `load`, or under another runner; `load` still does its work afterwards."""
     register()
@@ -358,6 +361,8 @@ def load(features: Iterable[str | Path] | None = None) -> None:
         _load(_named() if unknown else scope_of(sorted(folders), profile_names()))
 
 
+@parse_matcher()
+@team_types_kept()
 def _load(scope: Scope) -> None:
     register(scope)
     prefer_own_steps()

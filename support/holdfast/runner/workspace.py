@@ -1,29 +1,49 @@
-"""behave in a workspace: which features a path means, which settings apply, and how hooks are combined."""
+"""behave in a workspace: which project and features a path means, and which settings apply."""
 
 from __future__ import annotations
 
+import contextlib
+import inspect
 import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from functools import partial
+import re
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from behave.configuration import setup_parser
+from behave.configuration import load_configuration, setup_parser
+from behave.runner import Runner
+from behave.runner_util import FeatureListParser
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import feature_dirs, is_own, shipped_dir, shipped_features, workspace_dir
 from holdfast.profiles import load_profile, profile_names
 
-RUNNER = "--runner=holdfast.runner.runner:HoldfastRunner"
+RUNNER_CLASS = "holdfast.runner.runner:HoldfastRunner"
+RUNNER = f"--runner={RUNNER_CLASS}"
+FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
 CONSOLE = "holdfast.runner.console.formatter:ConsoleFormatter"
-# The essentials of the behave.ini that `holdfast init` writes, for a workspace without it.
-SETTINGS = (
-    "--format=holdfast.report.formatter:HoldfastFormatter",
-    "--outfile=reports/results",
-    "--no-skipped",
-    "--junit-directory=reports/latest",
-    "--logging-level=WARNING",
-)
+HOOKS_MODULE = "holdfast.runner.hooks"
+# The defaults of `holdfast test` where a team's own behave configuration does not set them.
+_DEFAULT_OPTIONS = {
+    "show_skipped": "--no-skipped",
+    "junit_directory": "--junit-directory=reports/latest",
+    "logging_level": "--logging-level=WARNING",
+}
+_OUTPUT_OPTIONS = ("--junit-directory", "--outfile", "-o")
+
+
+def missing_options(config: Any) -> list[str]:
+    """Return the options that stand in for the behave.ini of `holdfast init`, in a workspace without it."""
+    if any(name.endswith(":HoldfastFormatter") for name in config.format or ()):
+        return []
+    configured: dict[str, Any] = {}
+    with contextlib.chdir(workspace_dir()):
+        load_configuration(configured)
+    options = [RUNNER, f"--format={FORMATTER}", "--outfile=reports/results"]
+    options += [option for name, option in _DEFAULT_OPTIONS.items() if name not in configured]
+    if (config.format or []) == configured.get("format", []):  # the command line names no formatter
+        options.append(f"--format={configured.get('default_format', CONSOLE)}")
+    return options
 
 
 def homes() -> list[Path]:
@@ -31,12 +51,29 @@ def homes() -> list[Path]:
     return [workspace_dir() / "features", workspace_dir()]
 
 
-def is_foreign(paths: Sequence[str]) -> bool:
-    """Whether the first path belongs to another behave project, with steps or hooks of its own."""
-    first = Path(paths[0].removeprefix("@") if paths else "features").resolve()
-    marked = (one for one in (first, *first.parents) if (one / "steps").is_dir() or (one / "environment.py").is_file())
-    home = next(marked, shipped_dir())
-    return home not in (*homes(), shipped_dir()) and home not in workspace_dir().parents
+def find_project(paths: Sequence[str], steps: str = "steps", environment: str = "environment.py") -> Path | None:
+    """Return the nearest folder with steps or hooks above the first path, as behave looks for it."""
+    first = paths[0] if paths else str(workspace_dir() / "features")
+    if first.startswith("@"):
+        listed = FeatureListParser.parse_file(first[1:]) if os.path.isfile(first[1:]) else []
+        first = listed[0].filename if listed else first[1:]
+    start = Path(first).resolve()
+    for folder in (start, *start.parents):
+        if (folder / steps).is_dir() or (folder / environment).is_file():
+            return folder
+    return None
+
+
+def other_project(config: Any) -> Path | None:
+    """Return the behave project of the selected features, such as tests/features, if it is not one of `homes`."""
+    folder = find_project(config.paths, config.steps_dir, config.environment_file)
+    return None if folder in (*homes(), shipped_dir(), *workspace_dir().parents) else folder
+
+
+def imports_hooks(environment_file: Path) -> bool:
+    """Return whether an environment.py imports holdfast's hooks, without running it."""
+    text = environment_file.read_text(encoding="utf-8", errors="replace") if environment_file.is_file() else ""
+    return re.search(r"^\s*(from|import) holdfast\.runner(\.| import )hooks\b", text, re.MULTILINE) is not None
 
 
 def places(paths: Sequence[str], say: Callable[[str], object] = lambda _: None) -> list[str]:
@@ -46,7 +83,8 @@ def places(paths: Sequence[str], say: Callable[[str], object] = lambda _: None) 
     """
     if not paths:
         promised = sorted({folder for name in profile_names() for folder in load_profile(name).promises})
-        shipped = [home / folder for home in shipped_features() for folder in promised or [""]]
+        folders = promised if profile_names() else [""]  # without a profile, the cluster decides what is tested
+        shipped = [home / folder for home in shipped_features() for folder in folders]
         return [str(one) for one in (*shipped, *filter(is_own, feature_dirs())) if one.is_dir()]
     found = []
     for path in paths:
@@ -83,10 +121,14 @@ def from_here(arguments: Sequence[str]) -> Iterator[str]:
     paths = setup_parser().parse_known_args(arguments)[0].paths if Path.cwd() != workspace_dir() else []
     for before, word in zip(["", *arguments], arguments, strict=False):
         option, equals, value = word.partition("=")
-        if before == "--junit-directory" or (word in paths and os.path.exists(_file(word))):
+        if (before in _OUTPUT_OPTIONS and word != "-") or (word in paths and os.path.exists(_file(word))):
             yield os.path.abspath(word)
+        elif word in paths and word.startswith("@") and os.path.isfile(word[1:]):
+            yield f"@{os.path.abspath(word[1:])}"
+        elif equals and option in _OUTPUT_OPTIONS and value != "-":
+            yield f"{option}={os.path.abspath(value)}"
         else:
-            yield f"{option}={os.path.abspath(value)}" if equals and option == "--junit-directory" else word
+            yield word
 
 
 def _file(path: str) -> str:
@@ -94,32 +136,25 @@ def _file(path: str) -> str:
 
 
 def refuse_foreign_start(runner: object, home: Path) -> None:
-    """Raises Refusal when behave runs the project in the folder `home` without its settings, or with other code."""
-    if home.resolve() not in homes():
-        sentence = f"This behave belongs to another checkout, {workspace_dir()}."
-        remedy = f"Remove {home / '.venv'} if it is a copy, and run `.ci/uv sync` there; or run `holdfast init` there."
-        raise Refusal(sentence, remedy, ExitCode.USAGE)
-    if not hasattr(runner, "run_all"):  # not a HoldfastRunner
-        remedy = f"Run it in {workspace_dir()}, or use `holdfast test`. `holdfast init` writes the settings."
-        raise Refusal("behave finds its settings only in the project's folder.", remedy, ExitCode.USAGE)
-
-
-def combine_hooks(hooks: dict[str, Any], ours: Mapping[str, Callable[..., Any]]) -> None:
-    """Adds ours to the hooks of an environment.py: its `before_*` run after ours, its `after_*` before ours.
-
-    A file with its own `before_features`, as in release 0.1, calls `lifecycle` itself and is left alone.
-    """
-    if hooks.get("before_features") in (None, ours["before_features"]):
-        for name, hook in ours.items():
-            hooks[name] = hook if hooks.get(name, hook) is hook else partial(_both, name, hook, hooks[name])
-
-
-def _both(name: str, ours: Callable[..., None], theirs: Callable[..., None], context: Any, *arguments: Any) -> None:
-    if name.startswith("before"):
-        ours(context, *arguments)
-    try:
-        if name.endswith("_all") or "world" in context:  # a skipped scenario has no world
-            theirs(context, *arguments)
-    finally:
-        if name.startswith("after"):  # faults are reverted even if their hook raises
-            ours(context, *arguments)
+    """Raise Refusal if the project in the folder `home` would run without holdfast's checks, or in no workspace."""
+    if not home.resolve().is_relative_to(workspace_dir()):
+        if (home / "support/holdfast").is_dir():
+            problem = f"This behave belongs to another checkout, {workspace_dir()}."
+            remedy = f"Remove {home / '.venv'} if it is a copy, and run `.ci/uv sync` there."
+        else:
+            problem = f"{home} uses holdfast's hooks, but is outside the workspace {workspace_dir()}."
+            remedy = "Run `holdfast init` in that project's root folder, and start behave there."
+        raise Refusal(problem, remedy, ExitCode.USAGE)
+    if getattr(runner, "uses_holdfast", False):
+        return
+    runner_class = runner.__class__  # not type(): behave's context holds a proxy
+    if runner_class is Runner:
+        problem = "behave's default runner would skip holdfast's safety checks."
+        remedy = f"Run behave in {workspace_dir()} with {RUNNER}, or use `holdfast test`."
+    elif hasattr(runner, "uses_holdfast"):
+        problem = f"{home / 'environment.py'} imports holdfast's hooks indirectly, so the safety checks did not run."
+        remedy = f"Add this line at its top: from {HOOKS_MODULE} import *"
+    else:
+        problem = f"{inspect.getfile(runner_class)}: {runner_class.__name__} would skip holdfast's safety checks."
+        remedy = f"Derive it from {RUNNER_CLASS}."
+    raise Refusal(problem, remedy, ExitCode.USAGE)

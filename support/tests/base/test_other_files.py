@@ -48,14 +48,6 @@ def test_a_mistake_of_a_catalogue_is_named_with_its_file(tmp_path: Path, text: s
     assert refusal.value.exit_code == ExitCode.USAGE
 
 
-def test_an_installed_holdfast_in_its_own_clone_says_where_to_run(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setattr("holdfast.base.catalogue.is_checkout", lambda: False)
-    for name in ("shipped", "cloned"):
-        (tmp_path / f"{name}.yaml").write_text(CATALOGUE)
-    with pytest.raises(Refusal, match=r"clone of holdfast.*a folder of your own"):
-        promises(tmp_path)
-
-
 def test_a_catalogue_is_text_and_may_have_notes(tmp_path: Path) -> None:
     (tmp_path / "web.yaml").write_text(
         CATALOGUE + "  limit: 1.50\n  source: no\n  tests: null\n  owner: Ann\n---\n", "utf-16"

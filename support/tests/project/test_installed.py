@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 import os
+import shutil
 import subprocess
 import tarfile
 import zipfile
@@ -153,6 +154,20 @@ def test_what_a_minimal_profile_lacks_is_skipped_and_refuses_no_run(run: Command
     assert (ended, "All sentences exist." in text) == (ExitCode.OK, True), text[-2000:]
 
 
+def test_the_wheel_uses_the_features_and_steps_of_a_clone(run: Command, tmp_path: Path) -> None:
+    clone = tmp_path / "clone"
+    for name in ("features", "steps", "support/holdfast"):
+        shutil.copytree(shipped_dir() / name, clone / name, ignore=shutil.ignore_patterns("__pycache__"))
+    for name in ("environment.py", "pyproject.toml", "support/__init__.py"):
+        shutil.copy(shipped_dir() / name, clone / name)
+    feature = clone / "features/web/public_address.feature"
+    feature.write_text(feature.read_text().replace("Feature: A website", "Feature: An edited website"))
+    for line, cwd in (("behave", clone), ("holdfast test", clone / "features")):
+        code, text = run(f"{line} --dry-run --tags @smoke", cwd=cwd)
+        assert (code, text.count("under its public address"), "An edited" in text) == (ExitCode.OK, 1, True), text
+    assert run("holdfast catalogue", cwd=clone)[1].count("WB-101") == 1
+
+
 def test_rights_include_those_for_faults(run: Command) -> None:
     assert "pods/eviction" in run("holdfast rights --profile notes")[1]
 
@@ -241,7 +256,7 @@ def test_init_keeps_a_behave_project_as_it_is(run: Command, tmp_path: Path) -> N
     (tmp_path / "features/steps").mkdir(parents=True)
     for name, text in files.items():
         (tmp_path / name).write_text(text)
-    assert "plain `behave` needs these settings" in run("holdfast init --namespace shop")[1]
+    assert "below [tool.behave] in pyproject.toml" in run("holdfast init --namespace shop")[1]
     assert {name: (tmp_path / name).read_text() for name in files} == files
     assert not [name for name in ("behave.ini", "environment.py", "steps") if (tmp_path / name).exists()]
     code, text = run("holdfast test --tags @pricing")

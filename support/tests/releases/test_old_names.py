@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
@@ -13,7 +12,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read
 from holdfast.base.releases import table
 from holdfast.clusters import choice
-from holdfast.runner import parallel, tags
+from holdfast.runner import formatter_setup, tags
 from holdfast.runner.reading import selection
 from holdfast_lab.commands import own_platform
 from support.tests.releases.frozen import CHECKOUT, known, python
@@ -72,9 +71,8 @@ def test_auto_is_the_own_cluster_unless_a_kubeconfig_is_named_for_holdfast(tmp_p
 
 
 def test_the_old_name_of_the_formatter_may_write_from_several_processes() -> None:
-    parallel._refuse_files(["support.evidence.formatter:HoldfastFormatter"], [SimpleNamespace(name="results")])
-    with pytest.raises(Refusal):
-        parallel._refuse_files(["json"], [SimpleNamespace(name="results")])
+    config = selection.settings_of(["-f", "support.evidence.formatter:HoldfastFormatter", "-o", "a", "-f", "json"])
+    assert formatter_setup.single_process_formatters(config) == ["json"]
 
 
 def test_the_old_module_of_the_command_runs(tmp_path: Path) -> None:

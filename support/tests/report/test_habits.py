@@ -104,14 +104,14 @@ def test_settings_at_home_do_not_change_what_a_selection_means(tmp_path: Path) -
     assert subprocess.check_output([sys.executable, "-c", program], cwd=project_dir(), env=home) == b"True\n"
 
 
-def test_who_starts_behave_elsewhere_is_told_where() -> None:
-    command = [sys.executable, "-m", "behave", "--tags", "@JS-101"]
+def test_behave_runs_in_a_subfolder_of_the_checkout() -> None:
+    command = [sys.executable, "-m", "behave", "--dry-run", "--no-skipped", "--tags", "@JS-101"]
     ended = forked.run(command, cwd=project_dir() / "features")
-    assert ended.returncode == ExitCode.USAGE
-    assert f"Run it in {project_dir()}," in ended.stderr
+    assert (ended.returncode, "All sentences exist." in ended.stdout) == (ExitCode.OK, True), ended.stderr
 
 
 def test_a_copied_checkout_does_not_test_with_the_code_of_the_first(tmp_path: Path) -> None:
+    (tmp_path / "support/holdfast").mkdir(parents=True)
     with pytest.raises(Refusal, match=f"belongs to another checkout, {project_dir()}"):
         refuse_foreign_start(HoldfastRunner, tmp_path)
 

@@ -159,7 +159,10 @@ def attempt(
         when('the team deletes a pod of "{name}"', hits=lambda _, name: [Hit(means.DELETE, Whom.ONE, name)])(
             lambda *_, **__: None
         )
-        context, step = mock.MagicMock(world=world), SimpleNamespace(step_type=kind, name=sentence, exception=None)
+        context, step = (
+            mock.MagicMock(holdfast_world=world),
+            SimpleNamespace(step_type=kind, name=sentence, exception=None),
+        )
         context.__contains__.return_value = True
         hooks.before_step(context, step)
         if after:

@@ -240,9 +240,9 @@ def test_a_dry_run_refuses_unknown_tags_too() -> None:
     assert "@JS-999 (in --tags) is not known" in ended.stderr
 
 
-@pytest.mark.parametrize("expression", ["@smoke,@JS-101", "~@smoke", "-@smoke"])
-def test_the_old_way_to_select_is_refused(expression: str) -> None:
-    with pytest.raises(Refusal, match="old way"):
+@pytest.mark.parametrize("expression", ["@smoke,@JS-101 and @slow", "~@smoke or @slow", "(-@smoke)"])
+def test_a_mix_of_old_and_new_syntax_is_refused(expression: str) -> None:
+    with pytest.raises(Refusal, match="mixes the old"):
         tags.words_of_selection([expression])
 
 

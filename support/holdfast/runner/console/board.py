@@ -66,6 +66,9 @@ class Board:
         if event.kind == "activity":
             self._activities[worker] = event.text
             return []
+        if event.kind == "retry":  # each attempt is numbered
+            self.total += bool(self.total)
+            return []
         if event.kind == "stop":
             return [Line(one, "yellow") for one in self._stop(event.text, again="")]
         if event.kind == "begin" or (event.kind == "end" and worker not in self._running):

@@ -9,7 +9,7 @@ import tempfile
 from dataclasses import asdict, dataclass
 from typing import Literal
 
-Kind = Literal["begin", "step", "step_end", "end", "activity", "served", "stop"]
+Kind = Literal["retry", "begin", "step", "step_end", "end", "activity", "served", "stop"]
 
 
 @dataclass(frozen=True, slots=True)

@@ -14,7 +14,6 @@ import threading
 from collections import deque
 from collections.abc import Callable
 from contextlib import ExitStack, redirect_stdout
-from functools import partial
 from pathlib import Path
 from time import monotonic
 from typing import Any, ClassVar, TextIO, cast
@@ -24,6 +23,7 @@ from behave.formatter.base import Formatter
 
 from holdfast.base.terminal import HEARTBEAT, current_activity, inert, write
 from holdfast.report import formatter as report
+from holdfast.report import scenario_runs
 from holdfast.report.labels import AROUND, WHOLE, name_of
 from holdfast.report.outcome import BROKEN, PASSED, SKIPPED, Outcome, message_of, scenario_outcome, step_outcome
 from holdfast.report.redaction import redact
@@ -31,6 +31,7 @@ from holdfast.runner import workspace
 from holdfast.runner.console.events import Event, EventFile, Kind
 from holdfast.runner.console.screen import Screen
 from holdfast.runner.console.served import EVERY_S, Served
+from holdfast.runner.context_state import world_of
 from holdfast.runner.order import is_chosen
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.tags import promise_ids
@@ -66,6 +67,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
         self._open = ExitStack()
         self._runner: Any = None  # while a scenario runs
         self._world: Any = None
+        self._last_scenario: Any = None
         self._result: Any = None
         self._steps: deque[Any] = deque()
         self._lock = threading.Lock()  # so that no news of a scenario comes after its end
@@ -85,6 +87,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
         if self.stdout_mode:
             self._open.enter_context(report.told_by_console())
             self._open.enter_context(redirect_stdout(cast(TextIO, _WithoutHookErrors(sys.stdout, self._is_in_results))))
+        self._open.enter_context(scenario_runs.wrapped_by(self._run))
         allure_commons.plugin_manager.register(self)
         self._open.callback(allure_commons.plugin_manager.unregister, self)
         over = threading.Event()  # not joined: it may be waiting for an observer that does not answer
@@ -97,8 +100,6 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
 
     def feature(self, feature: Any) -> None:
         self._list(f"Feature: {feature.name}")
-        for scenario in () if self.config.dry_run or subject_of(feature).missing else feature.walk_scenarios():
-            scenario.run = partial(self._run, scenario, scenario.run)
 
     def scenario(self, scenario: Any) -> None:
         self._steps.clear()
@@ -111,7 +112,8 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
     def match(self, _match: Any) -> None:
         """A step begins."""
         if self._runner and self._steps:
-            step, self._world = self._steps.popleft(), getattr(self._runner.context, "world", None)
+            step, context = self._steps.popleft(), self._runner.context
+            self._world = world_of(context) or getattr(context, "world", None)  # hooks of release 0.1 set the latter
             self.send("step", f"{step.keyword} {step.name}")
 
     def result(self, step: Any) -> None:
@@ -144,8 +146,11 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
             write(self.open(), f"{inert(redact(line))}\n")
 
     def _run(self, scenario: Any, run: Callable[[Any], bool], runner: Any) -> bool:
-        if not is_chosen(scenario, self.config):
+        if not is_chosen(scenario, self.config) or subject_of(scenario.feature).missing:
             return run(runner)
+        if scenario is self._last_scenario:
+            self.send("retry")
+        self._last_scenario = scenario
         self._runner, self._result, begun = runner, None, monotonic()
         self.send("begin", title_of(scenario), place=workspace.shown(scenario.location))
         try:

@@ -10,7 +10,16 @@ from importlib.metadata import distribution, distributions
 from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import cache_dir, examples_dir, is_checkout, is_own, package_dir, shipped_dir, workspace_dir
+from holdfast.base.paths import (
+    cache_dir,
+    clone_dir,
+    examples_dir,
+    is_checkout,
+    is_own,
+    package_dir,
+    shipped_dir,
+    workspace_dir,
+)
 from holdfast.clusters import lab
 from holdfast.programs import toolchain
 from holdfast.programs.cache import build_once, digest, keep_newest
@@ -33,11 +42,24 @@ def suite(project: str, named: Iterable[Path]) -> dict[str, Path | str]:
     ours = distribution("holdfast")  # the run looks up its version and its extras
     metadata = ours.read_text("METADATA") or ours.read_text("PKG-INFO") or ""
     contents[f"{PACKAGES}/holdfast-{ours.version}.dist-info/METADATA"] = metadata
-    if is_checkout():
+    if clone_dir():
         contents |= {f"{SHIPPED}/{name}": shipped_dir() / name for name in ("features", "steps")}
     names = [*_SETTINGS, *(["support/__init__.py"] if home == shipped_dir() else _FOLDERS)]
     contents |= {f"{project}/{name}": home / name for name in (*names, *(file.relative_to(home) for file in own))}
+    contents |= {f"{project}/{path.relative_to(home)}": path for path in _steps_and_hooks(own, home)}
     return contents | {f"{project}/.keep": ""}  # the folder must exist
+
+
+def _steps_and_hooks(features: Iterable[Path], workspace: Path) -> list[Path]:
+    """Return the step folders and environment files, of any behave stage, in the folders above these features."""
+    folders: set[Path] = set()
+    for feature in features:
+        folders.update(folder for folder in feature.parents if folder.is_relative_to(workspace))
+    found: list[Path] = []
+    for folder in sorted(folders - {shipped_dir()}):
+        for pattern in ("steps", "*_steps", "environment.py", "*_environment.py"):
+            found.extend(folder.glob(pattern))
+    return found
 
 
 def packed(contents: Mapping[str, Path | str]) -> bytes:

@@ -40,6 +40,7 @@ from holdfast.profiles.actions import placeholders
 from holdfast.programs import optional
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.report.report import write_environment
+from holdfast.runner import formatter_setup
 from holdfast.runner.equipment import IMAGE_VARIABLE, source_of_pods
 from holdfast.runner.in_cluster import archives
 from holdfast.runner.in_cluster.agent import PROJECT, RUN
@@ -47,10 +48,11 @@ from holdfast.runner.in_cluster.job import HOME, Job, refuse_without_rights
 from holdfast.runner.in_cluster.plugins import plugin_packages
 from holdfast.runner.order import SEED_VARIABLE, chosen_tags, seed_from
 from holdfast.runner.rbac import uses_of
-from holdfast.runner.reading import selection
+from holdfast.runner.reading import allure_plan, selection
 from holdfast.runner.rerun import DONE, RED_STEP
 
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
+_TEST_PLAN = "testplan.json"  # its name in the pod
 _EVERY_S = 2.0  # seconds between two questions: each starts a Python in the pod
 _SILENT_S = 90.0  # seconds without an answer after which a pod is given up; it gives up itself after 120
 _REPAIRED_S = 300.0  # seconds for the janitor to notice a dead run (30) and for a system to start (180), and some more
@@ -65,7 +67,11 @@ def behave(arguments: Sequence[str], environment: Mapping[str, str], where: choi
     refuse_without_rights(cluster)
     source = source_of_pods(profiles.values(), where.platform, cluster)
     job = Job(cluster, f"suite-{environment['HOLDFAST_RUN']}")
-    variables = {name: os.environ[name] for name in ("HOLDFAST_PATIENCE", "KEEP") if name in os.environ}
+    variables = {name: os.environ[name] for name in ("HOLDFAST_PATIENCE", "KEEP", "BEHAVE_STAGE") if name in os.environ}
+    if allure_plan.plan_file():
+        variables[allure_plan.VARIABLE] = f"{HOME}/{_TEST_PLAN}"
+    for formatter in formatter_setup.single_process_formatters(selection.settings_of(arguments)):
+        steps.say(f'A file that the formatter "{formatter}" writes stays in the pod. Only Allure results come back.')
     variables |= {
         SEED_VARIABLE: str(seed_from()),
         IMAGE_VARIABLE: source.image,
@@ -93,6 +99,20 @@ def _may_make_load(words: Sequence[str]) -> bool:
     """Load is a fault: a run that breaks nothing makes none, and needs no Go modules for its generator."""
     features = (feature for _, feature in selection.named_features(words))
     return "faults" in uses_of(chosen_tags(features, selection.settings_of(words)))
+
+
+def _arguments_in_pod(arguments: Sequence[str]) -> list[str]:
+    """Return behave's arguments with the pod's paths. Output files move to its home folder, which is writable."""
+    translated = []
+    for index, argument in enumerate(arguments):
+        option, _, value = argument.partition("=")
+        if index and arguments[index - 1] in ("-o", "--outfile") and argument != "-":
+            translated.append(f"{HOME}/output-{index}")
+        elif option in ("-o", "--outfile") and value.startswith("/"):
+            translated.append(f"--outfile={HOME}/output-{index}")
+        else:
+            translated.append(_in_pod(argument))
+    return translated
 
 
 def _in_pod(word: str) -> str:
@@ -145,7 +165,7 @@ class _Run:
                 fetched = archives.packages(facts["python"], facts["platform"], plugins.to_fetch)
                 for archive in (fetched, self._own(facts["server"], plugins.files)):
                     self.job.ask(pod, "unpack", archive, size=len(archive))
-                words = ["-m", "behave", "-D", f"{DONE}={','.join(sorted(self.done))}", *map(_in_pod, self.words)]
+                words = ["-m", "behave", "-D", f"{DONE}={','.join(sorted(self.done))}", *_arguments_in_pod(self.words)]
                 words.append(f"--junit-directory={HOME}")
                 self.job.ask(pod, "begin", words=words, variables=self.variables | self._places())
         except ApiError:
@@ -159,6 +179,8 @@ class _Run:
         cluster = self.job.cluster
         contents = archives.suite(PROJECT, (file for file, _ in selection.named_features(self.words)))
         contents |= {f"{PROJECT}/{path}": workspace_dir() / path for path in _uploaded(self.profiles.values())}
+        if plan := allure_plan.plan_file():
+            contents[_TEST_PLAN] = plan
         contents |= {f"{archives.PACKAGES}/{path}": content for path, content in plugins.items()}
         contents |= {
             f"profiles{os.path.normpath(name)}": Path(name) for name in self.profiles if Path(name).is_absolute()

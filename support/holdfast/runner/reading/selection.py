@@ -14,7 +14,7 @@ from behave.runner_util import collect_feature_locations
 from behave.tag_expression.parser import TagExpressionError
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import Unreadable, features_of, shared, teams_topics, text_of
+from holdfast.base.feature_files import Unreadable, features_of, shared, teams_topics, text_of, use_language
 from holdfast.base.paths import is_own, workspace_dir
 from holdfast.base.releases import moved_feature
 from holdfast.base.topics import ALL
@@ -22,7 +22,7 @@ from holdfast.report.labels import name_of
 from holdfast.runner import workspace
 from holdfast.runner.earlier_selections import fits
 from holdfast.runner.order import harm_of
-from holdfast.runner.reading import mistakes
+from holdfast.runner.reading import mistakes, tag_syntax
 from holdfast.runner.shared_faults import renamed
 from holdfast.runner.tags import refuse_unknown_tags, spelt_out, tags_in, words_of_selection
 
@@ -31,9 +31,7 @@ def checked(arguments: Sequence[str]) -> list[str]:
     """The arguments for behave, with names as patterns. Raises Refusal for a selection that behave cannot read."""
     words = list(_names_as_patterns([*workspace.from_here(arguments)]))
     config = settings_of(words)
-    if not any(name.endswith(":HoldfastFormatter") for name in config.format or ()):  # it lacks our settings
-        console = [] if config.format else [f"--format={workspace.CONSOLE}"]
-        words = [workspace.RUNNER, *workspace.SETTINGS, *console, *words]
+    words = [*workspace.missing_options(config), *words]
     rows = _shown_as(config.name, (feature for _, feature in features_of())) if config.name else []
     return [*words, *(f"--name={pattern}" for pattern in rows if pattern not in config.name)]
 
@@ -43,6 +41,7 @@ def settings_of(arguments: Sequence[str]) -> Any:
     try:
         with contextlib.chdir(workspace_dir()):
             config = spelt_out(Configuration([*arguments]))
+            use_language(config.lang)
             choose_as_reported(config, ())
             return config
     except TagExpressionError as error:
@@ -65,8 +64,20 @@ def refuse_mistakes(arguments: Sequence[str]) -> None:
 
 def refuse_mistakes_of(config: Any, *, shipped: bool = True) -> None:
     """The same for settings whose paths are resolved."""
-    words_of_selection(config.tags or [])  # the old syntax, which would be misread below
-    refuse_unknown_tags(config.tags or [], named=_features_at(spelt_out(config)), shipped=shipped)
+    expressions = tag_syntax.as_written(config)
+    words_of_selection(expressions)  # rejects a mix of syntaxes, which would be misread below
+    features = _features_at(spelt_out(config))
+    refuse_unknown_tags(expressions, named=features, shipped=shipped, harmless=_is_harmless(features, config))
+
+
+def _is_harmless(features: Iterable[tuple[Path, Any]], config: Any) -> bool:
+    """Return whether the tags select at least one scenario, and none that injects a fault."""
+    selected = []
+    for _, feature in features:
+        for scenario in feature.walk_scenarios():
+            if scenario.should_run_with_tags(config.tag_expression):
+                selected.append(scenario.effective_tags)
+    return bool(selected) and not any(tags & {"disruptive", "destructive"} for tags in selected)
 
 
 def named_features(arguments: Sequence[str]) -> list[tuple[Path, Any]]:
@@ -121,7 +132,7 @@ def locations(config: Any, say: Callable[[str], object]) -> list[Any]:
 
 def may_be_meant(file: Path, config: Any) -> bool:
     """Certain is only that a selection without "not" finds nothing where none of its tags stands."""
-    if re.search(r"\bnot\b", str(config.tags)):
+    if re.search(r"\bnot\b", " ".join(tag_syntax.expressions_of(config))):
         return True
     try:
         text = text_of(file, errors="replace")

@@ -12,6 +12,7 @@ from holdfast.base.feature_files import teams_topics
 from holdfast.base.paths import is_own, workspace_dir
 from holdfast.base.topics import ALL, TOPICS
 from holdfast.runner.order import is_chosen
+from holdfast.runner.reading.tag_syntax import expressions_of
 from holdfast.runner.tags import holders_in, own_tags, tags_in
 
 
@@ -20,7 +21,7 @@ def make_way(features: Sequence[Any], config: Any) -> None:
 
     Raises Refusal where the team's cannot be told from the shipped ones: in a checkout, or in a plugin's features.
     """
-    chosen = [config.tags] if isinstance(config.tags, str) else config.tags or []
+    chosen = expressions_of(config)
     words = set(re.findall(r"[^\s()@]+", " ".join(chosen)))
     shipped = [one for one in features if not is_own(one.filename)]
     theirs = {tag for one in features if is_own(one.filename) for tag in tags_in(one)}

@@ -1,0 +1,43 @@
+"""Clears a folder of Allure results, and exports it to the folder that a team's own Allure reads."""
+
+from __future__ import annotations
+
+import os
+import shutil
+from pathlib import Path
+
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.report.environment import read_environment, write_environment
+
+_ALLURE_FILES = ("*-attachment*", "*-container.json", "*-globals.json", "*-result.json")
+_RUN_NOTES = ("environment.properties", ".in-history", "run.stopped", "run.overloaded-*", "*.faults", "*.red")
+
+
+def clear(results: Path) -> None:
+    """Delete the last run's files. Other files, such as Allure's categories.json and history/, stay."""
+    for pattern in (*_ALLURE_FILES, *_RUN_NOTES):
+        for file in filter(Path.is_file, results.glob(pattern)):
+            file.unlink()
+
+
+def prepare_export(target: Path) -> None:
+    """Create the target folder, so that a wrong path is rejected before the run rather than after it."""
+    try:
+        target.mkdir(parents=True, exist_ok=True)
+        problem = "" if os.access(target, os.W_OK) else "Permission denied"
+    except OSError as error:
+        problem = str(error.strerror)
+    if problem:
+        message = f"Allure results cannot be written to {target}: {problem}."
+        raise Refusal(message, "Name a writable folder with -o.", ExitCode.USAGE)
+
+
+def export(results: Path, target: Path) -> None:
+    """Add a run's results to the target folder. Like allure-behave, this keeps what the folder already holds."""
+    if target.resolve() == results.resolve():
+        return
+    prepare_export(target)  # a hook may have removed it
+    for pattern in _ALLURE_FILES:
+        for file in filter(Path.is_file, results.glob(pattern)):
+            shutil.copyfile(file, target / file.name)
+    write_environment(target, read_environment(results))

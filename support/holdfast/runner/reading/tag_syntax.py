@@ -1,0 +1,41 @@
+"""Translates behave's old tag syntax (`@a,@b` and `~@c`) into the current one, which the rest of holdfast reads."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from behave.tag_expression.v1 import TagExpression as OldTagExpression
+
+_OPERATORS = frozenset({"and", "or", "not", "(", ")"})
+
+
+def as_written(config: Any) -> list[str]:
+    """Return the tag expressions from the command line or the configuration file. All of them must match."""
+    expressions = [config.tags] if isinstance(config.tags, str) else config.tags or []
+    return [expression for expression in expressions if expression]
+
+
+def expressions_of(config: Any) -> list[str]:
+    """Return the run's tag expressions in the current syntax."""
+    return [translated(expression) for expression in as_written(config)]
+
+
+def is_old_syntax(word: str) -> bool:
+    """Return whether a word of a tag expression uses the old negation or the old comma for "or"."""
+    return word.startswith(("~", "-")) or "," in word
+
+
+def translated(expression: str) -> str:
+    """Return an old-style expression in the current syntax, and any other expression unchanged."""
+    words = re.findall(r"[()]|[^\s()]+", re.sub(r"\s*,\s*", ",", expression))
+    if _OPERATORS.intersection(words) or not any(map(is_old_syntax, words)):
+        return expression
+    groups = []
+    for word in words:
+        alternatives = []
+        for tag in filter(None, OldTagExpression.normalized_tags_from_or(word)):
+            name = re.sub(r":\d+$", "", tag)  # behave accepts a limit such as @wip:3, and ignores it
+            alternatives.append(f"not @{name[1:]}" if name.startswith("-") else f"@{name}")
+        groups.append(f"({' or '.join(alternatives)})")
+    return " and ".join(groups)

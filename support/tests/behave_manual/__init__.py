@@ -1,0 +1,1 @@
+"""What the manuals of behave and Allure describe, tried on a team's own behave project."""
