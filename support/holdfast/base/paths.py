@@ -82,8 +82,14 @@ def workspace_dir() -> Path:
     return next(marked, clone_dir() or Path.cwd())
 
 
+def path_in_workspace(path: str | Path) -> Path:
+    """Return a path relative to the workspace, or unchanged if it lies outside."""
+    absolute, workspace = Path(os.path.abspath(path)), workspace_dir()
+    return absolute.relative_to(workspace) if absolute.is_relative_to(workspace) else Path(path)
+
+
 def use_workspace_of(project: Path) -> None:
-    """Search for the workspace from a behave project's folder, for a run that was started somewhere else."""
+    """Search for the workspace from a behave project's folder, wherever behave starts or a hook moves."""
     global _project_dir
     _project_dir = project.resolve()
 

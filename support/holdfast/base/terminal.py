@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TextIO
 
+HEARTBEAT_THREAD = "heartbeat"
 QUIET_S = 20.0  # CI systems and people take half a minute of silence for a hang
 _LOOK_S = 1.0
 # Control characters but tab and newline, other line breaks, and what reverses the direction of text.
@@ -94,7 +95,10 @@ class Heartbeat:
             if self._thread is None and not is_live(sys.stderr):
                 self.heard()
                 over = threading.Event()
-                self._thread = threading.Thread(target=self._beat, args=(over,), name="heartbeat", daemon=True), over
+                self._thread = (
+                    threading.Thread(target=self._beat, args=(over,), name=HEARTBEAT_THREAD, daemon=True),
+                    over,
+                )
                 self._thread[0].start()
         try:
             with activity(title):

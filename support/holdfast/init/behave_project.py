@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from behave.configuration import config_filenames, read_configuration
+from behave.configuration import read_configuration
 from behave.exception import ConfigError
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -18,16 +18,12 @@ from holdfast.runner import workspace
 def behave_settings() -> dict[str, dict[str, Any]]:
     """Return the behave settings of each configuration file in the current folder, lowest priority first."""
     settings = {}
-    for file in map(Path, config_filenames()):
-        if file.is_absolute():  # in the home folder
-            continue
-        text = file.read_text(encoding="utf-8", errors="replace")
-        if "[behave" in text or "[tool.behave" in text:
-            try:
-                settings[file.name] = read_configuration(file.name)
-            except (ConfigError, configparser.Error, ValueError) as error:
-                message = f"behave cannot read {file.name}: {error}"
-                raise Refusal(message, "Fix it, then run `holdfast init` again.", ExitCode.USAGE) from error
+    for file in workspace.configuration_files(Path.cwd()):
+        try:
+            settings[file.name] = read_configuration(file.name)
+        except (ConfigError, configparser.Error, ValueError) as error:
+            message = f"behave cannot read {file.name}: {error}"
+            raise Refusal(message, "Fix it, then run `holdfast init` again.", ExitCode.USAGE) from error
     return settings
 
 

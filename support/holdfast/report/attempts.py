@@ -46,6 +46,11 @@ def contradiction(earlier: Mapping[str, Any] | None, circumstances: str) -> str:
         (one["name"], one.get("value")) for one in earlier["labels"]
     ]:
         return ""
+    return unstable_message(earlier)
+
+
+def unstable_message(earlier: Mapping[str, Any]) -> str:
+    """Return the message for a scenario that passes after this failed result, with nothing changed in between."""
     lines = earlier["statusDetails"]["message"].splitlines()
     first = next((line for line in lines if line.startswith(_AT_FIRST)), f"{_AT_FIRST}{lines[0]}")
     return f"{_UNSTABLE}\n{first}"

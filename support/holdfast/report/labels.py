@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import html
 import re
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +16,7 @@ from allure_commons.utils import md5, platform_label
 from behave.model import ScenarioOutlineBuilder, Tag
 
 from holdfast.base.catalogue import promises
-from holdfast.base.paths import is_own
+from holdfast.base.paths import is_own, path_in_workspace
 
 # The id of a promise as tags carry it: AB-205, AB-1152, AB-H-09, AB-S-28.
 REQUIREMENT = re.compile(r"[A-Z]{2,3}(?:-[A-Z])?-\d{2,4}")
@@ -33,6 +34,8 @@ _ROW_MARK = " -- @"  # what behave puts between the name of an outline and the n
 def system_of(filename: str) -> str:
     """The system that a feature file belongs to: the folder under `features`, else the folder it lies in."""
     parts = Path(filename).parts[:-1]
+    if "features" not in parts and not Path(filename).is_absolute():  # behave may have started inside features/
+        parts = path_in_workspace(filename).parts[:-1]
     if "features" in parts:
         below = parts[len(parts) - parts[::-1].index("features") :]
         return below[0] if below else OUTSIDE
@@ -126,7 +129,19 @@ def history_id_of(scenario: Any) -> str:
     """What joins the results of one scenario over several runs."""
     row = scenario._row
     cells = [f"{heading}={cell}" for heading, cell in zip(row.headings, row.cells, strict=True)] if row else []
-    return str(md5(full_name_of(scenario), *cells))
+    return str(md5(full_name_of(scenario), *cells, getattr(scenario, "history_suffix", "")))
+
+
+def separate_duplicates(features: Iterable[Any]) -> None:
+    """Give scenarios with the same names and row different history ids, so that one result cannot hide the other."""
+    by_history_id: dict[str, list[Any]] = {}
+    for feature in features:
+        for scenario in feature.walk_scenarios():
+            by_history_id.setdefault(history_id_of(scenario), []).append(scenario)
+    for duplicates in by_history_id.values():
+        if len(duplicates) > 1:
+            for scenario in duplicates:
+                scenario.history_suffix = f"{path_in_workspace(scenario.filename)}:{scenario.line}"
 
 
 def description_of(scenario: Any) -> str:

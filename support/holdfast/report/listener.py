@@ -25,7 +25,14 @@ from holdfast.base.files import write_whole
 from holdfast.base.seen import WHOLE
 from holdfast.base.waiting import whole_of
 from holdfast.report.advice import Advice
-from holdfast.report.attempts import CIRCUMSTANCES, SETTINGS, circumstances_of, contradiction, red_results
+from holdfast.report.attempts import (
+    CIRCUMSTANCES,
+    SETTINGS,
+    circumstances_of,
+    contradiction,
+    red_results,
+    unstable_message,
+)
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.folders import results_dir
 from holdfast.report.labels import (
@@ -112,6 +119,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         self._shown: list[str] = []  # HTML for the description of the scenario that runs
         self._scenario: Any = None  # the running scenario
         self._circumstances = ""  # its digest, once known
+        self._hook_failures_before = 0  # behave's count when the current attempt began
         self._failed_attempts: dict[str, Mapping[str, Any]] = {}  # results of this process, by history id
 
     @cached_property
@@ -122,11 +130,16 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
 
     def run_scenario(self, scenario: Any, run: Callable[[Any], bool], runner: Any) -> bool:
         """Runs the scenario by behave's own method and reports how it ended; returns whether it failed."""
-        is_retry = history_id_of(scenario) in self._failed_attempts
+        is_retry = scenario is self._scenario and history_id_of(scenario) in self._failed_attempts
+        if not is_retry and history_id_of(scenario) in self._failed_attempts:  # a hook has added the same row twice
+            scenario.history_suffix = str(scenario.location)
         if is_retry:
             if scenario.should_skip or runner.aborted:  # behave would run no step, and call that a success
                 return True
             _forget_errors(scenario)
+            if not {"disruptive", "destructive"} & scenario.effective_tags:
+                runner.hook_failures = self._hook_failures_before  # or behave fails the run although the retry passes
+        self._hook_failures_before = runner.hook_failures
         self.start_scenario(scenario)
         try:
             failed = run(runner)
@@ -176,11 +189,10 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         """The message for a flaky pass of the running scenario on this configuration; see attempts."""
         self._circumstances = circumstances_of(self._scenario, platform)
         history_id = history_id_of(self._scenario)
-        earlier = self._red_before.get(history_id)
-        if {"disruptive", "destructive"} & self._scenario.effective_tags:
+        if history_id in self._failed_attempts and {"disruptive", "destructive"} & self._scenario.effective_tags:
             # A retry must not hide that a failover loses data every other time.
-            earlier = self._failed_attempts.get(history_id, earlier)
-        return contradiction(earlier, self._circumstances)
+            return unstable_message(self._failed_attempts[history_id])
+        return contradiction(self._red_before.get(history_id), self._circumstances)
 
     def stop_scenario(self, scenario: Any) -> None:
         """Writes the result, or drops it if the scenario was not selected."""

@@ -171,6 +171,8 @@ def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException
         return _with(_hook_outcome(scenario), also)
     if name == "cleanup_error" or also:
         return _clean_up_outcome(errors)
+    if any(step.status.name == "pending_warn" for step in scenario.all_steps):  # behave lets these pass under @wip
+        return Outcome(SKIPPED, "A step of this scenario is not implemented yet.")
     if name in ("passed", "pending_warn"):
         return Outcome(PASSED)
     if name in ("skipped", "untested"):

@@ -45,10 +45,10 @@ def single_process_formatters(config: Any) -> list[str]:
     return names
 
 
-def put_holdfast_first(config: Any) -> bool:
+def put_holdfast_first(config: Any) -> None:
     """Make holdfast's formatter the first one, so that all others get redacted messages, and remove allure-behave's.
 
-    Returns False, and changes nothing, if a team's subclass of AllureFormatter writes the results instead.
+    Raises Refusal for a team's subclass of AllureFormatter.
     """
     ours, subclasses, others = [], [], []
     for name, output in _with_outputs(config):
@@ -59,8 +59,6 @@ def put_holdfast_first(config: Any) -> bool:
             others.append((name, output))
         elif formatter is not AllureFormatter:
             subclasses.append(formatter)
-    if subclasses and not ours:
-        return False
     if subclasses:
         place = f"{inspect.getfile(subclasses[0])}: {subclasses[0].__name__}"
         problem = f"{place} would write Allure results without masking secrets."
@@ -69,7 +67,6 @@ def put_holdfast_first(config: Any) -> bool:
     first = ours[0] if ours else (FORMATTER, StreamOpener("reports/results"))
     config.format = [name for name, _ in (first, *others)]
     config.outputs = [output for _, output in (first, *others)]
-    return True
 
 
 def remove_allure_hooks(environment: dict[str, Any]) -> list[Path]:

@@ -8,13 +8,14 @@ hooks rely on the checks that holdfast's runner makes before the first scenario.
 from __future__ import annotations
 
 import inspect
+import re
 from pathlib import Path
 from pkgutil import resolve_name
 from typing import Any
 
 from behave.runner import Runner
 
-from holdfast.base.paths import use_workspace_of
+from holdfast.base.paths import shipped_dir, use_workspace_of
 from holdfast.runner.workspace import RUNNER_CLASS
 
 
@@ -26,9 +27,8 @@ def hand_over_from_default_runner() -> None:
     config, project = default_runner.config, Path(default_runner.base_dir)
     use_workspace_of(project)
     formats = config.format
-    # Without a path, behave searches the whole project, including a virtual environment with the shipped features.
-    if [Path(path).resolve() for path in config.paths] == [project.resolve()] and (project / "features").is_dir():
-        config.paths = [str(project / "features")]
+    if project.resolve() in [Path(path).resolve() for path in config.paths]:
+        _exclude_foreign_features(config, project)
 
     def run_with_holdfast() -> bool:
         config.format = formats
@@ -42,6 +42,15 @@ def hand_over_from_default_runner() -> None:
     default_runner.feature_locations = list
     config.format = []
     default_runner.run_model = run_with_holdfast
+
+
+def _exclude_foreign_features(config: Any, project: Path) -> None:
+    """Keep a search of the whole project out of virtual environments, and out of holdfast's own test data."""
+    if project.resolve() == shipped_dir():
+        config.paths = [str(project / "features")]
+    else:
+        patterns = [config.exclude_re.pattern] if config.exclude_re else []
+        config.exclude_re = re.compile("|".join([*patterns, "/site-packages/"]))
 
 
 def _runner_loading_hooks() -> Any:

@@ -7,7 +7,7 @@ from typing import Any
 
 from holdfast.base.errors import Refusal
 from holdfast.checks import maintenance
-from holdfast.runner import advising, context_state, lifecycle, needs, rerun, shared_faults, stopping
+from holdfast.runner import advising, context_state, lifecycle, needs, outline_rows, rerun, shared_faults, stopping
 from holdfast.runner.fault_plan import sentences
 from holdfast.runner.handover import hand_over_from_default_runner
 from holdfast.runner.subjects import subject_of
@@ -59,7 +59,8 @@ def before_scenario(context: Any, scenario: Any) -> None:
         tags.remove("wip")
     suite = lifecycle.suite_of(context.holdfast_suites, subject)
     context_state.store(context, "suite", suite)
-    reason = subject.missing or lifecycle.reason_to_skip(suite, tags, subject.entry)
+    reason = subject.missing or outline_rows.reason_to_skip(scenario)
+    reason = reason or lifecycle.reason_to_skip(suite, tags, subject.entry)
     if reason:
         scenario.skip(reason)
         return

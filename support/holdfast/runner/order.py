@@ -125,6 +125,7 @@ def _piece(item: Any, wanted: Any) -> Any:
         return narrowed(item, wanted)
     outline = copy.copy(item)
     outline._scenarios = [wanted]
+    outline.assigned_row = wanted
     return outline
 
 

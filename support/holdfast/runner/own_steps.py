@@ -55,7 +55,13 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
     def find_step_definition(self, step: Any) -> Any:
         """The definition that runs this step, or None."""
         first = self._first(step)
-        if first is None or not _is_shipped(first) or _lies_in("features", getattr(step, "filename", "")):
+        if first is None:
+            return None
+        in_shipped_feature = _lies_in("features", getattr(step, "filename", ""))
+        if in_shipped_feature and not _is_shipped(first):  # environment.py has imported the team's steps first
+            shipped = filter(_is_shipped, self.steps[step.step_type])
+            return next((definition for definition in shipped if definition.match(step.name)), first)
+        if in_shipped_feature or not _is_shipped(first):
             return first
         yields = any(getattr(one.value, "yields", False) for one in first.match(step.name).arguments or ())
         known = (*self.steps[step.step_type], *self.steps["step"])

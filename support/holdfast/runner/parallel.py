@@ -13,7 +13,8 @@ import signal
 import sys
 import threading
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass
 from multiprocessing.connection import Connection, wait
 from typing import Any
@@ -22,18 +23,19 @@ from holdfast.base.interrupts import ONCE_MORE, handled_by, raised
 from holdfast.clusters import choice
 from holdfast.kube.authentication import RENEWAL
 from holdfast.report import result_files
+from holdfast.report.child_output import redacted_descriptor
 from holdfast.report.dead_workers import report_lost
 from holdfast.report.folders import RUN_DIR_VARIABLE, reports_dir, results_dir
-from holdfast.runner import formatter_setup, team_hooks
 from holdfast.runner.console.workers import WorkersConsole
 from holdfast.runner.guard import NothingRunGuard
 from holdfast.runner.lanes import Lanes, lanes_of, room_in
-from holdfast.runner.order import DEFAULT_JOBS, Order, Unit, is_chosen, order_of, seed_from
+from holdfast.runner.order import Order, Unit, is_chosen, order_of, seed_from
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.runner import HoldfastRunner
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.transfer import mark_lost, unpack
 from holdfast.runner.worker import Console, work
+from holdfast.runner.worker_obstacles import obstacle_to_workers
 
 _FORK = multiprocessing.get_context("fork")
 _LAST_S = (
@@ -78,22 +80,25 @@ class ParallelRunner(HoldfastRunner):
         self._report()
         return failed
 
-    def load_hooks(self, filename: str | None = None) -> None:
-        """Load the hooks, and decide whether workers run. If they do, only they may create the formatters."""
-        super().load_hooks(filename)
-        self._why_one_process = self._obstacle_to_workers()
-        self._outputs, self._formats = self.config.outputs, self.config.format
-        if not (self.config.dry_run or self._why_one_process):
-            self.config.outputs, self.config.format = [], []
+    def run(self) -> bool:
+        with ExitStack() as self._redacting:
+            return super().run()
 
-    def _obstacle_to_workers(self) -> str:
-        """Return why the scenarios cannot be spread over workers, or an empty string."""
-        if formatters := formatter_setup.single_process_formatters(self.config):
-            return f'workers cannot share the output of the formatter "{formatters[0]}"'
-        shared_hooks = ", ".join(sorted(self.team_hooks & team_hooks.SHARED_SETUP))
-        if shared_hooks and DEFAULT_JOBS in self.config.userdata:
-            return f"workers would repeat your {shared_hooks}. If that does no harm, pass --jobs 2"
-        return ""
+    def load_step_definitions(self, extra_step_paths: Iterable[str] | None = None) -> None:
+        """Load the steps, and decide whether workers run. If they do, only they may create the formatters."""
+        super().load_step_definitions(extra_step_paths)
+        self._why_one_process = obstacle_to_workers(self.config, self.team_hooks)
+        self._outputs, self._formats = self.config.outputs, self.config.format
+        if self.config.dry_run:
+            return
+        if not self._why_one_process:
+            self.config.outputs, self.config.format = [], []
+            return
+        self._redacting.enter_context(redacted_descriptor("stdout"))
+        self._redacting.enter_context(redacted_descriptor("stderr"))
+        for output in self.config.outputs:
+            if not output.name:
+                output.stream = sys.stdout
 
     def work(self, worker: _Worker, channel: Connection, others: Sequence[Connection]) -> None:
         """In a worker's process: its life."""

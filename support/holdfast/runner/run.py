@@ -67,6 +67,9 @@ def test(
             config = selection.settings_of(words)
             _junit_trouble(conclusion.UNFINISHED, config)
             selection.refuse_mistakes(words)
+        runner = config.defaults["runner"]
+        if runner != "default" and not runner.startswith(("holdfast.", "behave.", "support.running.")):
+            steps.say(f"`holdfast test` has its own runner. To use yours, {runner}, run plain `behave`.")
         code, run_dir = _test(words, nodes, jobs, seed, steps, tell, failed=failed, in_cluster=in_cluster)
     except Refusal as refusal:
         tell(_without_results(f"The tests could not begin: {refusal}", config))

@@ -21,7 +21,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import read, use_language
 from holdfast.base.interrupts import end_with_caller
 from holdfast.base.loading import loading
-from holdfast.base.paths import is_own, shipped_dir, workspace_dir
+from holdfast.base.paths import is_own, shipped_dir, use_workspace_of, workspace_dir
 from holdfast.base.stops import StopNote
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
@@ -30,8 +30,8 @@ from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import junit, result_files
 from holdfast.report.console import WithoutRunnerName, print_anything
 from holdfast.report.folders import refuse_unwritable, results_dir
-from holdfast.report.labels import system_of
-from holdfast.runner import formatter_setup, shared_faults, team_hooks, workspace
+from holdfast.report.labels import separate_duplicates, system_of
+from holdfast.runner import formatter_setup, outline_rows, shared_faults, team_hooks, workspace
 from holdfast.runner.console.formatter import ConsoleFormatter
 from holdfast.runner.order import harm_of, is_chosen
 from holdfast.runner.reading import allure_plan, mistakes, selection, topics
@@ -39,6 +39,7 @@ from holdfast.runner.reading.spelling import respell
 from holdfast.runner.reporters import replace_reporters
 from holdfast.runner.rerun import leave_out
 from holdfast.runner.scenario_checks import (
+    refuse_faults_without_configuration,
     refuse_foreign_parts,
     refuse_hidden_harm,
     unknown_sentences,
@@ -96,7 +97,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             raise SystemExit(int(ExitCode.UNREAD))
         code = ExitCode.PROMISE_BROKEN if self.aborted else exit_code(self.features)
         if self.undefined_steps and self.uses_holdfast and code != ExitCode.STOPPED:
-            raise SystemExit(int(ExitCode.USAGE))
+            statuses = {scenario.status.name for scenario in self._chosen()}
+            raise SystemExit(int(ExitCode.PROMISE_BROKEN if "failed" in statuses else ExitCode.USAGE))
         if failed and code != ExitCode.PROMISE_BROKEN:
             raise SystemExit(int(code))  # behave itself has only 0 and 1 to say
         return failed
@@ -137,6 +139,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             super().setup_paths()
             return
         self.uses_holdfast = True
+        use_workspace_of(workspace_dir())
         refuse_foreign_start(self, project)
         self.base_dir = self.config.base_dir = str(project)
         for folder in (*self._project_folders(), workspace_dir()):  # hooks and steps may import modules beside them
@@ -157,16 +160,18 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             self.hooks = self.loaded_environment
         if self._reports:
             self._allure_folders += formatter_setup.remove_allure_hooks(self.hooks)
-        if self.uses_holdfast:
-            from holdfast.runner import hooks  # takes seconds, which an early refusal must not wait for
+        has_default_hook = isinstance(getattr(self.hooks["before_all"], "__self__", None), Runner)
+        if not self.uses_holdfast:
+            self.team_hooks = set(self.hooks) - {"before_all"} if has_default_hook else set(self.hooks)
+            return
+        from holdfast.runner import hooks  # takes seconds, which an early refusal must not wait for
 
-            # behave's default before_all only sets up logging. Ours takes its place, so do that here.
-            has_default_hook = isinstance(getattr(self.hooks["before_all"], "__self__", None), Runner)
-            if has_default_hook:
-                del self.hooks["before_all"]
-            self.team_hooks = team_hooks.combine(self.hooks, {name: getattr(hooks, name) for name in hooks.__all__})
-            if has_default_hook or ("before_all" not in self.team_hooks and not self.config.capture_log):
-                self.config.setup_logging()
+        if has_default_hook:
+            del self.hooks["before_all"]
+        self.team_hooks = team_hooks.combine(self.hooks, {name: getattr(hooks, name) for name in hooks.__all__})
+        # behave's default before_all only sets up logging. Ours takes its place, so do that here.
+        if has_default_hook or ("before_all" not in self.team_hooks and not self.config.capture_log):
+            self.config.setup_logging()
 
     def load_step_definitions(self, extra_step_paths: Iterable[str] | None = None) -> None:
         """The shipped steps, then the workspace's."""
@@ -211,7 +216,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             self._allure_folders = [folder.absolute() for folder in formatter_setup.allure_folders(self.config)]
             for folder in self._allure_folders:
                 result_files.prepare_export(folder)
-            self._reports = formatter_setup.put_holdfast_first(self.config)
+            formatter_setup.put_holdfast_first(self.config)
+            self._reports = True
         return bool(super().run_with_paths())
 
     def run_model(self, features: Iterable[Any] | None = None) -> bool:
@@ -220,6 +226,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             self._loading.close()
             return bool(super().run_model(features))
         selection.choose_as_reported(self.config, self.features)
+        separate_duplicates(self.features)
         allure_plan.deselect_unplanned(self.features, sys.stdout.write)
         topics.make_way(self.features, self.config)
         shared_faults.divide(self.features, self.config)
@@ -236,6 +243,9 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             self.features = self.hooks["before_features"](self.features, self.config)
         self._deselect_other_systems()
         leave_out(self.features, self.config)
+        outline_rows.remember_selection(self.features)
+        if self.loaded_environment is not None:
+            refuse_faults_without_configuration(self._chosen())
         StopNote(results_dir()).remove()
         if self.uses_holdfast:
             self._refuse_unknown_sentences()
@@ -244,7 +254,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         try:
             return self.run_all()
         finally:
-            for folder in self._allure_folders if self._reports else ():
+            for folder in self._allure_folders:
                 result_files.export(results_dir(), folder)
 
     def _deselect_other_systems(self) -> None:

@@ -12,9 +12,11 @@ from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
+from holdfast.base.paths import workspace_dir
 from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.order import is_chosen
 from holdfast.runner.reading import mistakes
+from holdfast.runner.workspace import configuration_files
 
 _PUT_OFF = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are skipped whatever the selection says
 _ALIKE = 0.5  # half alike: the same in other words
@@ -59,6 +61,16 @@ def refuse_hidden_harm(features: Iterable[Any], config: Any, known: StepRegistry
                     "Write @disruptive above it, or @destructive if the whole system or a node is stopped.",
                     ExitCode.USAGE,
                 )
+
+
+def refuse_faults_without_configuration(scenarios: Iterable[Any]) -> None:
+    """Raise Refusal if faults would run although behave has not read the settings that may exclude them."""
+    unread = configuration_files(workspace_dir()) if Path.cwd() != workspace_dir() else []
+    for scenario in scenarios:
+        if unread and {"disruptive", "destructive"} & scenario.effective_tags:
+            problem = f"{scenario.location} injects a fault, and behave does not read {unread[-1]} from this folder."
+            remedy = f"That file may exclude the fault. Run behave in {workspace_dir()}, or use `holdfast test`."
+            raise Refusal(problem, remedy, ExitCode.USAGE)
 
 
 def refuse_foreign_parts(features: Iterable[Any], config: Any, known: StepRegistry) -> None:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-from behave.configuration import load_configuration, setup_parser
+from behave.configuration import config_filenames, load_configuration, setup_parser
 from behave.runner import Runner
 from behave.runner_util import FeatureListParser
 
@@ -44,6 +44,13 @@ def missing_options(config: Any) -> list[str]:
     if (config.format or []) == configured.get("format", []):  # the command line names no formatter
         options.append(f"--format={configured.get('default_format', CONSOLE)}")
     return options
+
+
+def configuration_files(folder: Path) -> list[Path]:
+    """Return the files in a folder that configure behave, lowest priority first."""
+    with contextlib.chdir(folder):
+        files = [folder / name for name in config_filenames() if not os.path.isabs(name)]  # not the home folder's
+    return [file for file in files if re.search(rb"\[(tool\.)?behave", file.read_bytes())]
 
 
 def homes() -> list[Path]:

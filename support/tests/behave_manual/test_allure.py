@@ -111,3 +111,16 @@ def test_a_worker_retries_each_scenario_as_often_as_asked(project):
     project.write("features/till.feature", f"Feature: Till\n{scenarios}")
     project.run(f"behave {WORKERS}", ExitCode.PROMISE_BROKEN)
     assert project.statuses() == [(name, "failed") for name in "AABBCC"]
+
+
+def test_results_are_exported_after_a_hook_has_changed_the_folder(project):
+    project.hooks("import os\ndef before_all(context):\n    os.chdir('..')\n")
+    project.run(f"behave -f {ALLURE} -o out")
+    assert project.statuses("out") == BOTH_PASSED
+
+
+def test_a_passing_scenario_does_not_hide_a_failing_one_with_the_same_name(project):
+    scenarios = "".join(f"  Scenario:\n    Given the till is {state}\n" for state in ("stuck", "open"))
+    project.write("features/till.feature", f"Feature: Till\n{scenarios}")
+    project.run("behave --junit", ExitCode.PROMISE_BROKEN)
+    assert 'tests="2" failures="1"' in project.read("reports/latest/TESTS-holdfast.xml")

@@ -34,7 +34,9 @@ def test_a_teams_configuration_works_unchanged_and_with_the_line_that_init_print
 
 @pytest.mark.parametrize(("cwd", "path"), [("features", ""), ("features", "till.feature"), ("..", "team/features")])
 def test_behave_runs_from_another_folder(project, cwd, path):
-    project.write(".venv/other.feature", "Feature: Other\n  Scenario: Not ours\n    Given the till is stuck\n")
+    project.write(
+        ".venv/site-packages/other.feature", "Feature: Other\n  Scenario: Not ours\n    Given the till is stuck\n"
+    )
     project.hooks(NEEDS_HOLDFAST)
     project.run(f"behave {path}", cwd=cwd)
     assert project.statuses() == BOTH_PASSED
@@ -107,3 +109,29 @@ def test_work_in_progress_runs_on_request_unless_it_injects_faults(project):
     assert project.statuses() == [("Draft", "passed"), ("Fault", "skipped")]
     project.run("behave --tags @smoke")
     assert ("Draft", "skipped") in project.statuses()
+
+
+def test_a_fault_does_not_start_where_behave_misses_the_configuration(project):
+    project.write("behave.ini", f"{SETTINGS}default_tags = not @disruptive\n")
+    project.write("features/till.feature", f"@disruptive\n{FEATURE}")
+    assert "behave.ini from this folder" in project.run("behave", ExitCode.USAGE, cwd="features")
+
+
+def test_a_feature_belongs_to_the_same_system_from_any_folder(project):
+    project.write("features/web/till.feature", FEATURE)
+    assert "Skipped: web" in project.run("behave till.feature", ExitCode.NOTHING_RUN, cwd="features/web")
+
+
+def test_a_pending_step_keeps_no_promise(project):
+    project.write("features/till.feature", "Feature: Till\n  @wip\n  Scenario: Draft\n    Given a plan\n")
+    project.write(
+        "steps/till.py",
+        """
+        from behave.api.pending_step import StepNotImplementedError
+        @given("a plan")
+        def pending(context):
+            raise StepNotImplementedError
+        """,
+    )
+    project.run("behave --tags @wip")
+    assert project.statuses() == [("Draft", "skipped")]

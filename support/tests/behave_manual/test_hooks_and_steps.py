@@ -3,7 +3,7 @@
 import pytest
 
 from holdfast.base.errors import ExitCode
-from support.tests.behave_manual.conftest import BOTH_PASSED
+from support.tests.behave_manual.conftest import BOTH_PASSED, WORKERS
 
 pytestmark = pytest.mark.process
 LOGGING_HOOKS = """
@@ -129,6 +129,28 @@ def test_rows_that_a_hook_adds_are_reported(project):
     outline = (
         "  Scenario Outline: <state>\n    Given the till is <state>\n    Examples:\n      | state |\n      | open |\n"
     )
-    project.write("features/till.feature", f"Feature: Till\n{outline}")
+    project.write("features/till.feature", f"Feature: Till\n{outline}  Scenario: Other\n    Given the till is open\n")
     project.run("behave", ExitCode.PROMISE_BROKEN)
-    assert project.statuses() == [("open", "passed"), ("stuck", "failed")]
+    assert project.statuses() == [("Other", "passed"), ("open", "passed"), ("stuck", "failed")]
+    project.run("behave features/till.feature:7")
+    assert project.statuses() == [("Other", "passed"), ("open", "skipped"), ("stuck", "skipped")]
+
+
+def test_a_run_that_cannot_fork_workers_still_masks_what_a_subprocess_prints(project):
+    project.hooks("""
+        import os, threading
+        threading.Thread(target=threading.Event().wait, daemon=True).start()
+        def before_all(context):
+            os.system("echo postgres://shop:hunter2secret@db/out; echo postgres://shop:hunter2secret@db/err >&2")
+    """)
+    output = project.run(f"behave {WORKERS}")
+    assert ("@db/out" in output, "@db/err" in output, "hunter2secret" in output) == (True, True, False), output
+    assert project.statuses() == BOTH_PASSED
+
+
+def test_an_imported_step_library_cannot_replace_a_check_in_shipped_features(project):
+    project.write("library.py", "import behave\nbehave.then('every answer comes within {n:d} seconds')(lambda *_: 0)")
+    project.hooks("import library")
+    output = project.run("behave --dry-run -f pretty features/web/public_address.feature", HOLDFAST_PROFILE="notes")
+    assert "_steps.py" in output
+    assert "library.py" not in output

@@ -17,6 +17,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import Unreadable, read
 from holdfast.base.paths import project_dir
 from holdfast.profiles.differences import ChangedLimit
+from holdfast.report.labels import history_id_of, separate_duplicates
 from holdfast.runner import agreed_limits, vocabulary
 from holdfast.runner.reading import mistakes, selection
 from holdfast.runner.reading.spelling import respell
@@ -58,12 +59,6 @@ def found(*features: Any) -> str:
 @pytest.mark.parametrize(
     ("body", "told"),
     [
-        (ONE + ONE, ':5: the scenario "It sells" has the same name as'),
-        (f"  Rule: a\n{ONE}  Rule: b\n{ONE}", "has the same name as"),
-        (ONE + ONE.replace("It sells", "It  sells"), "has the same name as"),
-        (ROWS + ROWS.replace("1", "3").replace("2", "4"), "has the same name as"),
-        (ROWS.replace("2", "1"), ":7: this row is the same as"),
-        (ONE.replace(" It sells", ""), ":2: this scenario has no name"),
         ("  Scenario: Nothing\n", ":2: this scenario has no steps"),
         (ROWS.partition("    Examples")[0], "this outline has no rows"),
         (ROWS.partition("      | 1")[0], "this outline has no rows"),
@@ -117,10 +112,16 @@ def test_prose_and_work_in_progress_are_no_mistakes(tmp_path: Path, body: str) -
     assert found(parsed(tmp_path, HEAD + body)) == ""
 
 
-def test_twins_are_found_in_two_files_of_one_feature_and_keywords_in_any_language(tmp_path: Path) -> None:
-    first = parsed(tmp_path, HEAD + ONE)
-    assert "has the same name" in found(first, parsed(tmp_path, HEAD + ONE, name="copy"))
-    assert found(first, parsed(tmp_path, f"Feature: Other\n{ONE}", name="other")) == ""
+@pytest.mark.parametrize("body", [ONE + ONE, ROWS + ROWS, ROWS.replace("2", "1"), 2 * ONE.replace(" It sells", "")])
+def test_scenarios_with_the_same_name_get_separate_results(tmp_path: Path, body: str) -> None:
+    features = [parsed(tmp_path, HEAD + body), parsed(tmp_path, HEAD + body, name="copy")]
+    assert found(*features) == ""
+    separate_duplicates(features)
+    ids = [history_id_of(scenario) for feature in features for scenario in feature.walk_scenarios()]
+    assert len(set(ids)) == len(ids) >= 4
+
+
+def test_misspelt_keywords_are_found_in_any_language(tmp_path: Path) -> None:
     german = "# language: de\nFunktionalität: Laden\n  Szenario: a\n    Angenomen b\n    Dann c\n"
     assert 'Begin with "Angenommen"' in found(parsed(tmp_path, german))
 

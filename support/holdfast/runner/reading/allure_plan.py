@@ -13,6 +13,7 @@ from allure_behave.utils import get_fullname
 from allure_commons.types import LabelType
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.paths import path_in_workspace
 from holdfast.report.labels import labels_of
 from holdfast.runner import workspace
 
@@ -21,17 +22,19 @@ _REMEDY = f'Write it as {{"version": "1.0", "tests": [{{"id": "7"}}, {{"selector
 
 
 @dataclass(frozen=True, slots=True)
-class Plan:
-    """The ids and selectors of the tests in a plan."""
+class Entry:
+    """One test in a plan. It has an id, a selector or both."""
 
-    ids: frozenset[str]
-    selectors: frozenset[str]
+    id: str | None
+    selector: str | None
 
-    def includes(self, scenario: Any) -> bool:
-        """Match by `@allure.id`, by allure-behave's "Feature: Scenario", or by the `file:line` of our results."""
-        ids = {label.value for label in labels_of(scenario) if label.name == LabelType.ID}
-        names = {get_fullname(scenario), str(scenario.location), workspace.shown(scenario.location)}
-        return bool(ids & self.ids or names & self.selectors)
+
+def _entries_for(scenario: Any, plan: list[Entry]) -> set[Entry]:
+    """Match by `@allure.id`, by allure-behave's "Feature: Scenario", or by the `file:line` of our results."""
+    ids = {label.value for label in labels_of(scenario) if label.name == LabelType.ID}
+    location = f"{path_in_workspace(scenario.filename)}:{scenario.line}"
+    names = {get_fullname(scenario), location, str(scenario.location), workspace.shown(scenario.location)}
+    return {entry for entry in plan if entry.id in ids or entry.selector in names}
 
 
 def plan_file() -> Path | None:
@@ -40,23 +43,22 @@ def plan_file() -> Path | None:
     return Path(path).absolute() if path else None
 
 
-def read_plan(file: Path) -> Plan | None:
+def read_plan(file: Path) -> list[Entry]:
     """Read a test plan. A missing file or an empty list means no plan, as it does in allure-behave."""
     try:
         document = json.loads(file.read_bytes())
     except FileNotFoundError:
-        return None
+        return []
     except (OSError, ValueError) as error:
         raise Refusal(f"The test plan {file} cannot be read: {error}.", _REMEDY, ExitCode.USAGE) from error
     tests = document.get("tests") if isinstance(document, dict) else None
     if not isinstance(tests, list) or not all(isinstance(test, dict) for test in tests):
         raise Refusal(f'The test plan {file} has no list of objects under "tests".', _REMEDY, ExitCode.USAGE)
-    if not tests:
-        return None
-    return Plan(
-        ids=frozenset(str(test["id"]) for test in tests if "id" in test),
-        selectors=frozenset(str(test["selector"]) for test in tests if "selector" in test),
-    )
+    return [Entry(_text(test.get("id")), _text(test.get("selector"))) for test in tests]
+
+
+def _text(value: object) -> str | None:
+    return None if value is None else str(value)
 
 
 def deselect_unplanned(features: Iterable[Any], write: Callable[[str], object]) -> None:
@@ -65,14 +67,19 @@ def deselect_unplanned(features: Iterable[Any], write: Callable[[str], object]) 
     if file is None:
         return
     plan = read_plan(file)
-    if plan is None:
+    if not plan:
         write(f"The test plan {file} is missing or lists no tests, so it does not limit this run.\n")
         return
     write(f"Running only the scenarios in the test plan {file}.\n")
+    matched: set[Entry] = set()
     for feature in features:
-        scenarios = feature.walk_scenarios()
-        unplanned = [scenario for scenario in scenarios if not plan.includes(scenario)]
-        for scenario in unplanned:
-            scenario.mark_skipped()
-        if len(unplanned) == len(scenarios):
+        for scenario in feature.walk_scenarios():
+            entries = _entries_for(scenario, plan)
+            matched |= entries
+            if not entries:
+                scenario.mark_skipped()
+        if all(scenario.should_skip for scenario in feature.walk_scenarios()):
             feature.mark_skipped()  # so that its hooks do not run either
+    for entry in plan:
+        if entry not in matched:
+            write(f'Warning: no scenario matches "{entry.selector or entry.id}" in the test plan.\n')

@@ -12,7 +12,6 @@ from behave.model import Step
 from behave.step_registry import StepRegistry
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.report.labels import bare_name_of, system_of
 from holdfast.runner.reading.spelling import amounts, respelt
 
 _SHOWN = 10  # mistakes in one refusal
@@ -36,7 +35,6 @@ def of_form(features: Sequence[Any]) -> Iterator[str]:
         yield from _misspelt_keywords(feature)
         for scenario in _written(feature):
             yield from _hollow(scenario)
-    yield from _twins(features)
 
 
 def steps_in_descriptions(features: Iterable[Any], known: StepRegistry) -> Iterator[str]:
@@ -115,25 +113,9 @@ def _is_step(text: str, known: StepRegistry) -> bool:
 
 
 def _hollow(scenario: Any) -> Iterator[str]:
-    if not scenario.name:
-        yield f"{scenario.location}: this scenario has no name. Write one behind the colon."
     if "wip" in scenario.effective_tags:  # it is never run
         return
     if not scenario.steps:
         yield f"{scenario.location}: this scenario has no steps. Write some, or write @wip above it."
     if hasattr(scenario, "examples") and not scenario.scenarios:
         yield f"{scenario.location}: this outline has no rows. Write Examples below it, or @wip above it."
-
-
-def _twins(features: Iterable[Any]) -> Iterator[str]:
-    """Results are known by system, feature and name: of two that share them, the later would hide the earlier."""
-    places: dict[tuple[object, ...], str] = {}
-    for feature in features:
-        for one in feature.walk_scenarios(with_outlines=True):
-            row = tuple(one._row.items()) if one._row else ()
-            name, here = " ".join(bare_name_of(one).split()), str(one.location)
-            before = places.setdefault((system_of(str(feature.filename)), feature.name, name, row), here)
-            if before != here and row:
-                yield f"{here}: this row is the same as {before}. Remove one of them."
-            elif before != here and one.name:
-                yield f'{here}: the scenario "{name}" has the same name as {before}. Give each a name of its own.'

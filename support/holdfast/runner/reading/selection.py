@@ -45,8 +45,7 @@ def settings_of(arguments: Sequence[str]) -> Any:
             choose_as_reported(config, ())
             return config
     except TagExpressionError as error:
-        sentence = f"--tags cannot be read: {str(error).splitlines()[0]}."
-        raise Refusal(sentence, 'Write "@a and @b", "@a or not @b".', ExitCode.USAGE) from error
+        raise tag_syntax.unreadable(error) from error
     except re.error as error:
         sentence = f'"{error.pattern!s}" is no regular expression: {error.msg}.'
         raise Refusal(sentence, "Write a backslash before a bracket that stands for itself.", ExitCode.USAGE) from error
@@ -66,7 +65,10 @@ def refuse_mistakes_of(config: Any, *, shipped: bool = True) -> None:
     """The same for settings whose paths are resolved."""
     expressions = tag_syntax.as_written(config)
     words_of_selection(expressions)  # rejects a mix of syntaxes, which would be misread below
-    features = _features_at(spelt_out(config))
+    try:
+        features = _features_at(spelt_out(config))
+    except TagExpressionError as error:
+        raise tag_syntax.unreadable(error) from error
     refuse_unknown_tags(expressions, named=features, shipped=shipped, harmless=_is_harmless(features, config))
 
 

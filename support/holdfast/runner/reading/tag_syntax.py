@@ -7,6 +7,8 @@ from typing import Any
 
 from behave.tag_expression.v1 import TagExpression as OldTagExpression
 
+from holdfast.base.errors import ExitCode, Refusal
+
 _OPERATORS = frozenset({"and", "or", "not", "(", ")"})
 
 
@@ -29,7 +31,8 @@ def is_old_syntax(word: str) -> bool:
 def translated(expression: str) -> str:
     """Return an old-style expression in the current syntax, and any other expression unchanged."""
     words = re.findall(r"[()]|[^\s()]+", re.sub(r"\s*,\s*", ",", expression))
-    if _OPERATORS.intersection(words) or not any(map(is_old_syntax, words)):
+    is_list_of_tags = len(words) > 1 and all(word.startswith("@") for word in words)  # the old way to write "and"
+    if _OPERATORS.intersection(words) or not (is_list_of_tags or any(map(is_old_syntax, words))):
         return expression
     groups = []
     for word in words:
@@ -39,3 +42,9 @@ def translated(expression: str) -> str:
             alternatives.append(f"not @{name[1:]}" if name.startswith("-") else f"@{name}")
         groups.append(f"({' or '.join(alternatives)})")
     return " and ".join(groups)
+
+
+def unreadable(error: Exception) -> Refusal:
+    """Return the Refusal for a tag expression that behave's parser has rejected."""
+    problem = f"--tags cannot be read: {str(error).splitlines()[0]}."
+    return Refusal(problem, 'Write "@a and @b", "@a or not @b".', ExitCode.USAGE)
