@@ -1,4 +1,4 @@
-"""Finds the current token or certificate of a context, which the `kubernetes` package then presents.
+"""Finds the current token or certificate of a context, for the `kubernetes` package to load.
 
 The package cannot be left to find them. It reads a token file once. It runs an exec plugin without a timeout, before
 every call in a token's last five minutes, and goes on anonymously if that fails. To renew an OIDC token, it asks the

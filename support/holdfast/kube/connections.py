@@ -1,9 +1,14 @@
-"""The `kubernetes` package's client for one context: its credentials, TLS and proxy, with the corrections it needs."""
+"""Connections to the API server of one context, with its credentials, TLS settings and proxy.
+
+The `kubernetes` package loads the context, and urllib3 makes the connections. The package's own ApiClient is not used,
+because its methods, its timeouts and its support for proxies differ between the versions that a team may have pinned.
+"""
 
 from __future__ import annotations
 
 import base64
 import contextlib
+import ipaddress
 import os
 import re
 import socket
@@ -11,12 +16,16 @@ import ssl
 import tempfile
 import threading
 import warnings
+from dataclasses import dataclass, field, replace
+from pathlib import Path
 from typing import Any
-from urllib.parse import unquote
+from urllib.parse import unquote, urlsplit
+from urllib.request import getproxies
 
 import urllib3
 from kubernetes import config as kubernetes_config
-from kubernetes.client import ApiClient, Configuration
+from kubernetes.client import Configuration
+from urllib3.contrib.socks import SOCKSProxyManager
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube.authentication import Credential
@@ -24,10 +33,18 @@ from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import Access
 
 _THIS_MACHINE = "localhost,127.0.0.0/8,::1"
-_CONNECTIONS = 64  # kept open at most; the default follows the CPU count, and urllib3 warns of each one beyond it
+_CONNECTIONS = 64  # kept open at most; urllib3 warns of each one beyond it
 _LOADERS: Any = kubernetes_config  # the package has no types here
-_LOADING = threading.Lock()  # all loaders of the package share their temporary files
+_CERTIFICATE_KEYS = ("certificate-authority", "client-certificate", "client-key")
 _UNUSABLE = (_LOADERS.ConfigException, urllib3.exceptions.HTTPError, TypeError, KeyError, OSError, ValueError)
+
+
+@dataclass(frozen=True, slots=True)
+class ApiClient:
+    """The connection pools for an API server, and the headers that every request carries, such as the token."""
+
+    pools: urllib3.PoolManager
+    headers: dict[str, str] = field(repr=False)
 
 
 class ApiClients:
@@ -46,7 +63,7 @@ class ApiClients:
             if credential != self._credential:
                 client = _client_for(self._access, credential)
                 if credential.certificate == self._credential.certificate:  # a new token needs no new handshakes
-                    client.rest_client = self._client.rest_client
+                    client = replace(client, pools=self._client.pools)
                 self._client, self._credential = client, credential
             if (versions := _file_versions(self._access)) != self._versions:
                 with contextlib.suppress(Refusal):  # the certificate is written, and its key not yet
@@ -56,9 +73,10 @@ class ApiClients:
 
 def open_socket(client: ApiClient, url: str, within: float) -> socket.socket:
     """A raw socket with the client's proxy and TLS settings, for WebSockets."""
-    pool = client.rest_client.pool_manager.connection_from_url(url)
-    connection: Any = pool._new_conn()  # a private API: this connection must not return to the pool
-    connection.timeout = within
+    pool = client.pools.connection_from_url(url)
+    first_hop = pool.proxy or pool
+    # Made beside the pool, to which a WebSocket's connection must never return.
+    connection: Any = pool.ConnectionCls(host=str(first_hop.host), port=first_hop.port, timeout=within, **pool.conn_kw)
     if pool.proxy:
         target = urllib3.util.parse_url(url)
         port = target.port or urllib3.connection.port_by_scheme[str(target.scheme)]
@@ -69,29 +87,50 @@ def open_socket(client: ApiClient, url: str, within: float) -> socket.socket:
 
 
 def _client_for(access: Access, credential: Credential) -> ApiClient:
-    configuration: Any = Configuration(retries=False)  # urllib3 would try three times and multiply every time limit
-    configuration.connection_pool_maxsize = _CONNECTIONS
+    configuration: Any = Configuration()
     try:
-        # The package writes private keys to files, which a killed run or a forked worker would leave behind.
-        with _LOADING, tempfile.TemporaryDirectory() as folder:
-            _LOADERS.load_kube_config_from_dict(_only(access, credential), None, configuration, False, folder)
-            _prepare_proxy(configuration, own=bool(access.cluster.get("proxy-url")))
-            tls = _tls_context(configuration)
+        with tempfile.TemporaryDirectory() as folder:
+            kubeconfig = _only(access, credential, Path(folder))
+            _LOADERS.load_kube_config_from_dict(kubeconfig, client_configuration=configuration, persist_config=False)
+            proxy_url = _proxy_url(access)
+            tls = _tls_context(configuration, proxy_url)
             if configuration.cert_file:  # an empty password: OpenSSL would ask for one at the terminal
                 tls.load_cert_chain(configuration.cert_file, configuration.key_file, password="")
-        configuration.ssl_ca_cert = configuration.cert_file = configuration.key_file = None
-        configuration.refresh_api_key_hook = None  # it would undo these settings at every call
-        client = ApiClient(configuration)
+            pools = _pool_manager(configuration, tls, proxy_url)
     except _UNUSABLE as error:
         reason = re.sub(r"//\S*@", "//", str(error).splitlines()[0]) if str(error) else type(error).__name__
         sentence = f'The context "{access.context}" is described in a way that cannot be used ({reason}).'
         raise Refusal(sentence, "Correct it in the kubeconfig or choose another one.", ExitCode.NO_PLATFORM) from error
-    client.user_agent = "holdfast"  # for the cluster's audit log
-    client.rest_client.pool_manager.connection_pool_kw["ssl_context"] = tls  # the package has no setting for it
-    return client
+    headers = {"User-Agent": "holdfast"}  # for the cluster's audit log
+    # Older versions of the package store the header under the second name.
+    if authorization := configuration.api_key.get("BearerToken") or configuration.api_key.get("authorization"):
+        headers["Authorization"] = authorization
+    return ApiClient(pools, headers)
 
 
-def _tls_context(configuration: Any) -> ssl.SSLContext:
+def _pool_manager(configuration: Any, tls: ssl.SSLContext, proxy_url: str | None) -> urllib3.PoolManager:
+    """Create the pools. As with kubectl, a proxy resolves the server's name, and its URL may hold a login."""
+    options: dict[str, Any] = {
+        "retries": False,  # urllib3 would try three times and multiply every time limit
+        "maxsize": _CONNECTIONS,
+        "ssl_context": tls,
+        "cert_reqs": tls.verify_mode,
+    }
+    if configuration.tls_server_name:
+        options["server_hostname"] = configuration.tls_server_name
+    if not proxy_url:
+        return urllib3.PoolManager(**options)
+    proxy = urllib3.util.parse_url(proxy_url)
+    if str(proxy.scheme).startswith("socks"):
+        return SOCKSProxyManager(proxy_url.replace("socks5://", "socks5h://"), **options)
+    if proxy.scheme == "https":
+        options["proxy_ssl_context"] = _tls_context(configuration, proxy_url)
+    if proxy.auth:
+        options["proxy_headers"] = urllib3.make_headers(proxy_basic_auth=unquote(proxy.auth))
+    return urllib3.ProxyManager(proxy_url, **options)
+
+
+def _tls_context(configuration: Any, proxy_url: str | None) -> ssl.SSLContext:
     """Trusts what kubectl trusts."""
     tls = urllib3.util.create_urllib3_context(
         cert_reqs=ssl.CERT_REQUIRED if configuration.verify_ssl else ssl.CERT_NONE
@@ -101,7 +140,7 @@ def _tls_context(configuration: Any) -> ssl.SSLContext:
         warnings.filterwarnings("ignore", category=urllib3.exceptions.InsecureRequestWarning)
     elif configuration.ssl_ca_cert:
         tls.load_verify_locations(configuration.ssl_ca_cert)
-    elif configuration.host.startswith("https") or (configuration.proxy or "").startswith("https"):
+    elif configuration.host.startswith("https") or (proxy_url or "").startswith("https"):
         tls.load_default_certs()
     return tls
 
@@ -110,13 +149,13 @@ def _file_versions(access: Access) -> list[int]:
     """When each of the context's certificate files was written: they are rotated without notice."""
     versions = []
     settings = access.cluster | access.user
-    for file in filter(None, map(settings.get, ("certificate-authority", "client-certificate", "client-key"))):
+    for file in filter(None, map(settings.get, _CERTIFICATE_KEYS)):
         with contextlib.suppress(OSError):
             versions.append(os.stat(file).st_mtime_ns)
     return versions
 
 
-def _only(access: Access, credential: Credential) -> Json:
+def _only(access: Access, credential: Credential, folder: Path) -> Json:
     """A kubeconfig with this one context, in which the credential stands for plugin, auth provider or token file."""
     name = access.context
     user = {key: value for key, value in access.user.items() if key.startswith("client-")}
@@ -130,22 +169,51 @@ def _only(access: Access, credential: Credential) -> Json:
     return {
         "current-context": name,
         "contexts": [{"name": name, "context": {"cluster": name, "user": name}}],
-        "clusters": [{"name": name, "cluster": access.cluster}],
-        "users": [{"name": name, "user": user}],
+        "clusters": [{"name": name, "cluster": _with_certificate_files(access.cluster, folder)}],
+        "users": [{"name": name, "user": _with_certificate_files(user, folder)}],
     }
 
 
-def _prepare_proxy(configuration: Any, *, own: bool) -> None:
-    """Uses a proxy as kubectl does.
+def _with_certificate_files(settings: Json, folder: Path) -> Json:
+    """Write the inline certificates and keys of a cluster or user into `folder`; return settings that name the files.
 
-    The environment's exceptions (NO_PROXY) do not hold for a cluster's own proxy, and only that is asked for a server
-    on this host. The proxy looks up the server's name, and the account for the proxy may stand in its URL.
+    The package would write them itself, but keep the files until Python exits, so a killed run would leave a private
+    key behind. Its files cannot be deleted earlier: a team's own calls of the package reuse them.
     """
-    configuration.no_proxy = "" if own else f"{configuration.no_proxy or ''},{_THIS_MACHINE}"
-    if not configuration.proxy:
-        return
-    configuration.proxy = configuration.proxy.replace("socks5://", "socks5h://")
-    if configuration.proxy.startswith("https"):
-        configuration.proxy_ssl_context = _tls_context(configuration)
-    if account := urllib3.util.parse_url(configuration.proxy).auth:
-        configuration.proxy_headers = urllib3.make_headers(proxy_basic_auth=unquote(account))
+    settings = dict(settings)
+    for key in _CERTIFICATE_KEYS:
+        if data := settings.pop(f"{key}-data", None):
+            file = folder / key
+            file.touch(mode=0o600)
+            file.write_bytes(base64.b64decode(data))
+            settings[key] = str(file)
+    return settings
+
+
+def _proxy_url(access: Access) -> str | None:
+    """Choose the proxy as kubectl does.
+
+    The cluster's `proxy-url` always applies. A proxy from the environment does not apply to a server that is on this
+    host or listed in NO_PROXY.
+    """
+    if own_proxy := access.cluster.get("proxy-url"):
+        return str(own_proxy)
+    server = access.cluster["server"]
+    proxies = getproxies()
+    for entry in f"{proxies.get('no', '')},{_THIS_MACHINE}".split(","):
+        if _matches_no_proxy(server, entry.strip().lower()):
+            return None
+    return proxies.get(urlsplit(server).scheme) or proxies.get("all")
+
+
+def _matches_no_proxy(server: str, entry: str) -> bool:
+    """Check a server's URL against one entry of NO_PROXY: `*`, an IP network, or a domain with an optional port."""
+    if not entry:
+        return False
+    if entry == "*":
+        return True
+    url = urlsplit(server.lower())
+    with contextlib.suppress(ValueError):  # either of them is a name
+        return ipaddress.ip_address(url.hostname or "") in ipaddress.ip_network(entry, strict=False)
+    suffix = f".{entry.lstrip('.')}"
+    return f".{url.hostname}".endswith(suffix) or f".{url.netloc}".endswith(suffix)

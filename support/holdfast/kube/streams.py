@@ -1,7 +1,7 @@
-"""The channels of an exec or a port-forward, on a socket of the `kubernetes` package's client, under a deadline.
+"""The channels of an exec or a port-forward, on a socket to the API server, under a deadline.
 
-The package's own WSClient connects without a timeout, without SOCKS and with strict TLS. It reads on for as long as a
-command writes, and polls the socket, which overlooks frames that wait in the tunnel of an HTTPS proxy.
+The `kubernetes` package's WSClient connects without a timeout, without SOCKS and with strict TLS. It reads on for as
+long as a command writes, and polls the socket, which overlooks frames that wait in the tunnel of an HTTPS proxy.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ import selectors
 import socket
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from http import HTTPStatus
 from itertools import chain
 from typing import Any, cast
 
@@ -33,6 +34,10 @@ class Stream:
         address = f"ws{url.removeprefix('http')}"  # http becomes ws, https becomes wss
         # A redirect would take the credential to another host, without the context's TLS and proxy settings.
         self._socket.connect(address, socket=opened, header=dict(headers), subprotocols=[*protocols], redirect_limit=0)
+        status = self._socket.getstatus()
+        if status != HTTPStatus.SWITCHING_PROTOCOLS:  # older versions of websocket-client treat a redirect as success
+            self.close()
+            raise ConnectionError(f"the server answered with a redirect ({status})")
 
     def send(self, data: bytes, deadline: Deadline, *, last: bool = False, until: int | None = None) -> None:
         """Writes to stdin or to the forwarded port, and receives while the other side takes nothing.

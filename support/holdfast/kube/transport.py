@@ -1,6 +1,6 @@
-"""Calls to the API server through the `kubernetes` package, under one deadline each, raising holdfast's exceptions.
+"""Calls to the API server, under one deadline each, raising holdfast's exceptions.
 
-The package's own retries are off: they know no deadline, and would repeat a 429 that a pod has answered.
+urllib3's own retries are off: they know no deadline, and would repeat a 429 that a pod has answered.
 """
 
 from __future__ import annotations
@@ -12,17 +12,17 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
 from typing import Any, TypeVar
+from urllib.parse import quote
 
 import urllib3
 import websocket
-from kubernetes.client import ApiClient, ApiException
 
 from holdfast.base.errors import Refusal
 from holdfast.base.stops import BEFORE_REPEAT
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, api_call
 from holdfast.kube.authentication import Credential, SignIn
 from holdfast.kube.causes import chain_of
-from holdfast.kube.connections import ApiClients, open_socket
+from holdfast.kube.connections import ApiClient, ApiClients, open_socket
 from holdfast.kube.errors import ApiError, CutShort, Unreachable, error_for
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import Access
@@ -33,7 +33,7 @@ Query = Sequence[tuple[str, Any]]
 
 _LEAST_S = 0.01  # seconds for the rest of a call whose time is over: 0 would mean "no limit", not "too late"
 _LEAST_PAUSE_S = 1.0  # after a 429 that names no time; the API server itself names no less
-_BROKEN = (ApiException, urllib3.exceptions.HTTPError, OSError, websocket.WebSocketException)
+_BROKEN = (urllib3.exceptions.HTTPError, OSError, websocket.WebSocketException)
 _CLOSED = (ConnectionResetError, ConnectionAbortedError, BrokenPipeError, ssl.SSLEOFError)
 
 
@@ -127,7 +127,7 @@ class ApiTransport:
                     SYSTEM_CLOCK.sleep(pause)
                 elif closed and reads and left:
                     reads = False
-                    client.rest_client.close()  # the other idle connections lead to the same server that has gone
+                    client.pools.clear()  # the other idle connections lead to the same server that has gone
                 else:
                     raise
             BEFORE_REPEAT.get()()
@@ -143,21 +143,29 @@ class ApiTransport:
         deadline: Deadline,
     ) -> tuple[urllib3.BaseHTTPResponse, bytes]:
         url, signed = self._signed(client, path, query, {"Accept": "application/json", **headers})
+        # JSON is also valid YAML, which server-side apply expects.
+        payload = None if body is None or method in ("GET", "HEAD") else json.dumps(body)
+        timeout = urllib3.Timeout(total=_left(deadline))
         try:
-            answer = client.call_api(method, url, signed, body, _request_timeout=_left(deadline)).response
+            answer = client.pools.request(
+                method, url, body=payload, headers=signed, timeout=timeout, preload_content=False, redirect=False
+            )
         except _BROKEN as error:
-            why = error.__context__ if isinstance(error, ApiException) else error  # the package wraps those of TLS
-            raise Unreachable(0, "the API server did not answer", f"{method} {url}: {why}") from error
+            raise Unreachable(0, "the API server did not answer", f"{method} {url}: {error}") from error
         if "Date" in answer.headers:
             self._date = parsedate_to_datetime(answer.headers["Date"]), time.monotonic()
         return answer, _all_of(answer, deadline)
 
     def _signed(self, client: ApiClient, path: str, query: Query, headers: Json) -> tuple[str, dict[str, str]]:
         """The URL, and the headers with the credential."""
-        request = client.param_serialize(
-            "", path, None, query, headers, auth_settings=["BearerToken"], _host=self.server
-        )
-        return request[1], request[2]
+        parameters = []
+        for name, value in query:
+            text = str(value).lower() if isinstance(value, bool) else str(value)
+            parameters.append(f"{name}={quote(text)}")
+        url = self.server + path
+        if parameters:
+            url += "?" + "&".join(parameters)
+        return url, headers | client.headers
 
     def _credential(self, refused: Credential | None = None) -> Credential:
         try:

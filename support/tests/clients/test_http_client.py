@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from pathlib import Path
 
 import httpx
@@ -34,7 +35,7 @@ def test_a_form_is_sent_as_a_browser_does_it() -> None:
 
 def test_a_body_is_sent_as_json_and_silence_is_an_answer() -> None:
     def answer(request: httpx.Request) -> httpx.Response:
-        assert request.content == b'{"a":1}'
+        assert json.loads(request.content) == {"a": 1}
         raise httpx.ReadTimeout("time is over")
 
     told = way(httpx.MockTransport(answer)).send("PUT", "/x", {"a": 1})

@@ -21,10 +21,14 @@ from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from kubernetes.client import Configuration
+from kubernetes.config import load_kube_config
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube import Cluster, Unreachable
 from holdfast.kube.causes import START_ONE
+from holdfast.kube.connections import _proxy_url
+from holdfast.kube.kubeconfig import Access
 from support.tests.fakes.small_api import SUCCESS, SmallApi, make_certificate, small_api
 
 GOOD = {"token": "good"}
@@ -100,27 +104,63 @@ def pump(source: socket.socket, target: socket.socket) -> None:
 
 
 @contextmanager
-def proxy() -> Iterator[str]:
+def proxy(certificate: Path | None = None) -> Iterator[str]:
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Proxy) as server:
+        if certificate:
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(certificate)
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         server.daemon_threads = True
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        yield f"127.0.0.1:{server.server_address[1]}"
+        yield f"localhost:{server.server_address[1]}"
         server.shutdown()
 
 
-@pytest.mark.parametrize("scheme", ["http://ann:x@", "socks5://"])
+@pytest.mark.parametrize("scheme", ["http://ann:x@", "https://ann:x@", "socks5://"])
 def test_a_proxy_leads_to_everything(
     api: SmallApi, certificate: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, scheme: str
 ) -> None:
     monkeypatch.setenv("NO_PROXY", "far.example")  # said of other proxies than the cluster's own
     api.command = [(1, b"through"), SUCCESS]
-    with proxy() as address:
+    with proxy(certificate if scheme.startswith("https") else None) as address:
         api.url = f"https://far.example:{api.port}"
         trust = {"certificate-authority": str(certificate), "tls-server-name": "localhost"}
         cluster = Cluster.connect(
             api.write_kubeconfig(tmp_path, GOOD, **trust, **{"proxy-url": scheme + address}), None
         )
         assert cluster.exec("shop", "pod", ["tell"]).stdout == "through"
+
+
+@pytest.mark.parametrize(
+    ("server", "no_proxy", "uses_proxy"),
+    [
+        ("api.far.example", "", True),
+        ("api.far.example", "*", False),
+        ("api.far.example", "other.example, FAR.example", False),
+        ("api.far.example", ".far.example", False),
+        ("api.far.example", "ar.example", True),
+        ("api.far.example", "far.example:6443", False),
+        ("api.far.example", "far.example:443", True),
+        ("192.0.2.7", "192.0.2.0/24", False),
+        ("192.0.2.7", "192.0.2.7:6443", False),
+        ("192.0.2.7", "192.0.2.128/25", True),
+        ("[::1]", "", False),
+    ],
+)
+def test_no_proxy_exempts_a_server_from_the_environments_proxy(monkeypatch, server, no_proxy, uses_proxy):
+    monkeypatch.setenv("https_proxy", "http://proxy.example")
+    monkeypatch.setenv("no_proxy", no_proxy)
+    chosen = _proxy_url(Access("shop", {"server": f"https://{server}:6443"}, {}))
+    assert chosen == ("http://proxy.example" if uses_proxy else None)
+
+
+def test_a_team_can_load_the_same_kubeconfig_with_the_kubernetes_package(api, certificate, tmp_path):
+    trust = {"certificate-authority-data": base64.b64encode(certificate.read_bytes()).decode()}
+    kubeconfig = api.write_kubeconfig(tmp_path, GOOD, **trust, **NAMED)
+    Cluster.connect(kubeconfig, None)
+    configuration = Configuration()
+    load_kube_config(str(kubeconfig), client_configuration=configuration)
+    assert Path(configuration.ssl_ca_cert).read_bytes() == certificate.read_bytes()
 
 
 def test_this_machine_needs_no_proxy(api: SmallApi, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -27,12 +27,17 @@ def probe(port: int) -> ProbeProcess:
     return made
 
 
+async def exit_code(probe):
+    while probe._process.get_returncode() is None:
+        await asyncio.sleep(0.01)
+    return probe._process.get_returncode()
+
+
 async def ended(made: ProbeProcess) -> None:
     made.close()
     assert made._process is not None
-    assert made._process.stdin is not None
-    assert made._process.stdin.is_closing(), "at once: the loop may end next"
-    assert await made._process.wait() == -signal.SIGKILL
+    assert made._process.get_pipe_transport(0).is_closing(), "at once: the loop may end next"
+    assert await exit_code(made) == -signal.SIGKILL
 
 
 def in_time(work: Coroutine[Any, Any, None]) -> None:
@@ -65,10 +70,10 @@ def test_a_lost_process_leaves_its_attempts_unknown_and_sends_nothing_more() -> 
             hanging = asyncio.create_task(made.attempt(0))
             await asyncio.sleep(0)  # until it has been told
             assert made._process is not None
-            os.kill(made._process.pid, signal.SIGKILL)
+            os.kill(made._process.get_pid(), signal.SIGKILL)
             assert (await hanging).outcome == "info"
             assert (await made.attempt(1)).outcome == "fail"
-            await made._process.wait()  # or `close` may reap it before asyncio does, which then reports 255
+            await exit_code(made)  # or `close` may reap it before asyncio does, which then reports 255
             await ended(made)
 
     in_time(work())

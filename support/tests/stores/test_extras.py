@@ -64,7 +64,7 @@ def test_the_suites_pod_gets_the_clients_too():
 
 def test_a_missing_client_is_told_with_its_extra(without_pika):
     bundle.demand_clients([profile_with("mysql")])
-    with pytest.raises(Refusal, match=r"needs the package pika>=.* extra `rabbitmq`\. Install it there: "):
+    with pytest.raises(Refusal, match=r"needs the package pika<2,>=.* extra `rabbitmq`\. Install it there: "):
         bundle.demand_clients([profile_with("mysql", "rabbitmq")])
 
 

@@ -18,6 +18,21 @@ from .result import Result
 
 _STARTED_WITHIN_S = 20.0  # seconds for the process to be there; it takes a third of one on a free host
 _LONGEST_LINE = 1024 * 1024  # bytes; a result is some hundred
+_STDIN, _STDOUT = 0, 1
+
+
+class _ProcessOutput(asyncio.SubprocessProtocol):
+    """Makes the standard output of a subprocess readable line by line."""
+
+    def __init__(self) -> None:
+        self.lines = asyncio.StreamReader(limit=_LONGEST_LINE)
+
+    def pipe_data_received(self, _fd: int, data: bytes) -> None:
+        self.lines.feed_data(data)
+
+    def pipe_connection_lost(self, fd: int, _error: Exception | None) -> None:
+        if fd == _STDOUT:
+            self.lines.feed_eof()
 
 
 class ProbeProcess:
@@ -27,22 +42,19 @@ class ProbeProcess:
         self._spec = dict(spec)
         self._same = probe_from(spec)  # knows name, pace and what an attempt announces
         self.name, self.rate, self.within = self._same.name, self._same.rate, self._same.within
-        self._process: asyncio.subprocess.Process | None = None
+        self._process: asyncio.SubprocessTransport | None = None
         self._waiting: dict[int, asyncio.Future[Result]] = {}
         self._reading: asyncio.Task[None] | None = None
 
     async def prepare(self) -> None:
         """Starts the process. Raises OSError or TimeoutError."""
         words = [sys.executable, "-m", f"{__package__}.probe_process"]
-        pipe = asyncio.subprocess.PIPE
-        process = await asyncio.create_subprocess_exec(*words, stdin=pipe, stdout=pipe, limit=_LONGEST_LINE)
-        self._process = process
+        self._process, output = await asyncio.get_running_loop().subprocess_exec(_ProcessOutput, *words, stderr=None)
         self._tell(json.dumps(self._spec))
-        assert process.stdout is not None
         async with asyncio.timeout(_STARTED_WITHIN_S):
-            if await process.stdout.readline() != b"ready\n":
+            if await output.lines.readline() != b"ready\n":
                 raise OSError(f"the process of {self.name} did not start")
-        self._reading = asyncio.create_task(self._read(process.stdout))
+        self._reading = asyncio.create_task(self._read(output.lines))
 
     def intent(self, seq: int) -> Mapping[str, Any]:
         return self._same.intent(seq)
@@ -65,13 +77,13 @@ class ProbeProcess:
         if self._reading is not None:
             self._reading.cancel()
         if self._process is not None:
-            # `kill` would leave the pipes to the loop, which may end first; asyncio has no public way to close them.
-            self._process._transport.close()  # type: ignore[attr-defined]
+            self._process.close()  # kills the process and closes its pipes
 
     def _tell(self, line: str) -> None:
         assert self._process is not None
-        assert self._process.stdin is not None
-        self._process.stdin.write(line.encode() + b"\n")
+        stdin = self._process.get_pipe_transport(_STDIN)
+        assert isinstance(stdin, asyncio.WriteTransport)
+        stdin.write(line.encode() + b"\n")
 
     async def _read(self, lines: asyncio.StreamReader) -> None:
         async for line in lines:

@@ -12,7 +12,7 @@ KIND = Kind(
     MongoSection,
     MongoDB,
     companions={ArbiterSection: Workload},
-    requires=["pymongo>=4.13"],
+    requires=["pymongo>=4.13,<5"],
     runs=server_of,
     discover=databases,
 )

@@ -16,5 +16,5 @@ KIND = Kind(
     outside=OutsideMysql,
     runs=server_of,
     discover=databases,
-    requires=("pymysql>=1.2.4",),
+    requires=("pymysql>=1.1.1,<1.3",),
 )

@@ -7,13 +7,13 @@ import contextlib
 import hashlib
 import re
 import secrets
-import ssl
 from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pymysql
 from pymysql import _auth
+from pymysql.constants import CLIENT, CR
 from pymysql.cursors import DictCursor
 
 from holdfast.plugin.probe import tls_context
@@ -38,15 +38,29 @@ _NO_PLUGIN = 2059
 
 
 class Connection(pymysql.Connection):  # type: ignore[misc]
-    """Uses TLS where the server offers it, without loading the system's authorities for each connection."""
+    """Uses TLS where the server offers it. With `requires_tls`, rejects a server that does not.
 
-    def _create_ssl_ctx(self, given: object) -> ssl.SSLContext:
-        return given if isinstance(given, ssl.SSLContext) else tls_context({})
+    PyMySQL's options cannot express this. Given a TLS context, 1.1 signs in to a server without TLS in plain text.
+    Given none, 1.1 never uses TLS, and 1.2 loads the system's certificate authorities for each connection.
+    """
+
+    def __init__(self, *, requires_tls: bool, **options: Any) -> None:
+        self._requires_tls = requires_tls
+        super().__init__(**options)
+
+    def _request_authentication(self) -> None:
+        if not self.server_capabilities & CLIENT.SSL:
+            if self._requires_tls:
+                message = "SSL is required but the server doesn't support it"
+                raise pymysql.OperationalError(CR.CR_SSL_CONNECTION_ERROR, message)
+            self.ssl = False
+            self.client_flag &= ~CLIENT.SSL
+        super()._request_authentication()
 
 
 def connect(told: Told, within: float) -> Connection:
     """Opens no database: a member may lack it."""
-    tls = None if told["tls"] is None else tls_context(told["tls"])
+    tls = {"ssl": tls_context(told["tls"] or {}), "requires_tls": told["tls"] is not None}
     account = {"user": told["user"], "password": told["password"].encode(), "program_name": "holdfast"}
     limits = {"connect_timeout": within, "read_timeout": within, "write_timeout": within}
     session = {
@@ -55,7 +69,7 @@ def connect(told: Told, within: float) -> Connection:
         "cursorclass": DictCursor,
     }  # whatever the server's defaults
     try:
-        return Connection(host=told["host"], port=told["port"], ssl=tls, **account, **limits, **session)
+        return Connection(host=told["host"], port=told["port"], **tls, **account, **limits, **session)
     except RuntimeError as error:  # ed25519 and the like need native packages
         raise pymysql.OperationalError(_NO_PLUGIN, str(error)) from error
 

@@ -7,4 +7,4 @@ from holdfast.stores.rabbitmq.discovery import discover, runs
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 from holdfast.stores.rabbitmq.store import RabbitMq
 
-KIND = Kind("RabbitMQ", RabbitMqSection, RabbitMq, runs, discover, requires=["pika>=1.3.2"])
+KIND = Kind("RabbitMQ", RabbitMqSection, RabbitMq, runs, discover, requires=["pika>=1.3.2,<2"])

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-import re
 import secrets
 import socket
 from collections.abc import Awaitable, Callable, Mapping
@@ -13,6 +12,7 @@ from typing import Any
 
 import pika
 from pika.adapters.asyncio_connection import AsyncioConnection
+from pika.adapters.utils.connection_workflow import AMQPConnectionWorkflowFailed, AMQPConnectorPhaseErrorBase
 from pika.spec import Basic
 
 from holdfast.plugin.probe import tls_context, words_of
@@ -20,7 +20,6 @@ from holdfast.plugin.probe import tls_context, words_of
 Told = Mapping[str, Any]  # host, port, user, password, vhost, tls; and queue, durable, arguments, persistent
 _HEARTBEAT_S = 5  # pika gives a silent server up after 10 to 20 seconds then
 _PREFETCH = 400  # each is reported as delivered and as acknowledged, and a result holds 1000 entries
-_INNERMOST = re.compile(r"last exception - (?:AMQPConnector\w+: )?(.*?); first exception")  # of a failed connect
 _EVERY_S = 0.5  # between two looks for a consumer that is still there
 
 logging.getLogger("pika").setLevel(logging.CRITICAL)  # it logs every refused connection with a traceback
@@ -151,8 +150,7 @@ class Line:
         return future
 
     def _end(self, _: object, error: BaseException) -> None:
-        inner = _INNERMOST.search(text := repr(error))
-        self.close(inner[1] if inner else text)
+        self.close(repr(_root_cause(error)))
 
     def _on_alarm(self, _: object, frame: Any) -> None:
         self.blocked = getattr(frame.method, "reason", "")
@@ -163,6 +161,17 @@ class Line:
             text, done = self._unconfirmed.pop(tag)
             done("return" if text in self._returned else verdict)
             self._returned.discard(text)
+
+
+def _root_cause(error: BaseException) -> BaseException:
+    """Unwrap the error of a failed connection attempt, such as ConnectionRefusedError. Return others unchanged."""
+    if error.args and isinstance(error.args[0], AMQPConnectionWorkflowFailed):
+        error = error.args[0]
+    if isinstance(error, AMQPConnectionWorkflowFailed):
+        error = error.exceptions[-1]
+    if isinstance(error, AMQPConnectorPhaseErrorBase):
+        error = error.exception
+    return error
 
 
 async def _drain(line: Line) -> dict[str, Any]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import inspect
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar
@@ -11,11 +12,21 @@ from typing import Any, ClassVar
 from redis import InvalidResponse, RedisError, ResponseError
 from redis._parsers import _AsyncRESP2Parser
 from redis.asyncio import Connection
+from redis.asyncio.connection import AbstractConnection
+from redis.asyncio.retry import Retry
+from redis.backoff import NoBackoff
 
 from holdfast.observer.agent.failure import words_of
 from holdfast.observer.agent.tls import Tls, calling
 
 _NO_PASSWORD = ("without any password configured", "no password is set")
+
+# Without this option, the versions that have it read their own version number from disk for every connection.
+_DRIVER_OPTIONS: dict[str, Any] = {}
+if "driver_info" in inspect.signature(AbstractConnection.__init__).parameters:
+    from redis.driver_info import DriverInfo
+
+    _DRIVER_OPTIONS["driver_info"] = DriverInfo()
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,6 +58,11 @@ class _VerbatimErrors(_AsyncRESP2Parser):
     EXCEPTION_CLASSES: ClassVar[dict[str, Any]] = {}  # type: ignore[misc]
 
 
+def _skip_handshake(connection: AbstractConnection) -> None:
+    """Prepare a new connection without sending anything. redis-py's own handshake differs from version to version."""
+    connection._parser.on_connect(connection)
+
+
 class _SingleConnection(Connection):
     """Sends only what it is asked to, once: no HELLO, CLIENT SETINFO, retry or reconnect. Replies are not converted."""
 
@@ -55,12 +71,14 @@ class _SingleConnection(Connection):
             host=host,
             port=port,
             protocol=2,
-            driver_info=None,
+            retry=Retry(NoBackoff(), 0),
+            redis_connect_func=_skip_handshake,
             parser_class=_VerbatimErrors,
             socket_timeout=None,
             socket_connect_timeout=None,
             decode_responses=True,
             encoding_errors="replace",
+            **_DRIVER_OPTIONS,
         )
         self._tls = tls
 
