@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.paths import examples_dir, project_dir
+from holdfast.base.paths import examples_dir
 from holdfast.kube import ApiError, Cluster, Conflict, Forbidden, NotFound
 from holdfast.kube.clock import refined
 from holdfast.kube.errors import error_for
@@ -162,13 +162,13 @@ _JUDGING = [
     "holdfast/verdicts",
     "holdfast/checks",
     "holdfast/faults",
-    *(str(one.relative_to(project_dir() / "support")) for one in sorted(examples_dir().glob("*/binding"))),
+    *(str(one.relative_to(examples_dir().parent)) for one in sorted(examples_dir().glob("*/binding"))),
 ]
 
 
 @pytest.mark.parametrize("folder", [*_JUDGING, "holdfast/report/diagnostics.py"])
 def test_nothing_that_a_cluster_has_written_is_dated_by_the_suites_clock(folder: str) -> None:
-    place = project_dir() / "support" / folder
+    place = examples_dir().parent / folder
     files = [place] if place.is_file() else list(place.rglob("*.py"))
     asking = [file.name for file in files if re.search(r"datetime\.now\(|\btime\.time\(", file.read_text())]
     assert files

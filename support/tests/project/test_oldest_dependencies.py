@@ -62,7 +62,7 @@ def install_oldest(venv):
 
 def output_of(*command, cwd):
     """Run a command that must succeed. It inherits no setting of this test run, and knows no cluster."""
-    environment = {"HOLDFAST_KUBECONFIG": os.devnull}
+    environment = {"HOLDFAST_KUBECONFIG": os.devnull, "PYTHONPATH": str(ROOT)}  # the root has `support.tests`
     for name, value in os.environ.items():
         if not name.startswith(("PYTHON", "PYTEST", "HOLDFAST")):
             environment[name] = value
@@ -87,15 +87,16 @@ def test_the_wheel_works_with_its_oldest_dependencies(tmp_path):
     # The tests import helpers from the examples' tests, which the wheel leaves out.
     for tests in ROOT.glob("support/holdfast_examples/*/tests"):
         (site_packages / tests.relative_to(ROOT / "support")).symlink_to(tests)
-    python = venv / "bin/python"
-    imported_from = output_of(python, "-c", "import support, holdfast; print(holdfast.__file__)", cwd=ROOT)
-    assert imported_from.startswith(str(site_packages)), "the tests would use the checkout instead of the wheel"
-    paths = [f"support/tests/{path}" for path in TESTS]
-    options = ["-m", "", "-p", "no:cacheprovider", "--tb=short", f"--basetemp={tmp_path / 'tests'}"]  # all marks
-    output_of(python, "-m", "pytest", *options, *paths, cwd=ROOT)
-
     workspace = tmp_path / "workspace"
     workspace.mkdir()
+    python = venv / "bin/python"
+    imported_from = output_of(python, "-c", "import support, holdfast; print(holdfast.__file__)", cwd=workspace)
+    assert imported_from.startswith(str(site_packages)), "the tests would use the checkout instead of the wheel"
+    paths = [ROOT / "support/tests" / path for path in TESTS]
+    options = ["-m", "", "-p", "no:cacheprovider", "--tb=short", f"--basetemp={tmp_path / 'tests'}"]  # all marks
+    options += ["-k", "not test_every_key_of_a_profile_is_read_by_something"]  # it searches the source tree
+    output_of(python, "-m", "pytest", *options, *paths, cwd=workspace)
+
     assert "All sentences exist." in output_of(venv / "bin/holdfast", "test", "--dry-run", cwd=workspace)
 
 

@@ -60,9 +60,9 @@ class Connection(pymysql.Connection):  # type: ignore[misc]
 
 def connect(told: Told, within: float) -> Connection:
     """Opens no database: a member may lack it."""
-    tls = {"ssl": tls_context(told["tls"] or {}), "requires_tls": told["tls"] is not None}
+    tls: Json = {"ssl": tls_context(told["tls"] or {}), "requires_tls": told["tls"] is not None}
     account = {"user": told["user"], "password": told["password"].encode(), "program_name": "holdfast"}
-    limits = {"connect_timeout": within, "read_timeout": within, "write_timeout": within}
+    limits: Json = {"connect_timeout": within, "read_timeout": within, "write_timeout": within}
     session = {
         "init_command": _SESSION,
         "autocommit": None,

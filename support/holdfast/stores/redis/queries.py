@@ -60,7 +60,7 @@ class _VerbatimErrors(_AsyncRESP2Parser):
 
 def _skip_handshake(connection: AbstractConnection) -> None:
     """Prepare a new connection without sending anything. redis-py's own handshake differs from version to version."""
-    connection._parser.on_connect(connection)
+    connection._parser.on_connect(connection)  # type: ignore[no-untyped-call]
 
 
 class _SingleConnection(Connection):
