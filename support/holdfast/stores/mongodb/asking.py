@@ -83,7 +83,7 @@ class Members:
                 raise self.denied(f"{pod.name} is a mongos, the router of a sharded cluster", _SHARDED)
             if "wire version" in told.get("error", ""):
                 raise self.denied(
-                    f"{pod.name}: {told['error']}", "Upgrade it to MongoDB 4.4, or later if PyMongo asks for that."
+                    f"{pod.name}: {told['error']}", "Upgrade it: holdfast's client needs MongoDB 4.4 or later."
                 )
             has_users = hello.get("isWritablePrimary") or hello.get("secondary")
             if not hello.get("ok") or (has_users and "error" in told):
