@@ -131,7 +131,7 @@ class Cluster:
         """Changes parts of an object; `body` is a list for `json`, an object otherwise."""
         self._record("patch", kind, name, namespace, subresource)
         path = kind_of(kind).path(namespace, name, subresource)
-        body = [*body] if how == "json" else body  # not every sequence can be serialized as JSON
+        body = [*body] if how == "json" else body  # the package would send anything else as a strategic patch
         return self._json("PATCH", path, {"fieldManager": _FIELD_MANAGER}, body, _PATCHES[how])
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:

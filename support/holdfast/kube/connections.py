@@ -1,14 +1,16 @@
 """Connections to the API server of one context, with its credentials, TLS settings and proxy.
 
-The `kubernetes` package loads the context, and urllib3 makes the connections. The package's own ApiClient is not used,
-because its methods, its timeouts and its support for proxies differ between the versions that a team may have pinned.
+The `kubernetes` package loads the context and sends the requests. It is given our own connection pools, because its
+support for proxies and TLS settings differs between the versions that a team may have pinned.
 """
 
 from __future__ import annotations
 
 import base64
 import contextlib
+import inspect
 import ipaddress
+import json
 import os
 import re
 import socket
@@ -18,13 +20,14 @@ import threading
 import warnings
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 from urllib.parse import unquote, urlsplit
 from urllib.request import getproxies
 
 import urllib3
 from kubernetes import config as kubernetes_config
-from kubernetes.client import Configuration
+from kubernetes.client import ApiException, Configuration
+from kubernetes.client.rest import RESTClientObject
 from urllib3.contrib.socks import SOCKSProxyManager
 
 from holdfast.base.errors import ExitCode, Refusal
@@ -36,15 +39,35 @@ _THIS_MACHINE = "localhost,127.0.0.0/8,::1"
 _CONNECTIONS = 64  # kept open at most; urllib3 warns of each one beyond it
 _LOADERS: Any = kubernetes_config  # the package has no types here
 _CERTIFICATE_KEYS = ("certificate-authority", "client-certificate", "client-key")
+# Older versions of the package ignore a fractional timeout, and read an error's body without any deadline.
+_PACKAGE_KEEPS_DEADLINES = "_preload_content" not in inspect.signature(RESTClientObject.request).parameters
 _UNUSABLE = (_LOADERS.ConfigException, urllib3.exceptions.HTTPError, TypeError, KeyError, OSError, ValueError)
 
 
 @dataclass(frozen=True, slots=True)
 class ApiClient:
-    """The connection pools for an API server, and the headers that every request carries, such as the token."""
+    """The package's REST client, and the headers that every request carries, such as the token."""
 
-    pools: urllib3.PoolManager
+    rest: Any
     headers: dict[str, str] = field(repr=False)
+
+    @property
+    def pools(self) -> urllib3.PoolManager:
+        return cast("urllib3.PoolManager", self.rest.pool_manager)
+
+    def request(self, method: str, url: str, headers: Json, body: Any, within: float) -> urllib3.BaseHTTPResponse:
+        """Send a request with a JSON body, and return the unread response, whatever its status."""
+        if not _PACKAGE_KEEPS_DEADLINES:
+            payload = None if body is None or method in ("GET", "HEAD") else json.dumps(body)
+            timeout = urllib3.Timeout(total=within)
+            return self.pools.request(
+                method, url, body=payload, headers=headers, timeout=timeout, preload_content=False, redirect=False
+            )
+        try:
+            sent = self.rest.request(method, url, headers=headers, body=body, _request_timeout=within)
+        except ApiException as error:  # the package wraps TLS errors
+            raise ConnectionError(str(error.__context__ or error)) from error
+        return cast("urllib3.BaseHTTPResponse", sent.response)
 
 
 class ApiClients:
@@ -63,7 +86,7 @@ class ApiClients:
             if credential != self._credential:
                 client = _client_for(self._access, credential)
                 if credential.certificate == self._credential.certificate:  # a new token needs no new handshakes
-                    client = replace(client, pools=self._client.pools)
+                    client = replace(client, rest=self._client.rest)
                 self._client, self._credential = client, credential
             if (versions := _file_versions(self._access)) != self._versions:
                 with contextlib.suppress(Refusal):  # the certificate is written, and its key not yet
@@ -96,7 +119,9 @@ def _client_for(access: Access, credential: Credential) -> ApiClient:
             tls = _tls_context(configuration, proxy_url)
             if configuration.cert_file:  # an empty password: OpenSSL would ask for one at the terminal
                 tls.load_cert_chain(configuration.cert_file, configuration.key_file, password="")
-            pools = _pool_manager(configuration, tls, proxy_url)
+            configuration.proxy = None  # only our pools use it
+            rest: Any = RESTClientObject(configuration)
+            rest.pool_manager = _pool_manager(configuration, tls, proxy_url)
     except _UNUSABLE as error:
         reason = re.sub(r"//\S*@", "//", str(error).splitlines()[0]) if str(error) else type(error).__name__
         sentence = f'The context "{access.context}" is described in a way that cannot be used ({reason}).'
@@ -105,7 +130,7 @@ def _client_for(access: Access, credential: Credential) -> ApiClient:
     # Older versions of the package store the header under the second name.
     if authorization := configuration.api_key.get("BearerToken") or configuration.api_key.get("authorization"):
         headers["Authorization"] = authorization
-    return ApiClient(pools, headers)
+    return ApiClient(rest, headers)
 
 
 def _pool_manager(configuration: Any, tls: ssl.SSLContext, proxy_url: str | None) -> urllib3.PoolManager:

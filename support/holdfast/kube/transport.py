@@ -143,13 +143,8 @@ class ApiTransport:
         deadline: Deadline,
     ) -> tuple[urllib3.BaseHTTPResponse, bytes]:
         url, signed = self._signed(client, path, query, {"Accept": "application/json", **headers})
-        # JSON is also valid YAML, which server-side apply expects.
-        payload = None if body is None or method in ("GET", "HEAD") else json.dumps(body)
-        timeout = urllib3.Timeout(total=_left(deadline))
         try:
-            answer = client.pools.request(
-                method, url, body=payload, headers=signed, timeout=timeout, preload_content=False, redirect=False
-            )
+            answer = client.request(method, url, signed, body, _left(deadline))
         except _BROKEN as error:
             raise Unreachable(0, "the API server did not answer", f"{method} {url}: {error}") from error
         if "Date" in answer.headers:
