@@ -40,7 +40,6 @@ redis:
       reaches: [cache, cache watcher]
 web:
   shop: {url: "http://jewelry-shop.local", workloads: [front, application]}
-allow: {data_loss: "This shop has no customers but the tests."}
 most_per_second: 15                         # the published nginx allows an address 20 API requests a second
 quota: {pods: 30, requests.cpu: 1200m, requests.memory: 3200Mi, limits.cpu: "20", limits.memory: 6144Mi, persistentvolumeclaims: 12, requests.storage: 5Gi, services: 16, configmaps: 12, secrets: 10}
 container_sizes:
