@@ -488,21 +488,35 @@ requirements:
 # Everything that the owner's document names, by its own headings and words, and what answers it.
 document:
   prerequisites:
-    "Docker, kubectl, Helm 3.x, Python 3.10+": {ids: [HF-09], how: "Python 3.11; the project's own platform needs neither Docker nor Helm"}
-    k3d: {ids: [HF-09], how: "the platform k3d, where Docker is"}
+    "Docker, kubectl, Helm 3.x, Python 3.10+":
+      ids: [HF-09]
+      how: "Python 3.11; the project's own platform needs neither Docker nor Helm"
+      untested: "a cluster in Docker; Python 3.10 is not supported"
+    k3d: {ids: [HF-09], how: "the platform k3d, where Docker is", untested: "holdfast has never run on k3d"}
   quick start:
-    scripts/setup.sh, automatic choice: {ids: [HF-09], how: "the profile's cluster, else k3d, kind, and without Docker the project's own platform"}
-    scripts/health-check.sh, all services run: [BS-602]
+    scripts/setup.sh, automatic choice:
+      ids: [HF-09]
+      how: "the profile's cluster, else k3d, kind, and without Docker the project's own platform"
+      untested: "k3d and kind; holdfast has only created and removed its embedded cluster"
+    scripts/health-check.sh, all services run: {ids: [BS-602], fallback_tag: bud-stack.readiness}
     run_auth_tests.sh: {ids: [BS-101, BS-102, BS-121, BS-123, BS-124, BS-126, BS-141, BS-144, BS-147, BS-161, BS-163], tag: bud-stack.auth}
-    scripts/teardown.sh: [HF-06, HF-09]
+    scripts/teardown.sh:
+      ids: [HF-06, HF-09]
+      untested: "k3d and kind; holdfast has only created and removed its embedded cluster"
   set-up options:
-    setup-k3d.sh, teardown-k3d.sh: {ids: [HF-09], how: "the platform k3d"}
+    setup-k3d.sh, teardown-k3d.sh: {ids: [HF-09], how: "the platform k3d", untested: "holdfast has never run on k3d"}
     setup-existing-cluster.sh, --context, --namespace: [HF-09]
     --skip-build: {ids: [HF-09], how: "images that exist are not built again"}
     --skip-dapr: {ids: [BS-346], how: "Dapr is not installed in the cluster; a profile without `dapr` skips the check, with the reason"}
-    setup-kind.sh, teardown-kind.sh: {ids: [HF-09], how: "the platform kind"}
-    docker-compose-e2e.yaml, lightweight: {ids: [HF-09], how: "the project's own platform, one command and no Docker; it is a Kubernetes all the same"}
-  # The kinds are selections (HF-08); with run_auth_tests.sh above every promise of the system is in exactly one list.
+    setup-kind.sh, teardown-kind.sh:
+      ids: [HF-09]
+      how: "the platform kind"
+      untested: "holdfast has never run on kind"
+    docker-compose-e2e.yaml, lightweight:
+      ids: [HF-09]
+      how: "the project's own platform, one command and no Docker; it is a Kubernetes all the same"
+      untested: "Docker Compose is not supported"
+  # The kinds are selections (HF-08); with run_auth_tests.sh above every promise of the system is in exactly one `tag`.
   test suites:
     pytest tests/e2e/workflows/: {ids: [BS-201, BS-221, BS-261, BS-262, BS-264, BS-265, BS-266, BS-267, BS-401], tag: bud-stack.workflows}
     pytest tests/e2e/flows/: {ids: [BS-301, BS-302, BS-303, BS-307, BS-403, BS-404, BS-408], tag: bud-stack.flows}
@@ -513,30 +527,36 @@ document:
     conftest.py, fixtures, helpers: {ids: [HF-11], how: "features, steps and support take their place"}
     "dapr_client.py, Dapr service invocation":
       ids: [BS-341, BS-346]
-      how: services call each other over HTTP, on the same paths; the reference system has no sidecars, and writes its messages as they would
+      how: the example's services call each other directly over HTTP; its optional Dapr sidecars carry only pub/sub and state
+      untested: service invocation through Dapr
     test_config.yaml, .env.e2e.sample: {ids: [HF-09], how: "one profile"}
     data/models, data/kubeconfigs: [HF-11, BS-265]
   workflow tests:
-    test_model_deployment.py, MODEL_DEPLOYMENT: [BS-261, BS-262]
-    test_cluster_onboarding.py, CLUSTER_ONBOARDING: [BS-221, BS-262]
-    test_cloud_model_onboarding.py: [BS-201]
+    test_model_deployment.py, MODEL_DEPLOYMENT: {ids: [BS-261, BS-262], fallback_tag: bud-stack.model-deployment}
+    test_cluster_onboarding.py, CLUSTER_ONBOARDING: {ids: [BS-221, BS-262], fallback_tag: bud-stack.cluster-onboarding}
+    test_cloud_model_onboarding.py: {ids: [BS-201], fallback_tag: bud-stack.cloud-model-onboarding}
     individual Dapr workflows:
       ids: [BS-401, BS-267]
       how: "the workflows run on DBOS; those of Dapr 1.14 hang when the program dies in the middle of a step"
+      untested: "Dapr's workflow engine"
     workflow orchestration: [BS-267, BS-401]
     workflow state transitions: [BS-267, BS-262, BS-264]
   flow tests:
-    "test_complete_model_deployment_flow.py; model selection, deployment, inference": [BS-301]
-    test_cluster_to_inference_flow.py: [BS-302]
+    "test_complete_model_deployment_flow.py; model selection, deployment, inference":
+      ids: [BS-301]
+      fallback_tag: bud-stack.deployment-flow
+    test_cluster_to_inference_flow.py: {ids: [BS-302], fallback_tag: bud-stack.cluster-to-inference}
     complete user journeys over several services: [BS-301, BS-302]
   integration tests:
-    test_budapp_budcluster.py: [BS-341, BS-342]
-    test_budapp_budsim.py: [BS-241, BS-342]
+    test_budapp_budcluster.py: {ids: [BS-341, BS-342], fallback_tag: bud-stack.budapp-budcluster}
+    test_budapp_budsim.py: {ids: [BS-241, BS-342], fallback_tag: bud-stack.budapp-budsim}
     service-to-service communication: [BS-341, BS-342, BS-343]
     validate Dapr integration: [BS-346, BS-345]
     cross-service data flow: [BS-344, BS-321]
   performance tests:
-    test_concurrent_deployments.py, concurrent operations: [BS-501]
+    test_concurrent_deployments.py, concurrent operations:
+      ids: [BS-501]
+      fallback_tag: bud-stack.concurrent-deployments
     high-volume inference, load testing: [BS-502]
     scalability validation: [BS-505]
   test template and common patterns:
@@ -556,12 +576,18 @@ document:
     clients of budapp, budcluster, budsim, budmodel, budgateway, budmetrics: [BS-602]
     test_project, test_cluster, test_model, test_endpoint: [HF-11, BS-266]
     postgres_connection, redis_client: [BS-344, BS-602]
-    clickhouse_client: {ids: [BS-321], how: "usage is kept in PostgreSQL, behind the same questions"}
+    clickhouse_client:
+      ids: [BS-321]
+      how: "usage is kept in PostgreSQL, behind the same questions"
+      untested: "ClickHouse"
     custom fixtures: [HF-11]
   debugging:
     service logs, of all or of one: [HF-04]
-    interactive debugging with pdb: {ids: [HF-04], how: "support/docs/cli.md shows how to stop at a failed step and keep what the scenario made"}
-    verbose output: [HF-04]
+    interactive debugging with pdb:
+      ids: [HF-04]
+      how: "support/docs/cli.md shows how to stop at a failed step and keep what the scenario made"
+      untested: "no test starts a debugger"
+    verbose output: {ids: [HF-04], untested: "the tests of this promise check failure messages, not a verbose mode"}
   troubleshooting:
     tests hanging: [HF-10]
     flaky tests: [HF-07]
@@ -572,17 +598,27 @@ document:
     Dapr sidecars are running: [BS-346]
     Dapr component configuration: [BS-346]
   best practices:
-    independent tests in any order: [HF-07]
+    independent tests in any order:
+      ids: [HF-07]
+      untested: "runs are shuffled, but no test compares the verdicts of two orders"
     unique resource names: [HF-11]
     clean-up after tests: [HF-06]
     parallel running: [HF-07]
     external services replaced: {ids: [HF-11], how: "small models, a mailbox and clusters of the suite's own"}
     time limits, errors, important state logged: [HF-04, HF-10, BS-262]
   CI/CD integration:
-    pull requests, P0 in about 15 min: [HF-08]
-    merge to master, P0 and P1 in about 30 min: [HF-08]
-    nightly, full suite in about 60 min: [HF-08]
-    releases, full suite and performance tests: [HF-08]
+    pull requests, P0 in about 15 min:
+      ids: [HF-08]
+      untested: "the selection exists, but no pipeline has run it on this trigger"
+    merge to master, P0 and P1 in about 30 min:
+      ids: [HF-08]
+      untested: "the selection exists, but no pipeline has run it on this trigger"
+    nightly, full suite in about 60 min:
+      ids: [HF-08]
+      untested: "the selection exists, but no pipeline has run it on this trigger"
+    releases, full suite and performance tests:
+      ids: [HF-08]
+      untested: "the selection exists, but no pipeline has run it on this trigger"
   contributing:
     directory, markers, documented flow, README kept up to date:
       ids: [HF-08]

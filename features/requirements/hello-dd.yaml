@@ -397,6 +397,18 @@ requirements:
 # Everything that the owner's document names, and what answers it. An item has a list of ids, or {ids, how} where it is met in another
 # way than the document describes; the report shows `how` beside the verdict (HF-02).
 document:
+  scripts:
+    wait-for-services.sh: {ids: [HD-101], fallback_tag: hello-dd.readiness}
+    test_product_query.sh: {ids: [HD-121, HD-122, HD-123, HD-124, HD-221], fallback_tag: hello-dd.product-query}
+    test_checkout_flow.py: {ids: [HD-141, HD-142, HD-143, HD-144, HD-146, HD-147], fallback_tag: hello-dd.checkout-flow}
+    test_bulk_operations.sh: {ids: [HD-161], fallback_tag: hello-dd.bulk-operations}
+    test_async_processing.py: {ids: [HD-181, HD-182, HD-183], fallback_tag: hello-dd.async-processing}
+    test_correlation_tracking.py: {ids: [HD-201], fallback_tag: hello-dd.correlation-tracking}
+    load-test.js: {ids: [HD-321], fallback_tag: hello-dd.load}
+    # The document gives these as commands, without a file name.
+    error and circuit breaker checks: {ids: [HD-123, HD-241, HD-281, HD-301], fallback_tag: hello-dd.errors}
+    chaos checks: {includes: 5 chaos, fallback_tag: hello-dd.chaos}
+    observability checks: {includes: 6 observability, fallback_tag: hello-dd.observability}
   1 set-up:
     services started, wait-for-services.sh: [HD-101]
     "health on ports 8000, 8001 and 8002": [HD-101, HD-343]

@@ -610,12 +610,18 @@ document:
       ids: [PC-654, PC-702, PC-703, PC-707, PC-710]
       tag: persys-cloud.performance
   approaches:
-    docker-compose.test.yml with its services: {ids: [PC-101], how: "the same services are delivered to Kubernetes"}
+    docker-compose.test.yml with its services:
+      ids: [PC-101]
+      how: "the same services are delivered to Kubernetes"
+      untested: "Docker Compose is not supported"
     test runner as a Deployment with API_GATEWAY_URL and PROW_SCHEDULER_URL:
       ids: [HF-12]
       how: the suite runs as a Job in the cluster, and has both addresses from the profile; outside of it these variables win
-    wait-for-services.sh: [PC-101]
-    test-suite.sh: {ids: [HF-01, HF-06], how: "one command delivers the platform, runs everything and cleans up"}
+    wait-for-services.sh: {ids: [PC-101], fallback_tag: persys-cloud.readiness}
+    test-suite.sh:
+      how: "one command delivers the platform, runs everything and cleans up"
+      includes: scripts
+      fallback_tag: persys-cloud.all
     seven scripts that can each be run alone: {ids: [HF-08], how: "one selection for each scenario, the lists under `scripts`"}
     Go suite, order returns an id: [PC-111]
     Go suite, container listed ten seconds after the order: [PC-111]
@@ -640,8 +646,13 @@ document:
   plan:
     phase 1, environment, basic workflow, authentication, simple client: [PC-101, PC-111, PC-201]
     phase 2, reconciliation, error handling, benchmarks, reporting: [PC-501, PC-601, PC-702, HF-03]
-    phase 3, GitHub Actions and automated runs: [HF-01, HF-13]
-    phase 3, notifications of results: {ids: [HF-13], how: "a summary for pull requests, and a web address that is called with the verdict"}
+    phase 3, GitHub Actions and automated runs:
+      ids: [HF-01, HF-13]
+      untested: "the workflow and the action have never run on GitHub"
+    phase 3, notifications of results:
+      ids: [HF-13]
+      how: "a summary for pull requests, and a web address that is called with the verdict"
+      untested: "a real pull request or chat service; the tests post to a local server"
     phase 3, dashboards: {ids: [HF-13], how: "the report's history of runs"}
     phase 4, chaos tests: [PC-304, PC-509, PC-621, PC-623]
     phase 4, load tests: [PC-702, PC-703]
@@ -650,7 +661,9 @@ document:
       ids: [PC-101, PC-710]
       how: "a real Kubernetes with real etcd, CoreDNS and container engines, or the team's own cluster"
   success criteria:
-    all scenarios pass consistently: [HF-07]
+    all scenarios pass consistently:
+      ids: [HF-07]
+      untested: "no test compares repeated runs, and PC-703 can fail on two slow cores"
     authentication flows work: [PC-201, PC-203, PC-205, PC-221]
     service discovery works: [PC-303]
     reconciliation handles failures: [PC-501, PC-508, PC-509]
@@ -660,7 +673,9 @@ document:
     success rate above 95 %: [PC-702]
     resource usage within limits: [PC-707]
     no memory leaks: [PC-707]
-    tests run consistently, no flaky results: [HF-07]
+    tests run consistently, no flaky results:
+      ids: [HF-07]
+      untested: "no test compares repeated runs, and PC-703 can fail on two slow cores"
     proper clean-up after tests: [HF-06, PC-118]
     clear error reporting: [HF-04, PC-601]
     comprehensive logging: [PC-802, PC-213]

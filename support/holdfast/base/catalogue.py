@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import difflib
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
@@ -14,6 +14,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import feature_dirs, is_checkout, workspace_dir
 
 _TEXTS = ("id", "title", "capability", "harm", "source", "priority", "limit", "tests")  # the keys that are read
+_PART_TEXTS = {"how", "tag", "fallback_tag", "includes", "untested"}
 _HARMS = ("none", "disruptive", "destructive")
 
 
@@ -29,10 +30,11 @@ class Promise:
     priority: str = ""
     limit: str = ""
     system: str = ""  # the folder of features that keeps it, which the catalogue is named after
-    tests: str = ""  # of the project itself, which prove it where no feature does
+    tests: str = ""  # of the project itself, which cover it where no feature does
     # Where one scenario serves several promises: words of the Then steps that judge this one.
     judged_by: Sequence[str] = ()
     formerly: Mapping[str, str] = field(default_factory=dict, hash=False)  # name of an earlier scenario -> today's
+    untested: str = ""  # what `tests` do not cover
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,6 +47,9 @@ class Part:
     promises: tuple[str, ...]
     how: str = ""  # what is done otherwise than the document says
     tag: str = ""  # by which its scenarios are run alone
+    tag_is_fallback: bool = False  # written as `fallback_tag`: a team's own tag of the same name wins
+    includes: str = ""  # the heading under which the document lists the tests of this script
+    untested: str = ""  # what the document asks for here and has never been run
 
 
 @cache
@@ -55,6 +60,7 @@ def promises(folder: Path | None = None) -> Mapping[str, Promise]:
         for entry in body["requirements"]:
             texts = {key: entry[key] for key in _TEXTS if key in entry}
             judged_by, formerly = tuple(entry.get("judged_by", ())), entry.get("formerly", {})
+            texts["untested"] = str(entry.get("untested", ""))
             found[entry["id"]] = Promise(**texts, system=system, judged_by=judged_by, formerly=formerly)
     return found
 
@@ -64,18 +70,50 @@ def document(folder: Path | None = None) -> list[Part]:
     found = []
     for system, body in _catalogues(folder):
         for group, parts in body.get("document", {}).items():
-            for name, told in parts.items():
-                beside = dict(told) if isinstance(told, dict) else {"ids": told}
-                found.append(Part(system, str(group), str(name), tuple(beside.pop("ids")), **beside))
+            for name, entry in parts.items():
+                found.append(_part(system, str(group), str(name), entry, body["document"]))
     return found
 
 
-def selections() -> Mapping[str, Sequence[str]]:
-    """Tags that stand for several promises, with their ids: each priority, and the parts of documents that have one."""
-    found: dict[str, list[str]] = {}
-    for one in promises().values():
-        found.setdefault(one.priority, []).append(one.id)
-    return {tag: ids for tag, ids in (found | {part.tag: [*part.promises] for part in document()}).items() if tag}
+def _part(system: str, group: str, name: str, entry: Any, groups: Mapping[str, Any]) -> Part:
+    """Build a part from its YAML. Its promises are its own `ids` and those under the heading that it `includes`."""
+    keys = entry if isinstance(entry, dict) else {}
+    ids = _own_ids(entry)
+    if "includes" in keys:
+        for included in groups[keys["includes"]].values():
+            ids += _own_ids(included)
+    return Part(
+        system,
+        group,
+        name,
+        tuple(dict.fromkeys(ids)),
+        how=keys.get("how", ""),
+        tag=keys.get("tag") or keys.get("fallback_tag", ""),
+        tag_is_fallback="fallback_tag" in keys,
+        includes=keys.get("includes", ""),
+        untested=keys.get("untested", ""),
+    )
+
+
+def _own_ids(entry: Any) -> list[str]:
+    return list(entry.get("ids", ()) if isinstance(entry, dict) else entry)
+
+
+def selections(disabled_fallbacks: Collection[str] = ()) -> Mapping[str, Sequence[str]]:
+    """Return the tags that stand for several promises, with their ids: the priorities and the tags of scripts.
+
+    A fallback tag gives way if any catalogue has the same name as a tag, a priority or an id.
+    """
+    regular: dict[str, list[str]] = {}
+    fallbacks: dict[str, list[str]] = {}
+    for promise in promises().values():
+        regular.setdefault(promise.priority, []).append(promise.id)
+    for part in document():
+        if not part.tag_is_fallback:
+            regular[part.tag] = list(part.promises)
+        elif part.tag not in disabled_fallbacks and part.tag not in promises():
+            fallbacks[part.tag] = list(part.promises)
+    return {tag: ids for tag, ids in (fallbacks | regular).items() if tag}
 
 
 @cache
@@ -95,7 +133,7 @@ def _catalogues(folder: Path | None) -> Sequence[tuple[str, Any]]:
         found[file] = read.body
     for file, body in found.items():
         for told in (told for parts in body.get("document", {}).values() for told in parts.values()):
-            for unknown in (one for one in (told["ids"] if isinstance(told, dict) else told) if one not in homes):
+            for unknown in (one for one in _own_ids(told) if one not in homes):
                 raise _refusal(file, f"`document` names {unknown}, which is no promise.")
     return [(file.stem, body) for file, body in found.items()]
 
@@ -151,7 +189,11 @@ def _mistakes_of_document(groups: Any) -> Iterator[str]:
         return
     for name, told in (part for parts in groups.values() for part in parts.items()):
         beside = dict(told) if isinstance(told, dict) else {"ids": told}
-        ids = beside.pop("ids", None)
+        ids = beside.pop("ids", [] if "includes" in beside else None)
         texts = isinstance(ids, list) and all(isinstance(one, str) for one in (*ids, *beside.values()))
-        if not texts or beside.keys() - {"how", "tag"}:
+        if not texts or beside.keys() - _PART_TEXTS:
             yield f"the part {name!r} of `document` needs a list of ids, or {{ids: [...], how: ..., tag: ...}}."
+        elif "includes" in beside and beside["includes"] not in groups:
+            yield f"the part {name!r} includes {beside['includes']!r}, which is not a heading of `document`."
+        elif {"tag", "fallback_tag"} <= beside.keys():
+            yield f"the part {name!r} has both `tag` and `fallback_tag`. Remove one of them."

@@ -10,8 +10,10 @@ from itertools import groupby
 
 from holdfast.base.catalogue import Part
 from holdfast.report.folders import when_run
+from holdfast.report.model import promise_verdict
 from holdfast.report.proofs import Proof
 from holdfast.report.redaction import redact
+from holdfast.report.scripts import ScriptResult, script_results
 from holdfast.report.verdict import Judged
 
 _STYLE = """
@@ -22,6 +24,8 @@ table{border-collapse:collapse;width:100%}th,td{text-align:left;vertical-align:t
 border-bottom:1px solid var(--dim)}th{font-weight:600;opacity:.7}td:first-child{white-space:nowrap;font-weight:600}
 td:nth-child(2){width:34%}td:nth-child(4){width:32%}small{opacity:.75;display:block}
 .asked td:first-child{white-space:normal;width:25%}.asked td:nth-child(2){width:auto}
+.scripts td{padding-block:.25rem}.scripts td:first-child{white-space:normal;width:34%}
+.scripts td:nth-child(2){width:12%}.scripts .test td:first-child{font-weight:400;padding-left:1.5rem}
 @media(max-width:45rem){th{display:none}tbody,tr,td{display:block;width:auto!important}td{border:0;padding:.1rem 0}
 tr{border-bottom:1px solid var(--dim);padding:.6rem 0}}
 .kept,.caught{color:var(--kept);font-weight:600}.broken,.missed{color:var(--red);font-weight:600}
@@ -51,7 +55,8 @@ class Entry:
     judged: Judged | None = None
     run: str = ""
     breakages: Sequence[Breakage] = field(default_factory=tuple)
-    tests: str = ""  # of the project itself, which prove it
+    tests: str = ""  # of the project itself, which cover it
+    untested: str = ""  # what those tests do not cover
 
 
 def render(
@@ -64,6 +69,8 @@ def render(
     """The page as one file that opens anywhere; at its end each part of the owners' documents with its verdict."""
     title, told = "Catalogue of promises", [f"Run of {when_run(run_name)}", *head] if head else []
     parts = [f"<h1>{title}</h1>", *(f'<p class="head">{_text(line)}</p>' for line in told)]
+    document = list(document)
+    parts += _script_tables(entries, document)
     for capability, group in groupby(entries, key=lambda entry: entry.capability):
         rows = "".join(_row(entry, proofs) for entry in group)
         heading = "<tr><th>Id</th><th>Promise</th><th>Last result</th><th>Broken on purpose</th></tr>"
@@ -77,24 +84,63 @@ def render(
     return redact(f"{start}</head><body>{''.join(parts)}</body></html>")
 
 
+def own_tests_status(untested: str) -> str:
+    """Describe a promise that no scenario checks. A run cannot know whether holdfast's own tests pass."""
+    return "partly covered by holdfast's own tests" if untested else "covered by holdfast's own tests"
+
+
+def _script_tables(entries: Sequence[Entry], document: Sequence[Part]) -> list[str]:
+    """Render a table of test scripts for each system that has results."""
+    verdicts = {entry.id: promise_verdict(entry.judged) for entry in entries if entry.judged}
+    tables = []
+    for system, scripts in groupby(script_results(document, verdicts), key=lambda script: script.part.system):
+        rows = ["<tr><th>Script or test</th><th>Last result</th><th>Promises, each as of its last run</th></tr>"]
+        for script in scripts:
+            rows += map(_script_row, [script, *script.tests])
+        tables.append(f'<h2>{_text(system)}: test scripts</h2><table class="scripts">{"".join(rows)}</table>')
+    return tables
+
+
+def _script_row(result: ScriptResult) -> str:
+    part = result.part
+    links = []
+    for promise, verdict in result.promise_verdicts.items():
+        links.append(f'<a href="#{_text(promise)}">{_text(promise)}</a> {verdict}')
+    details = result.tally if result.tests else ", ".join(links)
+    tag = f"<small>@{_text(part.tag)}</small>" if part.tag else ""
+    return (
+        f'<tr class="{"script" if part.tag else "test"}"><td>{_text(part.name)}{tag}</td>'
+        f'<td class="{result.verdict.replace(" ", "-")}">{result.verdict}</td>'
+        f"<td>{details}{_untested(part.untested)}</td></tr>"
+    )
+
+
+def _untested(what: str) -> str:
+    return f"<div><b>Not tested:</b> {_text(what)}</div>" if what else ""
+
+
 def _row(entry: Entry, proofs: Mapping[str, Proof]) -> str:
     about = "; ".join(filter(None, [f"limit: {entry.limit}" if entry.limit else "", f"source: {entry.source}"]))
     scenarios = "".join(f"<li>{_text(name)}</li>" for name in dict.fromkeys(entry.scenarios))
     promise = f"{_text(entry.title)}<small>{_text(about)}</small><ul>{scenarios}</ul>"
     broken = "".join(_proof(one, proofs.get(one.id) or Proof(one.id)) for one in entry.breakages) or "no sabotage yet"
-    return f'<tr id="{entry.id}"><td>{entry.id}</td><td>{promise}</td><td>{_word(entry)}</td><td>{broken}</td></tr>'
+    status = _word(entry) + _untested(entry.untested)
+    return f'<tr id="{entry.id}"><td>{entry.id}</td><td>{promise}</td><td>{status}</td><td>{broken}</td></tr>'
 
 
 def _asked(part: Part, known: Mapping[str, Entry]) -> str:
     """A part of the document, and the last word on each promise that stands for it."""
     asked = [known[one] for one in part.promises]
+    if part.untested:  # holdfast's own tests cover other aspects of the promise, not this one
+        asked = [entry for entry in asked if not entry.tests]
     words = "".join(f'<div><a href="#{one.id}">{_text(one.title)}</a> {_word(one)}</div>' for one in asked)
-    return f"<tr><td>{_text(part.name)}</td><td>{words}<small>{_text(part.how)}</small></td></tr>"
+    details = f"{_untested(part.untested)}{words}<small>{_text(part.how)}</small>"
+    return f"<tr><td>{_text(part.name)}</td><td>{details}</td></tr>"
 
 
 def _word(entry: Entry) -> str:
     if entry.tests:
-        return f"proved by the project's own tests<small>{_text(entry.tests)}</small>"
+        return f"{own_tests_status(entry.untested)}<small>{_text(entry.tests)}</small>"
     if entry.judged is None or entry.judged.state == "not checked":
         return f"not checked<small>{_text(entry.judged.why if entry.judged else 'no run yet')}</small>"
     style = {"kept": "kept", "broken": "broken"}.get(entry.judged.state, "")

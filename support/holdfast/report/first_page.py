@@ -31,6 +31,7 @@ from holdfast.report.page.markup import (
 )
 from holdfast.report.page.matrix import matrices
 from holdfast.report.page.reds import cards
+from holdfast.report.page.scripts import scripts
 from holdfast.report.page.style import STYLE
 
 # The renderer changes the address without this event: only links of this page and the way back show or hide it.
@@ -41,7 +42,7 @@ first()
 _LINKS = (
     '<a href="#/">All results with their evidence</a>',
     '<a href="#/charts">Earlier runs</a>',
-    '<a href="catalogue.html">Every promise, and how it is proved</a>',
+    '<a href="catalogue.html">Every promise, and how it is checked</a>',
 )
 _CLOSE = 0.8  # share of the promised time above which an outage is close to the limit
 _FORMULA = re.compile(r" \([^()]* \+ [^()]*\)$")  # of a recovery budget; the evidence has it
@@ -63,6 +64,7 @@ def render(run: Run, changes: Changes | None = None, answers: Sequence[Answers] 
         section("What is broken, and what to change", cards(run, red, "failed")),
         section("What could not be judged, and why", cards(run, red, "broken")),
         section("Keep in mind", [bullets(map(prose, run.caveats))]),
+        section("Test scripts", _of_each(run, lambda subject: scripts(run, subject))),
         section("Promises against failures", _of_each(run, lambda subject: "".join(matrices(run, subject)))),
         section("How long each failure kept customers waiting", _waiting(run, changes)),
         section("What a restore of the backup costs", [figures.restores(run)]),

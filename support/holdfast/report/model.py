@@ -55,8 +55,7 @@ class Promised:
 
     @property
     def verdict(self) -> Verdict:
-        state = self.judged.state
-        return ("skipped" if self.judged.results else "not run") if state == "not checked" else state
+        return promise_verdict(self.judged)
 
     @property
     def why(self) -> str:
@@ -135,6 +134,14 @@ class Run:
     def name_of(self, result: Result) -> str:
         """The plain name of its subject; empty for trouble of the run as a whole."""
         return self.subjects[result.subject].name if result.subject in self.subjects else ""
+
+
+def promise_verdict(judged: Judged) -> Verdict:
+    """Return the verdict on a promise. An unchecked promise is "skipped" if it was selected, and else "not run"."""
+    state = judged.state
+    if state == "not checked":
+        return "skipped" if judged.results else "not run"
+    return state
 
 
 def headline(verdict: RunVerdict) -> str:

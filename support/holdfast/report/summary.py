@@ -13,6 +13,7 @@ from holdfast.report.issues import Issue, shown_issues
 from holdfast.report.model import OF_STATUS, SIGNS, Run, headline, lost_of, restore_rows
 from holdfast.report.outages import figure_of
 from holdfast.report.redaction import readable, redact
+from holdfast.report.scripts import scripts_of_run
 from holdfast.report.verdict import Result
 
 _WITHIN_S = 10.0  # webhook timeout: a run does not wait long for a chat
@@ -47,6 +48,7 @@ def summary(run: Run, changes: Sequence[Change] = ()) -> str:
         [f"The report has {len(red) - _ISSUES} more."] if len(red) > _ISSUES else [],
         _table(("Failure", "Customers waited", "Promised", "In time", "Confirmed writes"), list(_costs(run))),
         _table(("Restore of the backup", "Measured", "Promised", "Verdict"), restore_rows(run)),
+        _table(("Test script", "Verdict", "Results"), list(_scripts(run))),
         _skipped(run),
         ["What has changed since the last run:", "", *changed] if changed else [],
     ]
@@ -105,6 +107,15 @@ def _costs(run: Run) -> Iterator[Sequence[str]]:
             yield whose + one.named, figure_of(one.outage), limit, told, writes if one is check.outages[0] else ""
         if writes and not check.outages:
             yield whose + (check.fault or check.result.name), "not measured", "", "", writes
+
+
+def _scripts(run: Run) -> Iterator[Sequence[str]]:
+    """Yield a table row for each test script of which the run selected something."""
+    for subject in run.subjects.values():
+        prefix = f"{subject.name}: " if len(run.subjects) > 1 else ""
+        for script in scripts_of_run(run, subject.id):
+            if script.verdict != "not run":
+                yield prefix + script.part.name, f"{SIGNS[script.verdict]} {script.verdict}", script.tally
 
 
 def _table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> list[str]:

@@ -15,7 +15,7 @@ from holdfast.base.files import write_whole
 from holdfast.base.paths import is_own
 from holdfast.clusters import lab
 from holdfast.report import first_page, folders, report
-from holdfast.report.catalogue_page import Breakage, Entry, render
+from holdfast.report.catalogue_page import Breakage, Entry, own_tests_status, render
 from holdfast.report.changes import compare_and_keep
 from holdfast.report.chat import messages
 from holdfast.report.exports.document import document_of, document_without_results
@@ -52,7 +52,7 @@ def verdict_of(results: Path, scenarios: Mapping[str, list[str]] | None = None) 
     `scenarios`: those of each promise, where they are known already; to read all features takes half a second.
     """
     written = {promise: len(names) for promise, names in (scenarios or scenarios_by_promise()).items()}
-    # What the project's own tests prove stands in the catalogue as such, and is no affair of a run.
+    # What the project's own tests cover stands in the catalogue as such, and is no affair of a run.
     homes = {one.id: one.system for one in promises().values() if one.id in written or not one.tests}
     return judge(homes, written, read_results(results))
 
@@ -64,7 +64,7 @@ def coverage_lines(verdict: RunVerdict) -> list[str]:
     for part in document():
         if part.system in judged:
             checked = any(promises()[one].tests or _checked(verdict.of(one)) for one in part.promises)
-            groups.setdefault(part.group, {})[part.name] = checked
+            groups.setdefault(part.group, {})[part.name] = checked and not part.untested
     lines = []
     for group, parts in groups.items():
         missing = ", ".join(name for name, checked in parts.items() if not checked)
@@ -156,6 +156,7 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
                 run,
                 [Breakage(*sabotage) for sabotage in sabotages.get(promise.id, ())],
                 promise.tests,
+                promise.untested,
             )
         )
     head = [*verdict.lines(), *coverage_lines(verdict)] if verdict else []
@@ -168,8 +169,8 @@ def text_of_catalogue() -> str:
     lines = []
     for promise in promises().values():
         judged, run = last.get(promise.id, (None, ""))
-        proved = "proved by the project's own tests" if promise.tests else "never checked"
-        word = f"{judged.state} ({folders.when_run(run)})" if judged else proved
+        without_run = own_tests_status(promise.untested) if promise.tests else "never checked"
+        word = f"{judged.state} ({folders.when_run(run)})" if judged else without_run
         count = len(names.get(promise.id, []))
         lines.append(f"{promise.id:8} {word:50} {count:2} scenarios  {promise.title}")
     return "\n".join(lines)

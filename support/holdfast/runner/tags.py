@@ -31,6 +31,7 @@ from holdfast.profiles.differences import Lacks
 from holdfast.profiles.model import STORE_NEEDS, Profile
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.stores import DATABASE, KINDS, is_noun, nouns_of
+from holdfast.runner.script_tags import selections_for
 from holdfast.runner.shared_faults import EachPromise
 
 # What Allure makes of a tag, as its documentation has it: @allure.label.layer:web, @allure.issue:https://...
@@ -125,7 +126,7 @@ def own_tags(project: Path) -> list[Tag]:
 REGISTRY: tuple[Tag, ...] = (
     *(Tag(name, "topic", meaning) for name, meaning in TOPICS.items()),
     *(Tag(ALL + name, "topic", f"in --tags: @{name} of your own features and of the shipped ones") for name in TOPICS),
-    Tag("smoke", "when", "read-only, in seconds: one or two scenarios of each capability"),
+    Tag("smoke", "when", "takes seconds and injects no fault; it may write test data"),
     Tag("nightly", "when", "too long for every change: runs only where --tags names it"),
     Tag("disruptive", "harm", "stops parts of the system; runs alone in its namespace"),
     Tag("destructive", "harm", "stops the whole system, or a node under it; needs the cluster for itself"),
@@ -261,7 +262,8 @@ def _looks_like_ours(tag: str) -> bool:
 
 def spelt_out(config: Any) -> Any:
     """behave's settings, changed: a selection is the promises that it stands for, and @nightly has to be asked for."""
-    chosen, meant = [config.tags] if isinstance(config.tags, str) else config.tags, dict(selections())
+    chosen = [config.tags] if isinstance(config.tags, str) else config.tags
+    meant = selections_for(config, (tag.name for tag in own_tags(workspace_dir())))
     meant |= {old: (old, new) for old, new in table("tags").items()}
     meant |= {ALL + topic: (topic, ALL + topic) for topic in TOPICS}
 

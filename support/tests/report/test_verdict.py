@@ -144,6 +144,7 @@ def test_every_part_of_the_owners_documents_has_a_promise_that_is_checked_or_is_
     idle = [part for part in document() if not any(names.get(one) or promises()[one].tests for one in part.promises)]
     assert not [(part.name, part.promises) for part in idle]
     assert Counter(part.group for part in document() if part.system == "jewelry-shop") == {
+        "scripts": 2,
         "E2E groups": 18,
         "Smoke steps": 8,
     }
@@ -152,7 +153,7 @@ def test_every_part_of_the_owners_documents_has_a_promise_that_is_checked_or_is_
 def test_what_the_report_says_of_the_document() -> None:
     told = [Result("x", "passed", ["JS-101", "JS-201"], folder="jewelry-shop", subject="jewelry-shop")]
     found = judge({one.id: one.system for one in promises().values()}, {}, told)
-    assert conclusion.coverage_lines(found)[0].startswith("E2E groups with a checked promise: 3 of 18; not 3, 5, 6")
+    assert conclusion.coverage_lines(found)[1].startswith("E2E groups with a checked promise: 3 of 18; not 3. Service")
 
 
 def test_the_tests_that_prove_promises_of_the_suite_exist() -> None:

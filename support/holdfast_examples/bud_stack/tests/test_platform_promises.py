@@ -162,9 +162,8 @@ def test_a_sidecar_that_lacks_something_is_named() -> None:
 
 def test_every_promise_is_of_one_kind_and_has_a_sabotage() -> None:
     own = {one.id for one in promises().values() if one.system == "bud-stack"}
-    assert sorted(
-        one for part in document() if part.system == "bud-stack" and part.tag for one in part.promises
-    ) == sorted(own)
+    kinds = [part for part in document() if part.system == "bud-stack" and part.tag and not part.tag_is_fallback]
+    assert sorted(one for part in kinds for one in part.promises) == sorted(own)
     catalogue = yaml.safe_load(
         (project_dir() / "support/holdfast_examples/bud_stack/sabotages/catalogue.yaml").read_text()
     )

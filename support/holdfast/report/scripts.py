@@ -1,0 +1,66 @@
+"""The results of a team's own test scripts and make targets, derived from the promises that stand for them."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from holdfast.base.catalogue import Part, document
+from holdfast.report.model import VERDICTS, Run, Verdict
+
+
+@dataclass(frozen=True, slots=True)
+class ScriptResult:
+    """The result of a script, or of one named test in a script."""
+
+    part: Part
+    promise_verdicts: Mapping[str, Verdict]
+    tests: Sequence[ScriptResult] = ()
+
+    @property
+    def verdict(self) -> Verdict:
+        """The verdict over all its promises. It is "kept" only if each of them is."""
+        verdicts = set(self.promise_verdicts.values())
+        if "broken" in verdicts:
+            return "broken"
+        if "not known" in verdicts:
+            return "not known"
+        if verdicts == {"kept"}:
+            return "kept"
+        if verdicts & {"kept", "kept in part"}:
+            return "kept in part"
+        return "skipped" if "skipped" in verdicts else "not run"
+
+    @property
+    def tally(self) -> str:
+        """The counts of its named tests, or else of its promises: "17 of 18 tests kept, 1 broken"."""
+        verdicts = [test.verdict for test in self.tests] or list(self.promise_verdicts.values())
+        counts = Counter(verdicts)
+        noun = "test" if self.tests else "promise"
+        plural = "" if len(verdicts) == 1 else "s"
+        others = [f"{counts[verdict]} {verdict}" for verdict in VERDICTS if verdict != "kept" and counts[verdict]]
+        return ", ".join([f"{counts['kept']} of {len(verdicts)} {noun}{plural} kept", *others])
+
+
+def script_results(parts: Sequence[Part], verdicts: Mapping[str, Verdict]) -> list[ScriptResult]:
+    """Return a result for each part that has a tag and at least one promise among `verdicts`."""
+
+    def verdicts_of(part: Part) -> dict[str, Verdict]:
+        return {promise: verdicts.get(promise, "not run") for promise in part.promises}
+
+    results = []
+    for script in parts:
+        if not script.tag or verdicts.keys().isdisjoint(script.promises):
+            continue
+        included = [part for part in parts if part.system == script.system and part.group == script.includes]
+        # An included part with a tag is a script itself, and is listed as such.
+        tests = [ScriptResult(part, verdicts_of(part)) for part in included if not part.tag]
+        results.append(ScriptResult(script, verdicts_of(script), tests))
+    return results
+
+
+def scripts_of_run(run: Run, subject: str) -> list[ScriptResult]:
+    """Return the results of the scripts of one system in a run."""
+    verdicts = {promised.promise.id: promised.verdict for promised in run.promises if promised.subject.id == subject}
+    return script_results(document(), verdicts)
