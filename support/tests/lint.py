@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.catalogue import promises
+from holdfast.base.catalogue import promises, selections
 from holdfast.base.feature_files import Unreadable, read
 from holdfast.base.paths import project_dir
 from holdfast.base.topics import TOPICS
@@ -173,7 +173,7 @@ class _Check:
         for table in tables or [None]:
             words = {str(tag) for tag in scenario.effective_tags} | {str(tag) for tag in (table.tags if table else [])}
             if "smoke" in words and words & {"disruptive", "destructive", "nightly"}:
-                yield self._found(scenario.line, "@smoke is read-only and quick, never disruptive")
+                yield self._found(scenario.line, "@smoke is quick, and never disruptive")
             doors = {word for word in words if word.startswith("needs.own.")}  # as many as it goes through
             doors |= {"needs.node_loss"}  # it only widens the tag beside it
             doors |= {word for word in words if word.endswith(".all_promises")}  # it says nothing of the scenario
@@ -198,7 +198,10 @@ class _Check:
     def _smoke(self) -> Iterator[Finding]:
         quiet = [item for item in self.written if not {"disruptive", "destructive"} & _words_of(item)]
         smoke = [item for item in self.written if "smoke" in _words_of(item)]
-        if len(smoke) > _SMOKE_PER_FEATURE or (quiet and not smoke):
+        # The steps of the shop's own smoke script are all @smoke, however many they are.
+        scripted = set(selections()["jewelry-shop.smoke"])
+        additional = [item for item in smoke if scripted.isdisjoint(_words_of(item))]
+        if len(additional) > _SMOKE_PER_FEATURE or (quiet and not smoke):
             yield self._found(self.feature.line, f"a capability has one or two @smoke scenarios, this has {len(smoke)}")
 
     def _misspelt(self) -> Iterator[Finding]:

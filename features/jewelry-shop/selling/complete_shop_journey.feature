@@ -7,7 +7,7 @@ Feature: Complete shop journey
 
   Rule: A new shop is ready to sell within half a minute
 
-    @JS-201
+    @JS-201 @smoke @needs.exec @needs.instance_access
     Scenario: The shop is ready as soon as it is created
       Ready means that every instance can sell, and that the database fits the installed version.
 
@@ -15,14 +15,14 @@ Feature: Complete shop journey
       Then the shop is ready to sell
       And the database has the shop exactly as confirmed
 
-    @JS-202 @critical
+    @JS-202 @smoke @critical
     Scenario: The platform administrator creates a shop with a branch and a till
       When the platform administrator creates the shop "Goldregen"
       Then the shop is open within 30 seconds
       And its owner sees exactly one branch and one till
       And the database has the shop exactly as confirmed
 
-    @JS-202
+    @JS-202 @smoke
     Scenario: A second shop under the same short name is refused and leaves nothing behind
       Given the shop "Goldregen" is open
       When the platform administrator creates another shop under the same short name
@@ -31,7 +31,7 @@ Feature: Complete shop journey
 
   Rule: The people of a shop are known and work with the same stock
 
-    @JS-203
+    @JS-203 @smoke
     Scenario Outline: The <person> of a new shop signs in and is recognised
       Given the shop "Goldregen" is open
       When the <person> signs in
@@ -43,7 +43,7 @@ Feature: Complete shop journey
         | owner       |
         | salesperson |
 
-    @JS-204
+    @JS-204 @smoke
     Scenario: A ring that the owner adds is found by a colleague within seconds
       Given the shop "Goldregen" is open
       When the owner adds a ring to the stock:
@@ -56,7 +56,7 @@ Feature: Complete shop journey
       Then the salesperson finds it within 2 seconds
       And the database has the ring exactly as confirmed
 
-    @JS-204
+    @JS-204 @smoke
     Scenario Outline: A ring with <mistake> is refused and changes nothing
       Given "Goldregen" has 10 rings at 750.00 in stock
       When the owner adds a ring with <mistake> to the stock
@@ -79,7 +79,7 @@ Feature: Complete shop journey
         | 750.00   | 75.00 | 825.00 |
       And the sale gets a number that no other sale has
 
-    @JS-206 @critical
+    @JS-206 @smoke @critical
     Scenario: A sale reduces the stock and is stored as it was confirmed
       Given "Goldregen" has 10 rings at 750.00 in stock
       When the salesperson sells 1 ring at 10 % tax

@@ -32,6 +32,7 @@ def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 quick checks are green", ran.text), ran.text
     assert (places.reports_dir() / "latest" / "index.html").stat().st_mtime > began
+    assert "8 of 8 tests kept" in (places.reports_dir() / "latest" / "index.html").read_text()
     if EmbeddedProvider().route.name == "prebuilt":
         assert "Go modules" not in ran.text, "nothing is compiled"
     if not platform_images.has_metrics(folders):
