@@ -1,6 +1,6 @@
 """Lets a team's own tag win over a script's tag of the same name.
 
-`--tags @jewelry-shop.e2e` selects shipped scenarios that inject faults. A team that already uses this name must go on
+The tag of a script can select shipped scenarios that inject faults. A team that already uses the name must go on
 getting only its own scenarios. So a catalogue's `fallback_tag` applies only where nobody else uses the name.
 """
 
