@@ -434,7 +434,7 @@ document:
     cascade with failure_mode=timeout: {ids: [HD-301, HD-241], how: a token guards the failure modes}
     ten cascades at once with failure_mode=inventory open the circuit breaker: {ids: [HD-281, HD-301], how: a token guards the failure modes}
   4 load and performance:
-    "load-test.js: 30 s to 10 users, 60 s to 100, 30 s to 0; two products a visit": {ids: [HD-321], how: "vegeta in place of k6, with 30 s more at the peak"}
+    "load-test.js: 30 s to 10 users, 60 s to 100, 30 s to 0; two products a visit": {ids: [HD-321], how: "vegeta in place of k6, which ramps up for 90 s and holds the peak for 30 s"}
     95 % of requests below 500 ms: [HD-321]
     errors below 10 %: [HD-321]
     each response 200 and below 500 ms: {ids: [HD-321], how: the share of such responses is printed}

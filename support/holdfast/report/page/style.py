@@ -40,7 +40,7 @@ padding:.7em 1.2em .9em}
 align-items:baseline}
 #first .card dt{color:var(--soft)}#first .card dd p{margin:0}
 #first .script{border-top:1px solid var(--line);padding:.4em 0;break-inside:avoid}
-#first .script :is(p,li){display:grid;grid-template-columns:8em 1fr;margin:0;padding:.12em 0;break-inside:avoid}
+#first .script :is(p,li){display:grid;grid-template-columns:8.6em 1fr;margin:0;padding:.12em 0;break-inside:avoid}
 #first .script code{color:var(--soft);margin-left:.6em}#first .script a{text-decoration:none}
 #first .script ol{columns:23em;list-style:none;margin:.3em 0;padding:.5em .8em;font-size:.9em;background:var(--shade)}
 """
