@@ -12,7 +12,7 @@ _CODE = re.compile(r"^```(\w+)\n(.*?)^```$|((?:^ {4}[^\n]+\n)+)", re.DOTALL | re
 
 
 def first_screen() -> list[str]:
-    """The commands above the README's first heading: install, run, the embedded run, the project's tests."""
+    """The commands above the README's first heading: the embedded run and the project's tests."""
     text = (project_dir() / "README.md").read_text(encoding="utf-8").partition("\n## ")[0]
     return [textwrap.dedent(commands).strip() for _, _, commands in _CODE.findall(text) if commands]
 

@@ -26,12 +26,10 @@ def program(file: Path, text: str) -> None:
 
 
 def test_the_first_screen_has_the_main_job_and_the_tests() -> None:
-    install, job, embedded, tests = first_report.first_screen()
-    assert install.endswith('pip install ".[report]"')
-    assert [line.split()[1] for line in job.splitlines()] == ["init", "profile", "test"]
+    embedded, tests = first_report.first_screen()
     assert embedded == first_report.embedded_run()
     assert embedded.endswith(" holdfast test --tags @smoke")
-    assert tests == ".ci/run"
+    assert tests == ".ci/test"
 
 
 def test_what_a_user_types_fits_together(tmp_path: Path) -> None:

@@ -21,7 +21,6 @@ from holdfast.base.errors import ExitCode
 from holdfast.base.paths import project_dir
 from holdfast.profiles import load_profile
 from holdfast.runner.tags import refuse_unknown_tags
-from holdfast.scenario.incident import BACK
 from holdfast.verdicts.attempts import Lateness
 from holdfast.verdicts.downtime import Downtime
 from holdfast.verdicts.verdict import NEEDED, Evidence, judge
@@ -66,7 +65,7 @@ def test_the_readme_lists_every_page() -> None:
 
 def test_the_commands_for_a_fresh_machine_stand_in_the_first_forty_lines() -> None:
     first = [line.strip() for line in FIRST.read_text().splitlines()[:40]]
-    assert first.index("```gherkin") < first.index(first_report.embedded_run()) < first.index(".ci/run")
+    assert first.index("```gherkin") < first.index(first_report.embedded_run()) < first.index(".ci/test")
 
 
 def test_every_picture_is_shown_on_a_page() -> None:
@@ -85,7 +84,7 @@ def holdfast(folder: Path, *words: str, profile: str = "") -> str:
 
 @pytest.mark.parametrize(
     ("page", "profile"),
-    [(FIRST, "jewelry-shop"), (MAP, "patroni"), (DOCS / "extending.md", "notes"), (DOCS / "faults.md", "notes")],
+    [(FIRST, ""), (FIRST, "django"), (MAP, "patroni"), (DOCS / "extending.md", "notes"), (DOCS / "faults.md", "notes")],
 )
 def test_a_scenario_shown_passes_the_dry_run_in_a_new_workspace(tmp_path: Path, page: Path, profile: str) -> None:
     holdfast(tmp_path, "init")
@@ -191,8 +190,8 @@ def test_the_answers_shown_are_those_of_a_run() -> None:
         assert judge(Downtime(float(lower), float(upper), [], 0), 30, good).reason in text
     owner = re.search(r"^(.+): away for ", text, re.MULTILINE)
     assert owner
-    steps = "\n".join(file.read_text() for file in (ROOT / "steps").glob("*.py"))
-    assert owner[1].replace("30 seconds", "{limit}").replace(BACK["can buy"], "{are_back}") in steps
+    source = (ROOT / "support/holdfast/stores/failover.py").read_text()
+    assert owner[1].replace("database", "{noun}").replace("new data", "{what}") in source
 
 
 def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(tmp_path: Path) -> None:

@@ -131,7 +131,6 @@ def whose(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
         (tmp_path / place / "a.feature").write_text(f"{own}\nFeature: own\n  Scenario: Ours\n    Then it is so\n")
         monkeypatch.chdir(tmp_path)
         monkeypatch.setattr(sys, "stdout", sys.stdout)
-        monkeypatch.setattr(runner.HoldfastRunner, "_is_ours", lambda _: False)  # so that it needs no steps
         monkeypatch.setattr(runner.HoldfastRunner, "_try_out", lambda _: False)
         words = ["--dry-run", f"--tags={tags}", place, f"{SHIPPED}/postgres/failover.feature"]
         tried = runner.HoldfastRunner(selection.settings_of(words))

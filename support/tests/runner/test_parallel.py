@@ -282,11 +282,12 @@ def test_stop_ends_the_run_at_the_first_failure(tmp_path: Path) -> None:
     assert "untested" in ran.text
 
 
-def test_a_formatter_that_writes_one_file_is_refused_with_the_other_way(tmp_path: Path) -> None:
-    home = project(tmp_path, {"h0": "all is well"})
-    ran, diary = run(tmp_path, home, "--jobs", "2", "-f", "rerun", "-o", str(tmp_path / "red.txt"))
-    assert (ran.code, diary) == (2, [])
-    assert "holdfast test --failed" in ran.text
+def test_a_formatter_that_writes_one_file_gets_all_scenarios_in_one_process(tmp_path: Path) -> None:
+    home = project(tmp_path, {"h0": "all is well", "h1": "all is well"})
+    ran, _ = run(tmp_path, home, "--jobs", "2", "-f", "json", "-o", str(tmp_path / "out.json"))
+    assert ran.code == 0, ran.text
+    assert "Running in one process" in ran.text
+    assert (tmp_path / "out.json").read_text().count("all is well") >= 2
 
 
 def test_the_order_is_that_of_the_seed(tmp_path: Path) -> None:

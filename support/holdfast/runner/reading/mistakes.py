@@ -113,7 +113,7 @@ def _is_step(text: str, known: StepRegistry) -> bool:
 
 
 def _hollow(scenario: Any) -> Iterator[str]:
-    if "wip" in scenario.effective_tags:  # it is never run
+    if "wip" in scenario.effective_tags:  # it is skipped while it has no steps
         return
     if not scenario.steps:
         yield f"{scenario.location}: this scenario has no steps. Write some, or write @wip above it."
