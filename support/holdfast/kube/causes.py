@@ -16,7 +16,7 @@ from holdfast.kube.errors import ApiError
 
 E = TypeVar("E", bound=BaseException)
 
-START_ONE = "Run `uv run holdfast up` to start a cluster here, or point HOLDFAST_KUBECONFIG at one that runs."
+START_ONE = "Run `holdfast up` to start a cluster here, or point HOLDFAST_KUBECONFIG at one that runs."
 _OTHER_NAME = {62, 64}  # OpenSSL's verify codes: the certificate is valid, but not for this host name or address
 _BAD_TIME = {9, 10}  # not yet valid, expired
 _NO_ROUTE = "Check the way there (network, VPN, firewall), or choose another context."

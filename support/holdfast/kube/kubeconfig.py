@@ -46,7 +46,7 @@ class Kubeconfig:
         Raises Refusal when there is no file, or the context or the cluster that it names is not known.
         """
         if not any(file.exists() for file in self.files):
-            remedy = "Run `uv run holdfast up` to start a cluster here, or name another file with HOLDFAST_KUBECONFIG."
+            remedy = "Run `holdfast up` to start a cluster here, or name another file with HOLDFAST_KUBECONFIG."
             raise Refusal(f"There is no Kubernetes configuration at {self}.", remedy, ExitCode.NO_PLATFORM)
         context = context or self.current
         if context not in self.contexts:

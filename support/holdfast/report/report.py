@@ -183,9 +183,7 @@ def _node() -> Path:
 
 
 def _npm() -> Path:
-    # The script beside Node, if there is one: bin/npm of the Python package is a copy that cannot find its library.
-    script = _node().resolve().parent.parent / "lib" / "node_modules" / "npm" / "bin" / "npm-cli.js"
-    return script if script.exists() else Path(shutil.which("npm") or script).resolve()
+    return toolchain.npm_script(_node())
 
 
 def _start_renderer(home: Path) -> subprocess.Popen[str]:

@@ -343,7 +343,7 @@ def refuse_absent_system(cluster: Cluster, profile: Profile, platform: ClusterPr
             "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=embedded."
         )
         command = "" if platform.name == EXISTING else lab.installed().up_command(namespace)
-        remedy = f"Run `uv run {command}`." if command else foreign
+        remedy = f"Run `{command}`." if command else foreign
         raise Refusal(sentence, remedy, ExitCode.NO_PLATFORM) from error
     except ApiError as error:
         sentence = f'The context "{cluster.context}" may not read the namespace "{namespace}" ({error.reason}).'

@@ -13,6 +13,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.locks import alone
 from holdfast.base.progress import Steps
 from holdfast.clusters.base import Need
+from holdfast.programs import toolchain
 from holdfast.programs.commands import CommandFailed, run
 from holdfast.programs.go import memory_gib as memory_gib
 from holdfast_lab.embedded.layout import RUN_DIR, Folders
@@ -165,5 +166,6 @@ def needs(folders: Folders) -> list[Need]:
             if Path("/dev/loop-control").exists()
             else "none: volumes have no size",
         ),
+        Need("uv", True, toolchain.uv() or "the first image build downloads a private copy"),
         Need("control groups", True, f"version {cgroup_version()}", ""),
     ]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+import sys
 import tempfile
 import threading
 from collections.abc import Callable, Iterator, Sequence
@@ -127,12 +128,10 @@ def _is_there(name: str, store: Podman) -> bool:
 
 def _install(requirements: Path, packages: Path) -> None:
     """Install Python packages for Debian 12's Python 3.11: exactly those listed, and wheels, so nothing is compiled."""
-    uv = toolchain.uv()
-    if not uv:
-        raise CommandFailed(["uv"], 127, "the program uv is not installed")  # 127: as shells say it
     flags = ["--quiet", "--no-deps", "--python-version", "3.11", "--only-binary", ":all:", "--link-mode", "copy"]
     flags += ["--no-compile-bytecode"]  # each Containerfile compiles them with the image's own Python
-    run([uv, "pip", "install", *flags, "--target", packages, "-r", requirements])
+    flags += ["--python", sys.executable]  # uv needs an interpreter, and the PATH may have none
+    run([*toolchain.uv_command(), "pip", "install", *flags, "--target", packages, "-r", requirements])
 
 
 def _build(recipe: Recipe, store: Podman, folders: Folders, steps: Steps) -> None:

@@ -17,18 +17,19 @@ from holdfast_lab.embedded.layout import BRIDGE, TEST_RANGE
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance import first_report
 from support.tests.acceptance.conftest import HOLDFAST, Run
+from support.tests.fresh_machine import without_uv
 
 pytestmark = pytest.mark.acceptance
 
 
 @pytest.mark.around
 @pytest.mark.every_time
-def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run: Run) -> None:
+def test_the_embedded_run_of_the_readme_ends_with_a_green_smoke_and_a_report(run: Run, tmp_path) -> None:
     if (state_dir() / "kubeconfig").exists():  # examples of earlier work would take the CPU from every later test
         down = run(HOLDFAST, "down")
         assert down.code == 0, down.trouble
     began, folders = time.time(), EmbeddedProvider().folders
-    ran = run("bash", "-c", first_report.embedded_run(), env={"KUBECONFIG": None})
+    ran = run("bash", "-c", first_report.embedded_run(), env=without_uv(tmp_path) | {"KUBECONFIG": None})
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d*) of \1 quick checks are green", ran.text), ran.text
     assert (places.reports_dir() / "latest" / "index.html").stat().st_mtime > began

@@ -11,6 +11,7 @@ import pytest
 from holdfast.base.paths import default_example
 from holdfast.profiles.files import file_of
 from support.tests.acceptance.conftest import Run
+from support.tests.fresh_machine import without_uv
 from support.tests.installed import install
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
@@ -22,7 +23,8 @@ def test_a_team_runs_its_own_and_the_shipped_features_from_the_wheel(run: Run, t
     (team / "support" / "__init__.py").touch()
     (team / "holdfast.yaml").write_bytes(file_of(default_example()).read_bytes())
     way = f"cd {team} && {holdfast} init && {holdfast} test --tags @smoke"
-    ran = run("bash", "-c", way, env={"PYTHONDONTWRITEBYTECODE": None, "HOLDFAST_PLATFORM": "embedded"})
+    env = without_uv(tmp_path) | {"PYTHONDONTWRITEBYTECODE": None, "HOLDFAST_PLATFORM": "embedded"}
+    ran = run("bash", "-c", way, env=env)
     assert ran.code == 0, ran.trouble
     assert re.search(r"\b([1-9]\d+) of \1 quick checks are green", ran.text), ran.trouble
     promises = json.loads((team / "reports/latest/results.json").read_text(encoding="utf-8"))["promises"]

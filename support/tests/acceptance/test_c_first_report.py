@@ -16,6 +16,7 @@ import yaml
 from holdfast.profiles.observer import OWN_IMAGE
 from support.tests.acceptance import accounts, first_report
 from support.tests.acceptance.conftest import HOLDFAST, Run, ask_database, leader_of_database
+from support.tests.fresh_machine import without_uv
 
 pytestmark = [pytest.mark.acceptance, pytest.mark.every_time]
 
@@ -48,8 +49,9 @@ def test_a_stranger_has_a_report_in_ten_minutes(run: Run, kubeconfig: Path, tmp_
         more=f"    page: /accounts/login/\nobserver: {{image: {OWN_IMAGE}}}\nmost_per_second: 5",
         kubeconfig=str(kubeconfig),
     )
-    path = f"{Path(HOLDFAST).parent}{os.pathsep}{os.environ['PATH']}"
-    ran = run("bash", "-c", f"cd {team} || exit\n{way}", env={"HOLDFAST_PLATFORM": "existing", "PATH": path})
+    env = without_uv(tmp_path) | {"HOLDFAST_PLATFORM": "existing"}
+    env["PATH"] = f"{Path(HOLDFAST).parent}{os.pathsep}{env['PATH']}"
+    ran = run("bash", "-c", f"cd {team} || exit\n{way}", env=env)
     assert ran.code == 0, ran.trouble
     summary = ran.text[-1000:]  # characters
     assert re.search(r"\b([1-9]\d*) of \1 checks? (is|are) green", summary), summary

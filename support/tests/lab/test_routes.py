@@ -154,3 +154,11 @@ def test_a_tool_comes_from_the_path_then_conda_forge_then_the_extra(on_path, too
     if client:
         on_path("mamba", client)
     assert toolchain.find(tool, Steps()).is_relative_to(tmp_path / source)
+
+
+def test_a_node_on_the_path_is_used_only_if_it_has_npm(on_path, tool, tmp_path):
+    node = replace(toolchain.NODE, in_extra=tool.in_extra)
+    on_path("node", "echo v24.0.0")
+    assert toolchain.find(node, Steps()) == tmp_path / "packaged"
+    on_path("npm", "true")
+    assert toolchain.find(node, Steps()) == tmp_path / "bin/node"
