@@ -15,7 +15,7 @@ from holdfast.base.progress import Steps
 from holdfast.programs.commands import CommandFailed
 from holdfast_lab import delivery, kubectl
 from holdfast_lab.provider import LabProvider
-from holdfast_lab.systems import ExampleSystem
+from holdfast_lab.systems import ExampleSystem, read_yaml
 
 # Seconds that a restart of broken workloads may take; some never become ready, which is the point of them.
 ROLLOUT_S = 75
@@ -93,7 +93,7 @@ def together(variants: Sequence[Sabotage]) -> Sabotage:
 def catalogue(system: ExampleSystem) -> dict[str, Sabotage]:
     """All variants that a system ships, those that break promises first. By id; a second of one id by its name."""
     files = [system.folder / "sabotages" / name for name in ("catalogue.yaml", "harmless.yaml")]
-    entries = [entry for file in files if file.exists() for entry in yaml.safe_load(file.read_text())]
+    entries = [entry for file in files if file.exists() for entry in read_yaml(file)]
     found: dict[str, Sabotage] = {}
     for entry in entries:
         one = Sabotage(**entry, overlays=(entry["id"],) if entry["kind"] == "fresh" else ())

@@ -52,6 +52,11 @@ SETUPS = SHIPPED / "setups"
 Object = dict[str, Any]
 
 
+def read_yaml(file: Path) -> Any:
+    """Parse a file of an example, with the much faster C parser if PyYAML has it."""
+    return yaml.load(file.read_text(), getattr(yaml, "CSafeLoader", yaml.SafeLoader))  # noqa: S506
+
+
 @dataclass(frozen=True)
 class ExampleSystem:
     """A reference system as its folder below `home` describes it; `variants` are folders below its sabotages."""
@@ -77,7 +82,7 @@ class ExampleSystem:
         """The entries of delivery.yaml; those of a variant win."""
         entries: Object = {}
         for file in (self.folder / "delivery.yaml", *self._of_variants("delivery.yaml")):
-            entries |= yaml.safe_load(file.read_text())
+            entries |= read_yaml(file)
         return entries
 
     @property

@@ -31,7 +31,7 @@ def names() -> list[str]:
 
 
 def manifests(name: str) -> list[Json]:
-    return list(yaml.safe_load_all((INSTALLATIONS / f"{name}.yaml").read_text(encoding="utf-8")))
+    return list(yaml.load_all((INSTALLATIONS / f"{name}.yaml").read_text(encoding="utf-8"), yaml.CSafeLoader))
 
 
 def named(documents: Iterable[Json], kind: str, name: str) -> Json:

@@ -38,7 +38,7 @@ def _in_folder(folder: Path) -> Iterator[Object]:
     patches = [patch["path"] for patch in kustomization.get("patches", []) if "path" in patch]
     for name in [*(one for one in kustomization["resources"] if one != manifests.MODULE), *patches]:
         file = folder / name
-        for document in _in_folder(file) if file.is_dir() else yaml.safe_load_all(file.read_text()):
+        for document in _in_folder(file) if file.is_dir() else yaml.load_all(file.read_text(), yaml.CSafeLoader):
             yield from document if isinstance(document, list) else [document]
     for made in kustomization.get("configMapGenerator", []):
         yield {"kind": "ConfigMap", "metadata": {"name": made["name"]}}

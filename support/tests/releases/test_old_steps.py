@@ -9,6 +9,8 @@ from decimal import Decimal
 from pathlib import Path
 from pkgutil import resolve_name
 
+import pytest
+
 from holdfast import old_names
 from support.tests.releases import uses
 from support.tests.releases.frozen import (
@@ -43,8 +45,9 @@ def test_a_lost_name_and_a_changed_signature_are_noticed() -> None:
     assert [use.split(":")[0] for use in sorted(uses.broken_uses(tree, ("support",)))] == ["1", "3", "4"]
 
 
-def test_every_method_and_field_that_old_steps_use_is_still_defined(old: Path) -> None:
-    """By name only: the type of an object is not known before its step runs."""
+@pytest.fixture(scope="module")
+def defined() -> set[str]:
+    """The names of all methods and fields in today's code."""
     defined = {*dir(str), *dir(dict), *dir(list), *dir(Decimal), *dir(Path)}
     defined |= {"_runner", "abort", "effective_tags", "has_failed", "skip", "suites", "table", "headings", "cells"}
     for pattern in ("holdfast/**/*.py", "holdfast_lab/**/*.py", "holdfast_examples/*/binding/**/*.py"):
@@ -55,6 +58,11 @@ def test_every_method_and_field_that_old_steps_use_is_still_defined(old: Path) -
                 elif isinstance(node, ast.Name | ast.Attribute) and isinstance(node.ctx, ast.Store):
                     defined.add(node.id if isinstance(node, ast.Name) else node.attr)
     defined |= {name.partition(".")[2] for names in old_names.NAMES.values() for name in names}
+    return defined
+
+
+def test_every_method_and_field_that_old_steps_use_is_still_defined(old: Path, defined: set[str]) -> None:
+    """By name only: the type of an object is not known before its step runs."""
     lost = []
     for name, tree in sources(old).items():
         imports = (node for node in tree.body if isinstance(node, ast.ImportFrom))

@@ -36,7 +36,7 @@ SYSTEM, OWN = "jewelry-shop", "holdfast"
 
 def granted(manifest: str) -> Iterator[tuple[str | None, str, str, str, str]]:
     """Namespace, group, resource, verb and name of everything that the roles of a manifest allow."""
-    for body in yaml.safe_load_all(manifest):
+    for body in yaml.load_all(manifest, yaml.CSafeLoader):
         for rule in body.get("rules", []):
             for resource in rule["resources"]:
                 for verb in rule["verbs"]:

@@ -37,7 +37,9 @@ def printed(uses: str = "look faults", **more: Any) -> str:
 
 
 def of_suite(manifest: str) -> set[Any]:
-    roles = [one for one in yaml.safe_load_all(manifest) if one["metadata"]["name"].startswith("holdfast-suite")]
+    roles = [
+        one for one in yaml.load_all(manifest, yaml.CSafeLoader) if one["metadata"]["name"].startswith("holdfast-suite")
+    ]
     return set(granted(yaml.safe_dump_all(roles)))
 
 

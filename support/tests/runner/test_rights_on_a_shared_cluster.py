@@ -105,7 +105,7 @@ def test_an_account_that_has_these_rights_needs_no_consent() -> None:
 
 def objects(namespace: str, user: str = "", **more: Any) -> dict[tuple[str, str, str], Any]:
     one = profile(cluster={"namespace": namespace}, **more)
-    bodies = yaml.safe_load_all(rbac.manifest([(one, rbac.uses())], user))
+    bodies = yaml.load_all(rbac.manifest([(one, rbac.uses())], user), yaml.CSafeLoader)
     return {(body["kind"], body["metadata"].get("namespace"), body["metadata"]["name"]): body for body in bodies}
 
 

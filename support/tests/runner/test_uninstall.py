@@ -36,7 +36,7 @@ def api() -> Nodes:
 def equipped(api: Nodes, name: str, node: str, image: str = GOOD) -> Profile:
     """A team that has been given its rights, and has run faults."""
     profile = team(api, name, node)
-    for body in yaml.safe_load_all(rbac.manifest([(profile, ["look", "faults"])])):
+    for body in yaml.load_all(rbac.manifest([(profile, ["look", "faults"])]), yaml.CSafeLoader):
         api.cluster().apply(body)
     install(api, profile, image)
     janitor.ensure(api.cluster(), Source(image=image), name, NEVER, machines=True)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -16,6 +17,7 @@ LEFT_AT_LEAST = 0.1
 Object = dict[str, Any]
 
 
+@cache
 def _documents() -> list[Object]:
     listed = yaml.safe_load((HOME / "manifests" / "kustomization.yaml").read_text())["resources"]
     return [d for name in listed for d in yaml.safe_load_all((HOME / "manifests" / name).read_text())]
