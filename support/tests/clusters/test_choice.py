@@ -74,7 +74,7 @@ class Stub:
 def _stub(context: str) -> Iterator[Stub]:
     with ThreadingHTTPServer(("127.0.0.1", 0), _Api) as server:
         server.asked = []  # type: ignore[attr-defined]
-        Thread(target=server.serve_forever, daemon=True).start()
+        Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         yield Stub(context, f"http://127.0.0.1:{server.server_port}", server.asked)  # type: ignore[attr-defined]
         server.shutdown()
 
@@ -174,7 +174,9 @@ COMMANDS: dict[str, Callable[[], int]] = {
 
 
 @pytest.mark.parametrize("way", WAYS)
-@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize(
+    "command", [pytest.param(name, marks=pytest.mark.servers) if name == "test" else name for name in COMMANDS]
+)  # `holdfast test` starts kubectl
 def test_every_command_asks_the_chosen_cluster_and_says_which(
     command: str,
     way: str,
