@@ -88,6 +88,7 @@ except KeyboardInterrupt: sys.exit(5)
 """
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("number", interrupts.SIGNALS)
 def test_a_signal_to_the_caller_ends_its_child_in_good_order(number: signal.Signals) -> None:
     child = subprocess.Popen([sys.executable, "-c", CHILD], stdout=subprocess.PIPE, process_group=0)
@@ -106,10 +107,12 @@ def test_a_signal_to_the_caller_ends_its_child_in_good_order(number: signal.Sign
     sender.join()
 
 
+@pytest.mark.process
 def test_a_child_that_is_left_alone_ends_by_itself() -> None:
     assert interrupts.wait_for(subprocess.Popen([sys.executable, "-c", "raise SystemExit(3)"])) == (3, False)
 
 
+@pytest.mark.process
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells a process that its parent has died")
 def test_a_run_ends_in_good_order_when_its_caller_is_killed() -> None:
     child = CHILD.replace('print("listening"', 'interrupts.end_with_caller(); print("listening"')

@@ -26,6 +26,7 @@ from holdfast.faults.proof import FaultFailed
 from holdfast.scenario import incident
 from holdfast.verdicts.attempts import Attempt
 from support.tests.fakes.proxy_fake import CUT, NOTHING, PRICE, STOCK, ProxyCluster, running_proxy
+from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
 
 VICTIMS = {one.name: one for one in proxy_faults.victims([STOCK, PRICE])}
@@ -48,6 +49,7 @@ class Scene:
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def running(tmp_path_factory: pytest.TempPathFactory) -> Iterator[ProxyCluster]:
     with running_proxy(tmp_path_factory.mktemp("proxy")) as cluster:
         yield cluster

@@ -119,6 +119,7 @@ def test_the_load_ends_by_itself_and_its_token_is_in_the_secret_only() -> None:
     assert not fake.objects
 
 
+@pytest.mark.process
 def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

@@ -14,6 +14,8 @@ import pytest
 from holdfast.clients.reachability import Outcome, Way, try_targets
 from holdfast.kube.execution import ExecResult
 
+pytestmark = pytest.mark.servers
+
 HOME = "127.0.0.1"
 ANSWERS = {b"P": b"+PONG\r\n", b"\0": b"N", b"G": b"HTTP/1.0 200 OK\r\n\r\n"}
 

@@ -281,6 +281,7 @@ def before_all(context):
 """
 
 
+@pytest.mark.process
 def test_a_later_worker_asks_the_cluster_of_the_first(home: Path, far: Stub) -> None:
     now, diary = home / "now", home / "diary"
     now.write_text("current-context: far")
@@ -385,6 +386,7 @@ def test_doctor_ends_with_the_code_of_what_is_missing(home: Path, capsys: pytest
     assert "no token at all" in capsys.readouterr().out
 
 
+@pytest.mark.process
 def test_who_stops_reading_gets_no_stack_trace(home: Path) -> None:
     reading, writing = os.pipe()
     os.close(reading)

@@ -47,6 +47,7 @@ _TEAM = {
 }
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("absent", "expected"), [("", {"holdfast_lab", "holdfast_lab.plugin"}), ("yes", set())], ids=["there", "absent"]
 )

@@ -178,6 +178,7 @@ def test_pods_that_stay_under_on_delete_are_not_waited_for():
     assert "rollout" not in change.copy
 
 
+@pytest.mark.process
 def test_a_script_is_changed_without_being_shown():
     script = "exec redis-server --appendonly no --masterauth open-sesame"
     (change,) = changes(redis(command=["sh", "-c", script]), "redis-no-aof")

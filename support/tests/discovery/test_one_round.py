@@ -75,6 +75,7 @@ def test_a_postgresql_is_dumped_first():
         assert redact(one.copy) == one.copy
 
 
+@pytest.mark.servers
 @pytest.mark.parametrize("appends", ["yes", "no"])
 def test_the_printed_commands_carry_the_data_to_a_new_server(tmp_path, appends):
     save, *_, restore = steps(valkey(), "redis-no-aof")

@@ -8,7 +8,7 @@ import pytest
 from holdfast.faults.crashes import agent
 from support.tests.fakes.pid_namespace import PYTHON, container, needs_root
 
-pytestmark = needs_root
+pytestmark = [pytest.mark.servers, needs_root]
 AGENT = [PYTHON, "-I", "-S", "-c", Path(agent.__file__).read_text()]
 START = """
 import ctypes, signal, socket, subprocess, threading, time

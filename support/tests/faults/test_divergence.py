@@ -13,11 +13,13 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.paths import project_dir
+from support.tests.marks import marks_tests
 
 Ask = Callable[[str], str]
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def ask() -> Iterator[Ask]:
     """Debian's PostgreSQL for a single user: like a socket, that has no address. Each statement is one line."""
     programs = sorted(Path("/usr/lib/postgresql").glob("*/bin"))

@@ -17,6 +17,8 @@ from holdfast.faults.proof import FaultFailed
 from holdfast.kube.execution import ExecResult
 from holdfast_examples.persys_cloud.binding.packet_drop import PacketsDropped
 
+pytestmark = pytest.mark.process
+
 IPTABLES = """#!/bin/sh
 rules=$(dirname "$0")/rules; what=$2; shift 2
 case $what in

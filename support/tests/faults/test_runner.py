@@ -246,6 +246,7 @@ def test_a_refused_handover_is_an_answer() -> None:
     assert "no good candidates" in injection.proof
 
 
+@pytest.mark.process
 def test_a_supervisor_that_does_not_know_who_asks_has_refused_nothing(tmp_path: Path) -> None:
     (curl := tmp_path / "curl").write_text(
         "#!/bin/sh\necho 'curl: (22) The requested URL returned error: 401' >&2; echo no auth header received; exit 22"

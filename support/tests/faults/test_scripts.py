@@ -13,7 +13,7 @@ from holdfast.stores.postgres.managers.patroni.kind import SUPERVISOR
 from holdfast.stores.redis.cluster import SERVER as REDIS_SERVER
 from support.tests.fakes.pid_namespace import PYTHON, container, needs_root
 
-pytestmark = needs_root
+pytestmark = [pytest.mark.servers, needs_root]
 SERVES = "import socket, time; s = socket.create_server(('', 8080)); open('ready', 'w'); time.sleep(99)"
 
 

@@ -213,6 +213,7 @@ def test_the_suite_in_a_pod_keeps_the_proxy_for_all_but_the_api_server(monkeypat
     assert in_cluster._past_proxy() == dict.fromkeys(("no_proxy", "NO_PROXY"), "198.19.0.0/16,192.0.2.1")
 
 
+@pytest.mark.servers
 @pytest.mark.usefixtures("proxied")
 def test_connections_from_a_pod_pass_the_proxy_by():
     def execute(_, __, command, **___):

@@ -189,6 +189,7 @@ def test_halt_waits_for_the_successor_of_a_pod_that_is_away() -> None:
     assert read_all(cluster.as_cluster()) == []
 
 
+@pytest.mark.servers
 def test_the_commands_fill_a_real_volume_and_end_by_themselves(tmp_path: Path) -> None:
     """On a small file system in memory that nobody else sees."""
     fault, scripts = VolumeFull(Place("shop", "db-0", "postgres"), str(tmp_path), 1.0), []

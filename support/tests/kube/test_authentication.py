@@ -54,6 +54,7 @@ def sign_in(user: dict[str, Any], **limits: float) -> SignIn:
     return SignIn(Access("shop", {"server": "https://nowhere.example"}, user), **limits)
 
 
+@pytest.mark.process
 def test_a_program_is_asked_once_for_requests_at_the_same_time(tmp_path: Path) -> None:
     who = sign_in(program(tmp_path, "sleep 0.1", answer(120, token="good")))
     with ThreadPoolExecutor(8) as pool:
@@ -61,6 +62,7 @@ def test_a_program_is_asked_once_for_requests_at_the_same_time(tmp_path: Path) -
     assert (shown, calls(tmp_path)) == ({"good"}, 1)
 
 
+@pytest.mark.process
 def test_a_program_is_asked_again_when_its_answer_has_ended(tmp_path: Path) -> None:
     who = sign_in(program(tmp_path, answer(HOUR, token="first")))
     assert who.credential().token == "first"
@@ -76,6 +78,7 @@ def renewed() -> None:
             thread.join()
 
 
+@pytest.mark.process
 def test_no_call_waits_for_a_renewal_in_the_last_minute(tmp_path: Path) -> None:
     who = sign_in(program(tmp_path, answer(HOUR, token="first")))
     who.credential()
@@ -88,6 +91,7 @@ def test_no_call_waits_for_a_renewal_in_the_last_minute(tmp_path: Path) -> None:
         assert (who.credential().token, calls(tmp_path)) == ("second", 2)
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("fails", [True, False], ids=["fails", "repeats itself"])
 def test_a_useless_renewal_keeps_the_token_and_is_tried_again_later(tmp_path: Path, fails: bool) -> None:
     who = sign_in(program(tmp_path, answer(HOUR, token="first")))
@@ -101,6 +105,7 @@ def test_a_useless_renewal_keeps_the_token_and_is_tried_again_later(tmp_path: Pa
         assert calls(tmp_path) == asked
 
 
+@pytest.mark.process
 def test_after_a_refusal_the_program_is_asked_and_the_request_made_again(tmp_path: Path) -> None:
     with small_api() as api:
         cluster = Cluster.connect(api.write_kubeconfig(tmp_path, program(tmp_path, answer(token="good"))), None)
@@ -110,6 +115,7 @@ def test_after_a_refusal_the_program_is_asked_and_the_request_made_again(tmp_pat
     assert (api.seen[-2:], calls(tmp_path)) == (["Bearer good", "Bearer newer"], 2)
 
 
+@pytest.mark.process
 def test_a_program_that_has_nothing_new_is_not_asked_for_every_request(tmp_path: Path) -> None:
     with small_api() as api:
         cluster = Cluster.connect(api.write_kubeconfig(tmp_path, program(tmp_path, answer(token="good"))), None)
@@ -120,6 +126,7 @@ def test_a_program_that_has_nothing_new_is_not_asked_for_every_request(tmp_path:
     assert calls(tmp_path) == 2
 
 
+@pytest.mark.process
 def test_a_program_that_waits_is_named_and_then_given_up(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     user = program(tmp_path, "echo 'Enter the code AB-12' >&2", "exec sleep 30")
     with pytest.raises(Refusal, match=r'`login get-token` did not sign in to the context "shop" within 1\.5 s') as told:
@@ -130,6 +137,7 @@ def test_a_program_that_waits_is_named_and_then_given_up(tmp_path: Path, capfd: 
     assert 'waiting for `login get-token` to sign in to the context "shop"' in said
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("lines", "cause"),
     [
@@ -148,12 +156,14 @@ def test_a_program_without_credentials_is_quoted(tmp_path: Path, lines: list[str
     assert calls(tmp_path) == 1
 
 
+@pytest.mark.process
 def test_a_missing_program_is_told_with_the_hint_of_its_maker() -> None:
     hint = "Install it\nfrom the shelf."
     with pytest.raises(Refusal, match=r"The program aws-not-there, .* is not installed\. Install it from the shelf\."):
         sign_in({"exec": {"command": "aws-not-there", "installHint": hint}}).credential()
 
 
+@pytest.mark.process
 def test_a_program_learns_of_its_cluster(tmp_path: Path) -> None:
     user = program(tmp_path, f'echo "$KUBERNETES_EXEC_INFO $COLOUR" > {tmp_path}/told', answer(token="good"))
     user["exec"] |= {"provideClusterInfo": True, "env": [{"name": "COLOUR", "value": "red"}]}
@@ -163,6 +173,7 @@ def test_a_program_learns_of_its_cluster(tmp_path: Path) -> None:
     assert colour == "red"
 
 
+@pytest.mark.process
 def test_the_certificate_of_a_program_is_shown_and_renewed(tmp_path: Path) -> None:
     server, client, newer = (make_certificate(tmp_path, name) for name in ("localhost", "client", "newer"))
     pairs = [{"clientCertificateData": one.read_text(), "clientKeyData": one.read_text()} for one in (client, newer)]

@@ -145,6 +145,7 @@ def test_a_far_server_is_announced_and_its_distance_added_to_each_call(api, kube
     assert cluster.proxy("shop", "db-0", 80, "GET", "/", within=0.001) == (200, b"{}")
 
 
+@pytest.mark.process
 def test_the_package_is_not_imported_before_a_cluster_is_needed():
     code = "import sys, holdfast.kube, holdfast.kube.quantities; print('kubernetes' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True).stdout == "False\n"

@@ -39,6 +39,7 @@ def test_without_its_client_the_remedy_is_to_install_one(setup, client, tmp_path
     assert refused.value.exit_code == ExitCode.BUILD_FAILED
 
 
+@pytest.mark.process
 def test_the_image_and_the_host_get_the_same_jars_by_one_download(tmp_path, monkeypatch):
     _maven_that(COPIES, tmp_path, monkeypatch)
     monkeypatch.setattr(images, "archive", lambda _, recipes, *__, **___: recipes())
@@ -48,6 +49,7 @@ def test_the_image_and_the_host_get_the_same_jars_by_one_download(tmp_path, monk
     assert (tmp_path / "calls").read_text() == "\n"
 
 
+@pytest.mark.process
 def test_the_packages_are_read_again_only_when_they_are_others(tmp_path, monkeypatch):
     _maven_that(COPIES, tmp_path, monkeypatch)
     monkeypatch.setattr(images, "archive", lambda _, __, key, *___, **____: key)
@@ -58,6 +60,7 @@ def test_the_packages_are_read_again_only_when_they_are_others(tmp_path, monkeyp
     assert system_images.archives(SETUPS / "kafka", Steps()) != first
 
 
+@pytest.mark.process
 def test_a_failed_download_names_its_cause_and_is_tried_again(tmp_path, monkeypatch):
     _maven_that(FAILS, tmp_path, monkeypatch)
     with pytest.raises(Refusal, match=r"no kafka_2\.13"):

@@ -27,6 +27,7 @@ def _named(text: str) -> set[str]:
     return {match.lower() for match in re.findall(r"^([\w.-]+)(?:\[.*?\])?==", text, re.MULTILINE)}
 
 
+@pytest.mark.wheel
 @pytest.mark.parametrize("recipe", _recipes(), ids=lambda recipe: recipe.names[0])
 def test_the_list_of_an_image_is_complete(recipe: images.Recipe, tmp_path: Path) -> None:
     texts = [one.requirements.read_text() for one in (recipe, recipe.base) if one and one.requirements]

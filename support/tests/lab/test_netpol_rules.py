@@ -221,6 +221,7 @@ def test_a_change_of_policies_prepares_chains_first_and_then_touches_no_set_and_
     assert second[-1] == "delete chain inet holdfast_fences to_old"
 
 
+@pytest.mark.servers
 @pytest.mark.skipif(not shutil.which("nft"), reason="needs nft")
 def test_the_kernel_takes_what_is_rendered() -> None:
     """In a network of its own, which ends with the command; skipped where nobody may make one."""

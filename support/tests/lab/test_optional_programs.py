@@ -22,6 +22,7 @@ from holdfast_lab.hooks import LabHooks
 from holdfast_lab.systems import SETUPS, ExampleSystem
 from support.tests import pins
 from support.tests.fakes.faults_fakes import machine
+from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
 
 REFUSED = "github.com/tsenart/vegeta/v12"
@@ -40,6 +41,7 @@ def add(name):
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def go_on_the_path(tmp_path_factory):
     """Fetched once, and not into the empty cache of each test."""
     with pytest.MonkeyPatch.context() as patch:

@@ -91,6 +91,7 @@ def here(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[Host]:
         made.end(name)
 
 
+@pytest.mark.process
 def test_down_leaves_no_container_no_mount_and_no_data(here: Host) -> None:
     here.bring_up()
     assert (list(here.containers), len(here.mounts)) == (NAMES, 1)
@@ -98,6 +99,7 @@ def test_down_leaves_no_container_no_mount_and_no_data(here: Host) -> None:
     assert (here.containers, here.mounts, here.provider.folders.state.exists()) == ({}, set(), False)
 
 
+@pytest.mark.process
 def test_the_setup_alone_is_removed_also_without_its_namespace(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(kubectl, "run", lambda *_, **__: '{"items": []}')
     here.bring_up()
@@ -106,6 +108,7 @@ def test_the_setup_alone_is_removed_also_without_its_namespace(here: Host, monke
     assert here.hosts.read_text() == "198.18.0.110 other.outside.test\n"
 
 
+@pytest.mark.process
 def test_they_sleep_with_their_setup_and_keep_their_data(here: Host, monkeypatch: pytest.MonkeyPatch) -> None:
     website = {
         "kind": "Deployment",
@@ -121,6 +124,7 @@ def test_they_sleep_with_their_setup_and_keep_their_data(here: Host, monkeypatch
     assert (here.disk(NAMES[0]) / "rows").exists()
 
 
+@pytest.mark.process
 def test_only_one_that_has_ended_is_started_again(here: Host) -> None:
     here.bring_up()
     assert here.parts.not_ready() == []
@@ -131,12 +135,14 @@ def test_only_one_that_has_ended_is_started_again(here: Host) -> None:
     assert len(here.parts.not_ready()) == 1  # until it says so itself
 
 
+@pytest.mark.process
 def test_none_outlives_the_state_of_podman(here: Host) -> None:
     here.bring_up()
     here.provider.outside.stop_all()
     assert here.containers == {}
 
 
+@pytest.mark.process
 def test_secrets_are_in_no_command_and_in_a_folder_of_root_alone(here: Host) -> None:
     here.bring_up()
     assert "s3cret" not in str(here.started)
@@ -144,6 +150,7 @@ def test_secrets_are_in_no_command_and_in_a_folder_of_root_alone(here: Host) -> 
     assert here.disk(NAMES[0]).parent.stat().st_mode & 0o077 == 0
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(("new", "left"), [(True, []), (False, NAMES)])
 def test_a_new_namespace_gets_new_servers(here: Host, new: bool, left: list[str]) -> None:
     here.bring_up()

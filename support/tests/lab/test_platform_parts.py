@@ -105,11 +105,13 @@ def test_an_unknown_platform_is_refused(monkeypatch: pytest.MonkeyPatch) -> None
         own_platform()
 
 
+@pytest.mark.process
 def test_a_failed_command_says_its_last_words() -> None:
     with pytest.raises(commands.CommandFailed, match="ended with 3: no space left"):
         commands.run(["sh", "-c", "echo no space left >&2; exit 3"])
 
 
+@pytest.mark.process
 def test_a_missing_program_is_named() -> None:
     with pytest.raises(commands.CommandFailed, match="no-such-program is not installed"):
         commands.run(["no-such-program"])

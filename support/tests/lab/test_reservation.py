@@ -36,6 +36,7 @@ def holder(doing: str) -> subprocess.Popen[str]:
     return process
 
 
+@pytest.mark.process
 def test_nobody_repairs_the_platform_under_a_run(state: Path) -> None:
     run = holder("the run abc123")
     with (
@@ -48,6 +49,7 @@ def test_nobody_repairs_the_platform_under_a_run(state: Path) -> None:
     assert not state.exists(), "the lock is away with its holder"
 
 
+@pytest.mark.process
 def test_a_run_waits_for_an_up_that_is_at_work() -> None:
     up = holder(UP)
     told: list[str] = []
@@ -60,6 +62,7 @@ def test_a_run_waits_for_an_up_that_is_at_work() -> None:
         assert told == [f"{UP} (process {up.pid}) is at work; waiting for it"]
 
 
+@pytest.mark.process
 def test_a_lock_does_not_outlive_a_killed_holder() -> None:
     killed = holder("the run abc123")
     killed.send_signal(signal.SIGKILL)

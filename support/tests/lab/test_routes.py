@@ -57,6 +57,7 @@ def test_without_a_conda_client_one_line_says_that_it_is_compiled(folders):
     assert "micromamba, mamba or conda is not on the PATH: Kubernetes is compiled" in line
 
 
+@pytest.mark.process
 def test_prebuilt_programs_in_the_cache_need_no_client(folders, on_path):
     client = on_path("micromamba", CONDA)
     Prebuilt(folders).download(Steps())
@@ -108,6 +109,7 @@ def refuse(sentence):
     return step
 
 
+@pytest.mark.process
 def test_when_conda_forge_fails_the_cluster_is_compiled(prepare, on_path, folders, capsys):
     on_path("micromamba", NO_CONDA_FORGE)
     assert prepare().name == "compiled"
@@ -115,6 +117,7 @@ def test_when_conda_forge_fails_the_cluster_is_compiled(prepare, on_path, folder
     assert not Prebuilt(folders).is_there()
 
 
+@pytest.mark.process
 def test_when_the_prebuilt_images_fail_the_cluster_is_compiled(prepare, on_path, monkeypatch):
     on_path("micromamba", CONDA)
     assert prepare().name == "prebuilt"
@@ -122,6 +125,7 @@ def test_when_the_prebuilt_images_fail_the_cluster_is_compiled(prepare, on_path,
     assert prepare().name == "compiled"
 
 
+@pytest.mark.process
 def test_when_both_routes_fail_no_image_is_built_first(prepare, on_path, monkeypatch):
     on_path("micromamba", NO_CONDA_FORGE)
     monkeypatch.setattr(Compiled, "download", refuse("The proxy refuses contour."))
@@ -137,6 +141,7 @@ def tool(tmp_path):
     return replace(toolchain.go("1.26.4"), in_extra=str(tmp_path / "packaged"))
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("go", "client", "source"),
     [
@@ -156,6 +161,7 @@ def test_a_tool_comes_from_the_path_then_conda_forge_then_the_extra(on_path, too
     assert toolchain.find(tool, Steps()).is_relative_to(tmp_path / source)
 
 
+@pytest.mark.process
 def test_a_node_on_the_path_is_used_only_if_it_has_npm(on_path, tool, tmp_path):
     node = replace(toolchain.NODE, in_extra=tool.in_extra)
     on_path("node", "echo v24.0.0")

@@ -13,6 +13,8 @@ import pytest
 from holdfast_lab.systems import SETUPS
 from support.tests.patience import HUNG_S
 
+pytestmark = pytest.mark.process
+
 SCRIPT = SETUPS / "sentinel" / "manifests" / "redis.sh"
 ROUNDS = 3  # of asking and sleeping, after which a script counts as waiting
 OWN, OTHER, FIRST = "10.0.0.7", "10.0.0.8", "10.0.0.5"

@@ -117,6 +117,7 @@ def observing(folder, monkeypatch, profiles=TOYS):
         yield Observer(ways.cluster, "run", profiles), ways
 
 
+@pytest.mark.process
 def test_a_plugin_brings_its_client_and_keeps_it_over_a_restart(toy, tmp_path, monkeypatch):
     toy("requests")
     with served(Hello, None) as port:
@@ -141,6 +142,7 @@ def test_a_plugin_brings_its_client_and_keeps_it_over_a_restart(toy, tmp_path, m
             assert b'"hello"' in lines
 
 
+@pytest.mark.process
 def test_a_client_that_needs_its_native_part_is_told_with_the_remedy(toy, tmp_path, monkeypatch):
     toy("pydantic-core", queries="import pydantic_core")
     with observing(tmp_path, monkeypatch) as (observer, ways):
@@ -151,6 +153,7 @@ def test_a_client_that_needs_its_native_part_is_told_with_the_remedy(toy, tmp_pa
         assert "127.0.0.1" in observer.ask_dns("127.0.0.1", within=60)
 
 
+@pytest.mark.process
 def test_a_bootstrap_takes_no_other_code_and_lets_the_janitor_pass(tmp_path, monkeypatch):
     other = distributions.zipped({"holdfast/__init__.py": b""})
     piece = {"archive": "a", "number": 0, "of": 1, "data": base64.b64encode(other).decode()}

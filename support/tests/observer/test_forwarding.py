@@ -103,6 +103,7 @@ def test_the_kubelets_probe_needs_no_token_and_learns_nothing(ways: Ways) -> Non
     assert ways.cluster.forward("holdfast", "one", 8088, "GET", probe["httpGet"]["path"]) == (200, b"{}")
 
 
+@pytest.mark.process
 def test_an_agent_does_not_start_without_a_token() -> None:
     command = [sys.executable, "-m", "holdfast.observer.agent"]
     ran = subprocess.run(

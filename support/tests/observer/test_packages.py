@@ -6,10 +6,14 @@ import asyncio
 import base64
 from pathlib import Path
 
+import pytest
+
 from holdfast.faults import janitor
 from holdfast.profiles.observer import Source
 from support.tests.fakes.observers_fakes import played
 from support.tests.observer.pod import output_in_pod, output_with, unpacked
+
+pytestmark = pytest.mark.process
 
 SIGN_IN = """
 import asyncio, sys, psycopg

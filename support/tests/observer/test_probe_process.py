@@ -39,6 +39,7 @@ def in_time(work: Coroutine[Any, Any, None]) -> None:
     asyncio.run(asyncio.wait_for(work, 30.0))  # seconds; a process has to start
 
 
+@pytest.mark.process
 def test_an_attempt_is_made_by_another_process_and_told_as_its_own() -> None:
     async def work() -> None:
         with socket.socket() as closed:
@@ -55,6 +56,7 @@ def test_an_attempt_is_made_by_another_process_and_told_as_its_own() -> None:
     in_time(work())
 
 
+@pytest.mark.process
 def test_a_lost_process_leaves_its_attempts_unknown_and_sends_nothing_more() -> None:
     async def work() -> None:
         with socket.socket() as silent:  # takes connections and says nothing

@@ -144,6 +144,7 @@ def test_the_agents_own_server(tmp_path: Path) -> None:
     assert "not connected" in answers[17][1]["left"][0], "whoever has asked for it asks again"
 
 
+@pytest.mark.process
 def test_no_password_is_ever_written_into_the_lines(tmp_path: Path) -> None:
     async def story(port: int) -> bytes:
         runs = Runs(tmp_path)

@@ -94,6 +94,7 @@ def test_halt_needs_no_catalogue(
     assert f"The catalogue {folder / 'web.yaml'} has a mistake: line 3" in capsys.readouterr().err
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("words", "code"),
     [

@@ -15,6 +15,7 @@ import yaml
 
 from holdfast.base.paths import shipped_dir
 from holdfast.report import folders, junit
+from support.tests.marks import marks_tests
 
 ACTION = shipped_dir() / ".github/actions/holdfast"
 DEFINITION = yaml.safe_load((ACTION / "action.yml").read_text())
@@ -88,6 +89,7 @@ class Job:
 
 
 @pytest.fixture
+@marks_tests("process")
 def job(tmp_path) -> Job:
     job = Job(tmp_path)
     assert job.run("install") == (0, "")
@@ -129,6 +131,7 @@ def test_a_cancelled_job_sends_one_signal_and_waits_for_the_clean_up(job, sent) 
     assert "\n130\n" in (job.root / "output").read_text()
 
 
+@pytest.mark.process
 def test_a_wrong_input_starts_nothing_and_shows_no_earlier_run(tmp_path) -> None:
     (latest := (job := Job(tmp_path)).shop / "reports/latest").mkdir(parents=True)
     for name in ("summary.md", "index.html", "outcomes.json"):
@@ -143,6 +146,7 @@ def test_a_wrong_input_starts_nothing_and_shows_no_earlier_run(tmp_path) -> None
     assert [file.name for file in job.shop.rglob("*.*") if file.name != "holdfast.yaml"] == ["outcomes.json"]
 
 
+@pytest.mark.process
 def test_each_use_has_a_name_of_its_own_and_the_same_in_the_next_run(tmp_path) -> None:
     def used(job: Job) -> tuple[str, str]:
         job.run("install")
@@ -156,6 +160,7 @@ def test_each_use_has_a_name_of_its_own_and_the_same_in_the_next_run(tmp_path) -
     assert used(later) == uses[0]
 
 
+@pytest.mark.process
 def test_holdfast_comes_from_the_checkout_also_for_a_plugin(tmp_path) -> None:
     (job := Job(tmp_path)).run("install", packages="./plugin")
     sync, more = (job.root / "temp/uv").read_text().splitlines()

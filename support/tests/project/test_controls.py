@@ -12,6 +12,7 @@ import pytest
 
 from support.tests import forked
 from support.tests.controls.table import CONTROLS
+from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1] / "controls"
 FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
@@ -20,6 +21,7 @@ NEVER_FEWER = 202  # controls when this was written; the number may only grow
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def ended(tmp_path_factory: pytest.TempPathFactory) -> dict[tuple[str, str], tuple[str, str]]:
     """Status and message of each control, by name and state."""
     folder = tmp_path_factory.mktemp("controls")

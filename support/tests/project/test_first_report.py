@@ -7,6 +7,8 @@ import shlex
 import subprocess
 from pathlib import Path
 
+import pytest
+
 from holdfast.discovery.discover import discover
 from holdfast.profiles import load_profile
 from support.tests.acceptance import first_report
@@ -34,6 +36,7 @@ def test_the_first_screen_has_the_main_job_and_the_tests() -> None:
     assert tests == ".ci/run"
 
 
+@pytest.mark.process
 def test_what_a_user_types_fits_together(tmp_path: Path) -> None:
     program(tmp_path / "bin" / "holdfast", HOLDFAST)
     found = discover(arrangements.under_patroni().cluster(), arrangements.NS, "staging")

@@ -19,6 +19,8 @@ from holdfast.runner.in_cluster import archives
 from support.tests.fakes.small_api import small_api
 from support.tests.installed import shared
 
+pytestmark = pytest.mark.wheel
+
 PROFILE = """
 promises: [web]
 cluster: {namespace: shop}

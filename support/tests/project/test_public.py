@@ -53,6 +53,7 @@ def test_a_private_import_is_noticed() -> None:
     assert private_imports(source) == ["holdfast.kube", "holdfast.web", "holdfast.stores.store.Store"]
 
 
+@pytest.mark.process
 def test_the_pod_has_the_module_for_probes_and_the_old_names(tmp_path) -> None:
     code = """
 from holdfast.plugin.probe import *
@@ -63,6 +64,7 @@ print(Journal.__name__, Refused.__name__, address_of.__module__)
     assert output_in_pod(tmp_path, "-c", code) == "JournalFile ErrorReply holdfast.stores.redis.probe"
 
 
+@pytest.mark.process
 def test_no_public_module_imports_a_client_that_it_does_not_need() -> None:
     code = "import sys, holdfast.plugin.system; print(*sys.modules)"
     code += "; import holdfast.plugin.store, holdfast.plugin.discovery; print(*sys.modules)"

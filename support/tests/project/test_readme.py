@@ -83,6 +83,7 @@ def holdfast(folder: Path, *words: str, profile: str = "") -> str:
     return ran.stdout
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("page", "profile"),
     [(FIRST, "jewelry-shop"), (MAP, "patroni"), (DOCS / "extending.md", "notes"), (DOCS / "faults.md", "notes")],
@@ -97,6 +98,7 @@ def test_a_scenario_shown_passes_the_dry_run_in_a_new_workspace(tmp_path: Path, 
     assert text.splitlines()[-1].strip() in told
 
 
+@pytest.mark.process
 def test_the_system_shown_can_be_installed(tmp_path: Path) -> None:
     page = DOCS / "extending.md"
     (tmp_path / "bakery.py").write_text(blocks(page, "python")[1])
@@ -195,6 +197,7 @@ def test_the_answers_shown_are_those_of_a_run() -> None:
     assert owner[1].replace("30 seconds", "{limit}").replace(BACK["can buy"], "{are_back}") in steps
 
 
+@pytest.mark.process
 def test_the_script_for_uv_does_not_call_itself_when_its_folder_is_on_the_path(tmp_path: Path) -> None:
     script = ROOT / ".ci" / "uv"
     (version,) = re.findall(r"^version=(.+)", script.read_text(), re.MULTILINE)

@@ -9,10 +9,12 @@ import pytest
 
 from holdfast.base.paths import cache_dir
 from support.tests.installed import shared
+from support.tests.marks import marks_tests
 from support.tests.releases.frozen import install_plugin, unpack
 
 
 @pytest.fixture(scope="session")
+@marks_tests("wheel")
 def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The `bin` of a venv with today's wheel."""
     return shared(tmp_path_factory)
@@ -25,6 +27,7 @@ def plugin_release(request: pytest.FixtureRequest) -> str:
 
 
 @pytest.fixture(scope="session")
+@marks_tests("wheel")
 def old_plugin(plugin_release: str, tmp_path_factory: pytest.TempPathFactory) -> Path:
     """For PYTHONPATH: the etcd plugin, as it was released."""
     return install_plugin(tmp_path_factory.mktemp("plugin"), plugin_release)

@@ -77,6 +77,7 @@ def test_the_old_name_of_the_formatter_may_write_from_several_processes() -> Non
         parallel._refuse_files(["json"], [SimpleNamespace(name="results")])
 
 
+@pytest.mark.process
 def test_the_old_module_of_the_command_runs(tmp_path: Path) -> None:
     assert "catalogue" in python(tmp_path, "-m", "support.cli", "--help").stdout
     assert python(tmp_path, "-m", "support.cli", "nothing").returncode == ExitCode.USAGE

@@ -78,6 +78,7 @@ def contents(folder: Path) -> dict[Path, bytes]:
     return {file: file.read_bytes() for file in folder.rglob("*") if file.is_file()}
 
 
+@pytest.mark.process
 def test_every_sentence_of_c1a437c_is_rewritten_to_one_that_exists_or_is_named(first: Path) -> None:
     code, said = upgraded(first / "features")
     assert code == ExitCode.USAGE

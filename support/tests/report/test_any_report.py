@@ -22,6 +22,7 @@ from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal
+from support.tests.marks import marks_tests
 from support.tests.report.test_first_page import KEPT, LOST, page, run_with
 
 TRACKER = "google-analytics gtag( googletagmanager"
@@ -37,6 +38,7 @@ def write(results: Path, name: str, status: str, evidence: str, **more: Any) -> 
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def built(tmp_path_factory: pytest.TempPathFactory) -> tuple[str, str]:
     """The page of a run with room for the evidence of two results in four, and all data that is packed into it."""
     folder = tmp_path_factory.mktemp("report")

@@ -143,6 +143,7 @@ def test_a_chart_of_little_can_be_drawn(chart: FailoverChart) -> None:
     assert chart.title in texts(failover_chart(chart))
 
 
+@pytest.mark.process
 def test_who_does_not_draw_does_not_load_the_drawing_library() -> None:
     code = "import sys, holdfast.report.charts, holdfast.report.formatter; print('matplotlib' in sys.modules)"
     assert subprocess.run([sys.executable, "-c", code], capture_output=True, text=True).stdout.strip() == "False"

@@ -136,6 +136,7 @@ def test_they_are_written_without_node(play, tmp_path, monkeypatch) -> None:
     assert exported(tmp_path / "latest")[0]["headline"] == "1 promise is broken"
 
 
+@pytest.mark.servers
 def test_figures_are_valid_metrics_and_what_is_unknown_has_none(play, tmp_path) -> None:
     play(1, meanwhile=three_scenarios)
     document, samples = exported(tmp_path / "latest")

@@ -31,6 +31,7 @@ default_format = "plain"
 """
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("arguments", "console"),
     [
@@ -76,6 +77,7 @@ stage = product
 """
 
 
+@pytest.mark.process
 def test_settings_at_home_decide_nothing_here(tmp_path: Path) -> None:
     (tmp_path / ".behaverc").write_text(AT_HOME)
     names = [line.split(" =")[0] for line in AT_HOME.splitlines()[1:]]
@@ -95,6 +97,7 @@ def test_settings_at_home_decide_nothing_here(tmp_path: Path) -> None:
     assert told == {"[None, None, None, None, None, None, None, 'en', None, 'steps', 'environment.py']\n"}
 
 
+@pytest.mark.process
 def test_settings_at_home_do_not_change_what_a_selection_means(tmp_path: Path) -> None:
     (tmp_path / ".behaverc").write_text("[behave]\ntag_expression_protocol = v1\n")
     program = (
@@ -104,6 +107,7 @@ def test_settings_at_home_do_not_change_what_a_selection_means(tmp_path: Path) -
     assert subprocess.check_output([sys.executable, "-c", program], cwd=project_dir(), env=home) == b"True\n"
 
 
+@pytest.mark.process
 def test_who_starts_behave_elsewhere_is_told_where() -> None:
     command = [sys.executable, "-m", "behave", "--tags", "@JS-101"]
     ended = forked.run(command, cwd=project_dir() / "features")
@@ -138,6 +142,7 @@ def fails(context, what):
 """
 
 
+@pytest.mark.process
 def test_any_character_may_stand_anywhere(tmp_path: Path) -> None:
     written = STRANGE.replace("\0", "").replace("\ud83d", "").replace("\u2028", "")  # what a file can hold in a line
     text = f"""Feature: {written}

@@ -7,12 +7,14 @@ import pytest
 from holdfast.report.model import read_run
 from holdfast.report.summary import summary
 from holdfast.report.verdict import RunVerdict
+from support.tests.marks import marks_tests
 from support.tests.runner.test_parallel import PLAIN, behave
 
 ROOT = Path(__file__).parents[3]
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def ran(tmp_path_factory):
     folder = tmp_path_factory.mktemp("run")
     made = behave(Path(__file__).with_name("lost_writes"), folder, PLAIN, "features", PYTHONPATH=str(ROOT))

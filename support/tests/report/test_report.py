@@ -19,6 +19,7 @@ from holdfast.report import first_page, folders, report
 from holdfast.report.metrics import read_answers, read_use
 from holdfast.report.model import read_run
 from holdfast.report.verdict import judge, read_results
+from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
 from support.tests.report.test_formatter import SECRET, Run, behave
 from support.tests.screenshot import new_page
@@ -33,6 +34,7 @@ def run(tmp_path_factory: pytest.TempPathFactory) -> Run:
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def page_file(run: Run) -> Path:
     results = run.folder / "results"
     report.write_environment(results, {"Kubernetes": "v1.36.0", "limits: scale": 1.0, "database": f"password={SECRET}"})
@@ -157,6 +159,7 @@ def test_earlier_runs_show_as_history_and_rendering_twice_is_no_second_run(page_
     assert len(history.read_text().splitlines()) == 2
 
 
+@pytest.mark.servers
 def test_the_renderer_that_waits_is_used_and_one_that_has_died_is_replaced(
     run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -176,11 +179,13 @@ def test_the_renderer_that_waits_is_used_and_one_that_has_died_is_replaced(
         assert waiting.poll() == (-signal.SIGKILL if dies else 0)
 
 
+@pytest.mark.servers
 def test_a_renderer_ends_by_itself_when_its_run_is_gone() -> None:
     process = report._start_renderer(report.install())
     assert (process.communicate(timeout=HUNG_S), process.returncode) == (("", ""), 0)
 
 
+@pytest.mark.servers
 def test_a_renderer_that_cannot_be_loaded_is_told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(report, "install", lambda: tmp_path)
     (tmp_path / "x-result.json").write_text("{}")
@@ -256,6 +261,7 @@ def test_a_missing_extra_is_refused_with_its_remedy(monkeypatch: pytest.MonkeyPa
         report.build(tmp_path, tmp_path / "index.html", run_name="nothing")
 
 
+@pytest.mark.servers
 def test_an_install_that_fails_says_so_and_is_tried_again(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("HOLDFAST_CACHE", str(tmp_path))
     npm = tmp_path / "npm.js"

@@ -3,9 +3,13 @@
 import json
 from pathlib import Path
 
+import pytest
+
 from holdfast.report.verdict import result_of
 from holdfast_lab.prove import outcomes
 from support.tests.runner.test_parallel import PLAIN, behave
+
+pytestmark = pytest.mark.process
 
 FEATURE = "Feature: Long\n  @WB-101\n  Scenario: Long\n    Then much is wrong\n"
 STEPS = """

@@ -13,6 +13,8 @@ import pytest
 from holdfast.base.errors import ExitCode
 from support.tests.patience import HUNG_S
 
+pytestmark = pytest.mark.process
+
 _COMMAND = """
 import multiprocessing, os, sys, threading
 from holdfast.runner import behave_process, run

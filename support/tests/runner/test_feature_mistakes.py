@@ -233,6 +233,7 @@ def behave(folder: Path, *words: str, cwd: Path | None = None) -> tuple[int, str
     return ended.returncode, ended.stdout + ended.stderr
 
 
+@pytest.mark.process
 def test_plain_behave_refuses_before_it_asks_for_a_cluster_and_junit_says_so(tmp_path: Path) -> None:
     parsed(tmp_path, HEAD + ONE + ONE)
     words = ["--junit", "--junit-directory", str(tmp_path), "features/web", str(tmp_path / "my.feature")]
@@ -241,6 +242,7 @@ def test_plain_behave_refuses_before_it_asks_for_a_cluster_and_junit_says_so(tmp
     assert 'errors="1"' in (tmp_path / "TESTS-holdfast.xml").read_text()
 
 
+@pytest.mark.process
 def test_an_unknown_sentence_is_a_mistake_of_the_feature_and_a_typed_one_is_none(tmp_path: Path) -> None:
     steps = "    Then at most 1% of customers were turned away.\n    And pigs fly\n"
     parsed(tmp_path, f"{HEAD}  Scenario: a\n{steps}", "utf-8-sig")
@@ -251,6 +253,7 @@ def test_an_unknown_sentence_is_a_mistake_of_the_feature_and_a_typed_one_is_none
     ]
 
 
+@pytest.mark.process
 def test_a_run_with_an_unknown_sentence_ends_before_its_first_scenario(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -272,12 +275,14 @@ def small(tmp_path: Path) -> Path:
     return tmp_path
 
 
+@pytest.mark.process
 def test_a_step_without_its_keyword_refuses_the_run(small: Path) -> None:
     parsed(small, f"{HEAD}  Scenario: a\n    it sells\n    Then it sells\n")
     code, told = behave(small, ".", cwd=small)
     assert (code, 'my.feature:3: "it sells" is read as description' in told) == (ExitCode.USAGE, True), told
 
 
+@pytest.mark.process
 def test_a_file_that_is_named_twice_runs_once_and_a_row_by_its_name_in_the_results(small: Path) -> None:
     parsed(small, HEAD + ROWS)
     parsed(small, f"Feature: Other\n{ROWS}".replace("Rows", "Lines"), name="other")
@@ -285,6 +290,7 @@ def test_a_file_that_is_named_twice_runs_once_and_a_row_by_its_name_in_the_resul
     assert (code, "\n1 scenario passed" in told) == (ExitCode.OK, True), told
 
 
+@pytest.mark.process
 def test_windows_is_refused_in_a_sentence() -> None:
     program = "import sys; sys.modules['fcntl'] = None; import holdfast.cli"
     ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)

@@ -86,6 +86,7 @@ def test_a_file_is_checked_for_mistakes_when_only_the_table_has_the_chosen_tag(t
     assert not selection.may_be_meant(file, selection.settings_of(["--tags=@needs.own.receipts"]))
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(("tags", "has_it"), [("@needs.own.gold_price", True), ("not @needs.own.gold_price", False)])
 def test_plain_behave_selects_by_a_need_of_the_table(tags: str, has_it: bool) -> None:
     words = ["--dry-run", "--format=plain", f"--tags={tags}", "features/jewelry-shop/selling/background_work.feature"]

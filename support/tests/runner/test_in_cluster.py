@@ -23,6 +23,7 @@ from holdfast.runner.in_cluster import agent, archives, run
 from holdfast.runner.in_cluster.job import Job
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, ready_pod, shop
+from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
 from support.tests.runner.test_parallel import ALONE, PARALLEL, Ran, behave
 from support.tests.runner.test_rerun import FEATURE, STEPS
@@ -51,6 +52,7 @@ def news() -> Any:
 
 
 @pytest.fixture
+@marks_tests("process")
 def pod(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Pod]:
     monkeypatch.chdir(tmp_path)
     with subprocess.Popen([sys.executable, agent.__file__]) as first:
@@ -156,6 +158,7 @@ class TwoPods:
         return ask(function, data, **arguments)
 
 
+@pytest.mark.process
 def test_a_red_step_stays_red_when_its_pod_is_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     feature = f"{FEATURE}  Scenario: not begun\n    Given nothing\n"
     files = {"environment.py": _HOOKS, "steps/a.py": STEPS, "features/a.feature": feature}

@@ -5,7 +5,11 @@ import time
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from support.tests.runner.test_parallel import ENVIRONMENT, PARALLEL, Ran, command, project
+
+pytestmark = pytest.mark.process
 
 
 def test_red_is_said_before_a_long_clean_up_and_further_signals_leave_a_result_and_no_traceback(tmp_path: Path) -> None:

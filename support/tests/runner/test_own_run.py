@@ -12,6 +12,8 @@ from holdfast.base.errors import ExitCode
 from support.tests.runner import own_run
 from support.tests.runner.own_run import OwnRun
 
+pytestmark = pytest.mark.process
+
 SAMPLE = Path(__file__).parents[1] / "sample"  # ends in every possible way, over no platform at all
 # What the project's own settings say for its features; the sample has no settings. Named twice, all is written twice.
 FORMATS = ("-f", "holdfast.report.formatter:HoldfastFormatter", "-o", "unused", "-f", "plain", "-o", "-")

@@ -73,6 +73,7 @@ postgres: {orders: {statefulset: db, replicas: 3, account: {secret: db/password,
 """
 
 
+@pytest.mark.process
 def test_a_run_knows_the_records_of_faults_and_the_teams_steps(tmp_path: Path) -> None:
     """In a new interpreter: behave replaces its module's registry as it starts, which modules loaded earlier miss."""
     files = {

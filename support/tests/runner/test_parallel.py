@@ -25,6 +25,7 @@ from holdfast.runner.order import harm_of, narrowed, order_of, seed_from
 from holdfast.runner.worker import Console
 from holdfast_examples.jewelry_shop.binding.shops import Naming
 from support.tests import forked
+from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
 
 MIXTURE = Path(__file__).parents[1] / "mixture"
@@ -66,6 +67,7 @@ def behave(project: Path, folder: Path, runner: str, *arguments: str, **variable
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def both(tmp_path_factory: pytest.TempPathFactory) -> tuple[Ran, Ran, Path, Path]:
     """The known mixture of outcomes, once in file order by behave alone and once by three workers."""
     one, three = tmp_path_factory.mktemp("one"), tmp_path_factory.mktemp("three")
@@ -165,6 +167,7 @@ def run(tmp_path: Path, home: Path, *arguments: str, **variables: str) -> tuple[
     return ran, [line.split() for line in diary.read_text().splitlines()] if diary.exists() else []
 
 
+@pytest.mark.process
 def test_harmless_scenarios_overlap_and_the_others_are_alone_and_last(tmp_path: Path) -> None:
     names = {f"h{number}": "all is well" for number in range(6)} | {f"d{number}": "all is well" for number in range(3)}
     tags = {"d0": "@disruptive", "d1": "@destructive", "d2": "@serial"}
@@ -187,6 +190,7 @@ def test_harmless_scenarios_overlap_and_the_others_are_alone_and_last(tmp_path: 
     assert len({pid for *_, pid in diary}) == 2, "workers are used again"
 
 
+@pytest.mark.process
 def test_a_process_that_dies_fails_the_run_and_only_its_own_scenario(tmp_path: Path) -> None:
     names = {"a": "all is well", "b": "the process dies", "c": "all is well", "d": "all is well"}
     ran, _ = run(tmp_path, project(tmp_path, names), "--jobs", "2")
@@ -197,6 +201,7 @@ def test_a_process_that_dies_fails_the_run_and_only_its_own_scenario(tmp_path: P
     assert "has died (signal 9)" in lost["statusDetails"]["message"]
 
 
+@pytest.mark.process
 def test_the_only_process_may_die_too(tmp_path: Path) -> None:
     names = {"a": "the process dies", "b": "all is well"}
     ran, _ = run(tmp_path, project(tmp_path, names, {"a": "@disruptive", "b": "@disruptive"}), "--jobs", "2")
@@ -204,6 +209,7 @@ def test_the_only_process_may_die_too(tmp_path: Path) -> None:
     assert ran.statuses == {"a": "broken", "b": "passed"}
 
 
+@pytest.mark.process
 def test_a_refusal_is_said_once_and_keeps_its_exit_code(tmp_path: Path) -> None:
     names = {f"h{number}": "all is well" for number in range(4)}
     ran, _ = run(tmp_path, project(tmp_path, names), "--jobs", "2", REFUSE="yes")
@@ -212,6 +218,7 @@ def test_a_refusal_is_said_once_and_keeps_its_exit_code(tmp_path: Path) -> None:
     assert "Traceback" not in ran.text
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 @pytest.mark.parametrize(
     ("sentences", "code"),
@@ -231,6 +238,7 @@ def test_a_refusal_that_was_the_only_trouble_is_the_exit_code(
     assert "Traceback" not in ran.text
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 def test_a_refusal_in_a_hook_is_the_exit_code_too(tmp_path: Path, runner: str) -> None:
     home = project(tmp_path, {"barred": "all is well", "b": "all is well"})
@@ -241,6 +249,7 @@ def test_a_refusal_in_a_hook_is_the_exit_code_too(tmp_path: Path, runner: str) -
 HALF = "Feature: Half\n  @JS-101\n  Scenario: a\n    Given all is well\n    Gievn a\n"
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 @pytest.mark.parametrize(
     ("arguments", "code"),
@@ -262,11 +271,13 @@ def test_an_unreadable_feature_stops_only_a_run_that_may_mean_it(
     assert ("half.feature:" in ran.text) == (arguments[0] == "features")
 
 
+@pytest.mark.process
 def test_a_run_that_chose_nothing_is_not_green(tmp_path: Path) -> None:
     ran, _ = run(tmp_path, project(tmp_path, {"a": "all is well"}), "--tags", "@disruptive")
     assert ran.code == ExitCode.NOTHING_RUN
 
 
+@pytest.mark.process
 def test_a_run_that_chose_nothing_still_says_what_refuses_it(tmp_path: Path) -> None:
     home = project(tmp_path, {"a": "all is well"})
     ran, _ = run(tmp_path, home, "--tags", "@disruptive", REFUSE="yes")
@@ -274,6 +285,7 @@ def test_a_run_that_chose_nothing_still_says_what_refuses_it(tmp_path: Path) -> 
     assert "There is no cluster." in ran.text
 
 
+@pytest.mark.process
 def test_stop_ends_the_run_at_the_first_failure(tmp_path: Path) -> None:
     names = {f"w{number}": "it is wrong" for number in range(8)}
     ran, diary = run(tmp_path, project(tmp_path, names), "--jobs", "2", "--stop")
@@ -282,6 +294,7 @@ def test_stop_ends_the_run_at_the_first_failure(tmp_path: Path) -> None:
     assert "untested" in ran.text
 
 
+@pytest.mark.process
 def test_a_formatter_that_writes_one_file_is_refused_with_the_other_way(tmp_path: Path) -> None:
     home = project(tmp_path, {"h0": "all is well"})
     ran, diary = run(tmp_path, home, "--jobs", "2", "-f", "rerun", "-o", str(tmp_path / "red.txt"))
@@ -289,6 +302,7 @@ def test_a_formatter_that_writes_one_file_is_refused_with_the_other_way(tmp_path
     assert "holdfast test --failed" in ran.text
 
 
+@pytest.mark.process
 def test_the_order_is_that_of_the_seed(tmp_path: Path) -> None:
     names = {f"h{number}": "all is well" for number in range(8)}
     home = project(tmp_path, names)
@@ -302,6 +316,7 @@ def test_the_order_is_that_of_the_seed(tmp_path: Path) -> None:
     assert orders[0] != list(names), "not the order of the file"
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGINT])
 def test_who_stops_a_run_gets_its_clean_ups(tmp_path: Path, how: signal.Signals) -> None:
     home = project(tmp_path, dict.fromkeys("abc", "it takes long"))

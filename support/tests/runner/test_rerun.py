@@ -69,6 +69,7 @@ def last(home: Path) -> dict[str, str]:
     return {result.name: result.status for result in read_results(home / "results")}
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 def test_green_after_red_counts_only_when_something_was_changed(home: Path, runner: str) -> None:
     assert run(home, luck="", runner=runner).code == ExitCode.PROMISE_BROKEN
@@ -88,12 +89,14 @@ def test_green_after_red_counts_only_when_something_was_changed(home: Path, runn
     assert last(home) == {"always green": "passed", "by chance": "passed"}
 
 
+@pytest.mark.process
 def test_another_scenario_of_the_same_name_may_be_green(home: Path) -> None:
     run(home, luck="")
     (home / "features/a.feature").write_text(FEATURE.replace("luck", "what was meant"))
     assert run(home, luck="").code == ExitCode.OK
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(("end", "code"), [("a stop", ExitCode.PROMISE_BROKEN), ("a refusal", ExitCode.UNSAFE_TARGET)])
 def test_a_run_that_was_stopped_or_refused_says_nothing_of_the_next(home: Path, end: str, code: ExitCode) -> None:
     (home / "features/a.feature").write_text(FEATURE.replace("luck", end))
@@ -115,6 +118,7 @@ def test_the_last_run_is_looked_up(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     assert rerun.last_run() == (results.parent, {"postgres"})
 
 
+@pytest.mark.process
 def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_ended(
     home: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

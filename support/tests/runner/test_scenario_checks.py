@@ -52,6 +52,7 @@ def test_an_unknown_sentence_is_told_with_those_like_it(tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("words", [[], ["--dry-run"]])
 def test_an_unknown_sentence_gets_no_python(tmp_path: Path, words: list[str]) -> None:
     (tmp_path / "steps").mkdir()
@@ -65,6 +66,7 @@ def test_an_unknown_sentence_gets_no_python(tmp_path: Path, words: list[str]) ->
     assert "All sentences exist" not in ended.stdout
 
 
+@pytest.mark.process
 def test_a_dry_run_says_that_all_sentences_exist() -> None:
     command = [sys.executable, "-m", "behave", "--dry-run", "features/jewelry-shop/operating"]
     ended = forked.run(command, cwd=project_dir())
@@ -112,6 +114,7 @@ def test_an_undeclared_fault_is_refused_before_the_cluster_is_touched() -> None:
     assert refused.value.exit_code == ExitCode.USAGE
 
 
+@pytest.mark.process
 def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path) -> None:
     faults = ["an instance of the website crashes", "the release freezes for 5 seconds", "the leading database crashes"]
     scenarios = [f"  @disruptive\n  Scenario: {one}\n    When {one}\n" for one in faults]
@@ -128,6 +131,7 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
     assert "an instance of the website\n        is killed without warning, runs " in listed.stdout, listed.stderr
 
 
+@pytest.mark.process
 def test_a_step_in_the_background_of_a_rule_counts_as_used(tmp_path: Path) -> None:
     rule = "  Rule: Open\n    Background:\n      Given customers are looking at pages\n"
     (tmp_path / "my.feature").write_text(

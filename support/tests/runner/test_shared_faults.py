@@ -56,6 +56,7 @@ def run(folder: Path, name: str, red: str = "-", unknown: str = "-"):
     return {promise: one.statuses for promise, one in found.items()}, (folder / "diary").read_text()
 
 
+@pytest.mark.process
 def test_a_red_then_neither_hides_nor_taints_the_other_promises(tmp_path):
     statuses, diary = run(tmp_path, "and only one leads", red=KEPT, unknown=ACCEPTS)
     assert statuses == {"PG-103": ["broken"], "PG-104": ["failed"], "PG-105": ["passed"]}
@@ -69,6 +70,7 @@ def test_a_red_then_neither_hides_nor_taints_the_other_promises(tmp_path):
     assert (ACCEPTS in unknown.words, unknown.results[0].promises) == (True, ["PG-103"])
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("red", "statuses", "restarted"),
     [

@@ -10,6 +10,8 @@ import pytest
 
 from holdfast.base.paths import project_dir
 
+pytestmark = pytest.mark.process
+
 
 def told(*about: str) -> list[list[str]]:
     """The paragraphs of the answer, each with its lines; asked outside of the checkout."""

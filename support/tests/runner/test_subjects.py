@@ -194,6 +194,7 @@ KUBECONFIG: Mapping[str, Any] = {
 }
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("runner", ["runner:HoldfastRunner", "parallel:ParallelRunner"])
 def test_both_runners_run_every_subject_and_hide_no_red_one(tmp_path: Path, runner: str) -> None:
     files = {

@@ -11,6 +11,8 @@ import pytest
 
 from holdfast.base.paths import shipped_dir
 
+pytestmark = pytest.mark.process
+
 # Loads the steps as the runner does, and prints why a feature's steps do not fit; else what they would receive.
 CHECK = """
 import sys

@@ -137,6 +137,7 @@ def test_the_project_is_clean() -> None:
     assert check_steps(project_dir() / "steps") == []
 
 
+@pytest.mark.process
 def test_every_sentence_has_a_step_and_every_step_a_sentence() -> None:
     command = [
         sys.executable,
@@ -233,6 +234,7 @@ def test_a_selection_from_a_file_of_settings_names_the_file(tmp_path: Path, monk
         tags.refuse_unknown_tags(["~@wip"], tmp_path)
 
 
+@pytest.mark.process
 def test_a_dry_run_refuses_unknown_tags_too() -> None:
     command = [sys.executable, "-m", "behave", "--dry-run", "--tags", "@JS-999"]
     ended = forked.run(command, cwd=project_dir())

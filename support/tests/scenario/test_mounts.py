@@ -40,6 +40,7 @@ def raising(error: ApiError) -> Answer:
     return answer
 
 
+@pytest.mark.process
 @pytest.mark.skipif(not os.path.ismount("/proc"), reason="needs Linux")
 def test_a_link_is_followed_by_a_real_shell_that_has_only_cat(tmp_path: Path) -> None:
     for program in ("sh", "cat"):

@@ -7,11 +7,13 @@ from pathlib import Path
 
 import pytest
 
+from support.tests.marks import marks_tests
 from support.tests.stores.postgres_lab import Members, running
 from support.tests.stores.redis_lab import Servers, lab
 
 
 @pytest.fixture(scope="session")
+@marks_tests("servers")
 def members() -> Iterator[Members]:
     """A primary and its synchronous replica."""
     with running() as made:

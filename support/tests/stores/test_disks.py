@@ -30,6 +30,7 @@ def test_each_volume_counts_that_keeps_a_count(lines: str, full: list[str]) -> N
     assert [one.partition(" free in ")[2].partition(",")[0] for one in found] == full
 
 
+@pytest.mark.process
 def test_the_real_program_is_understood_also_where_a_folder_is_missing(tmp_path: Path) -> None:
     def run(_: str, __: str, words: list[str], container: str) -> ExecResult:
         done = subprocess.run(words, capture_output=True, text=True, check=False)

@@ -28,6 +28,7 @@ from holdfast.stores.postgres.restore.ways.pg_dump.courier import Trouble
 from holdfast.stores.postgres.restore.ways.pg_dump.section import DumpSection
 from holdfast.stores.postgres.restore.ways.pg_dump.way import Dump
 from support.tests.faults.test_copies import HOME, Api, copy_of
+from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
 from support.tests.stores.lab import ADDRESSES, free_port, until
 from support.tests.stores.postgres_lab import USER
@@ -93,6 +94,7 @@ def new_server() -> Iterator[Server]:
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def dumps() -> dict[str, bytes]:
     with new_server() as live:
         (live.work / "dump.sql").write_text(
@@ -178,6 +180,7 @@ def test_a_row_that_does_not_load_is_counted_and_never_quoted(dumps: dict[str, b
         )
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     "script",
     ["CREATE EXTENSION IF NOT EXISTS aws_commons;", "CREATE DATABASE other LOCALE = 'xx_XX';\n\\connect other\n"],

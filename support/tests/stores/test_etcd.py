@@ -19,6 +19,7 @@ from holdfast.profiles.observer import Source
 from holdfast.scenario.traffic import DIRECT, MINORITY
 from holdfast.scenario.workloads import Workload
 from support.tests.discovery.trial import Trial
+from support.tests.marks import marks_tests
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
 from support.tests.profiles.test_settings import written
@@ -27,6 +28,7 @@ from support.tests.stores.test_one_database import over
 
 
 @pytest.fixture
+@marks_tests("servers")
 def etcd(tmp_path):
     assert shutil.which("etcd"), "etcd is missing: apt-get install etcd-server"
     port = free_port()

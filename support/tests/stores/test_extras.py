@@ -74,6 +74,7 @@ def test_init_names_the_extra_that_its_profile_lacks(without_pika, tmp_path, mon
     assert any("extra `" in line for line in init(lambda: f"{key}: {{one: {{statefulset: one}}}}\n")) == told
 
 
+@pytest.mark.process
 def test_another_profile_loads_none_of_these_stores_and_no_store_loads_its_client():
     code = """
 import sys

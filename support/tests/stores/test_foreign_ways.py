@@ -9,12 +9,14 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Unknown
+from support.tests.marks import marks_tests
 from support.tests.stores import postgres_lab
 from support.tests.stores.lab import ADDRESSES, PROXY, Namespace, free_port, haproxy
 from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def apart(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
     """Two masters with one password: the first is the profile's."""
     with lab(tmp_path_factory.mktemp("apart")) as made:

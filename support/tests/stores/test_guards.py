@@ -20,6 +20,8 @@ from support.tests.stores.lab import ADDRESSES, SPACE
 from support.tests.stores.redis_lab import Servers, namespace
 from support.tests.stores.test_redis_findings import harmless, watched
 
+pytestmark = pytest.mark.servers
+
 SERVER, SIDECAR = Place(SPACE, "redis-0", "redis"), Place(SPACE, "redis-0", "sentinel")
 
 

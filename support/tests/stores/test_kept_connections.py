@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from support.tests.marks import marks_tests
 from support.tests.stores.lab import ADDRESSES, until
 from support.tests.stores.postgres_lab import Members, writing
 from support.tests.stores.redis_lab import Servers
@@ -74,6 +75,7 @@ def test_a_connection_that_postgres_has_ended_is_replaced(members: Members, traf
 
 
 @pytest.fixture
+@marks_tests("servers")
 def cache(servers: Servers) -> Any:
     servers.replicate()
     servers.watch()

@@ -22,6 +22,7 @@ from holdfast.stores.postgres.restore.ways.pgbackrest import objects
 from holdfast.stores.postgres.restore.ways.pgbackrest.archive import Held, Repository, Unreadable
 from holdfast.stores.postgres.restore.ways.pgbackrest.kind import PgBackRest
 from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestSection
+from support.tests.marks import marks_tests
 from support.tests.stores.lab import ADDRESSES, free_port, until
 from support.tests.stores.postgres_lab import USER, Members
 
@@ -67,6 +68,7 @@ class Past:
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def past() -> Iterator[Past]:
     with tempfile.TemporaryDirectory(prefix="holdfast-") as name:
         shutil.chown(name, USER or os.getuid())
@@ -252,6 +254,7 @@ def test_a_damaged_backup_is_a_finding_and_a_wrong_option_is_not() -> None:
         _way().why("ERROR: [075]: no backup set found to restore")
 
 
+@pytest.mark.servers
 def test_the_copy_may_run_on_the_nodes_that_are_kept_for_the_database() -> None:
     live = {"nodeSelector": {"pool": "db"}, "tolerations": [{"key": "db", "operator": "Exists"}]}
     restoring = objects.Restoring("copy", PgBackRestSection(stanza="shop", options=HOST), "shop", "a backup", "", {})

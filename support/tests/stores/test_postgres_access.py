@@ -20,6 +20,8 @@ from holdfast.stores.postgres import writer
 from support.tests.stores.lab import PASSWORD, SPACE, certificate, free_port, until, wrong_with
 from support.tests.stores.postgres_lab import Members, patroni, running
 
+pytestmark = pytest.mark.servers
+
 
 def one_leads(world: World) -> None:
     leaders.demand_one_leader(world, world.installation.database)

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from support.tests.marks import marks_tests
 from support.tests.stores.lab import (
     ADDRESSES,
     PASSWORD,
@@ -139,6 +140,7 @@ def test_a_check_names_the_right_that_the_writers_lack(members: Members, tmp_pat
 
 
 @pytest.fixture
+@marks_tests("servers")
 def trio(tmp_path: Path) -> Iterator[Members]:
     """Both replicas call themselves `twin`, and reach the primary from their own addresses."""
     with running() as own, ExitStack() as stack:

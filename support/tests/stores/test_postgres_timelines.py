@@ -9,6 +9,8 @@ from holdfast.stores.postgres import ledger
 from support.tests.stores.lab import address
 from support.tests.stores.postgres_lab import running
 
+pytestmark = pytest.mark.servers
+
 
 def test_a_former_primary_that_is_ahead_on_its_old_timeline_has_not_caught_up(tmp_path, monkeypatch):
     with running() as members:

@@ -36,6 +36,7 @@ def runs(pid: int) -> bool:
         return False
 
 
+@pytest.mark.process
 def test_no_shell_reads_it_and_it_has_no_input(tmp_path):
     assert finished(["touch", "a b; $HOME"], tmp_path).code == 0
     assert [one.name for one in tmp_path.iterdir()] == ["a b; $HOME"]
@@ -43,6 +44,7 @@ def test_no_shell_reads_it_and_it_has_no_input(tmp_path):
     assert (asking.code, asking.output()) == (7, "sure?")
 
 
+@pytest.mark.process
 def test_one_that_hangs_is_killed_with_its_children(tmp_path):
     command = Command(["sh", "-c", "(trap '' TERM; exec sleep 600) & echo $! > child; wait"], tmp_path)
     child = child_in(tmp_path)
@@ -51,6 +53,7 @@ def test_one_that_hangs_is_killed_with_its_children(tmp_path):
     assert command.code == -signal.SIGTERM
 
 
+@pytest.mark.process
 def test_it_does_not_outlive_a_killed_run(tmp_path):
     start = "from holdfast.stores.provider_command import Command"
     code = f"{start}; import sys; command = Command({WITH_A_CHILD}, '.'); sys.stdin.read()"
@@ -61,6 +64,7 @@ def test_it_does_not_outlive_a_killed_run(tmp_path):
     until(lambda: not runs(child), "the child is gone")
 
 
+@pytest.mark.process
 def test_what_a_finished_one_has_started_goes_on(tmp_path):
     finished(["sh", "-c", "sleep 600 >/dev/null 2>&1 & echo $! > child"], tmp_path)
     child = child_in(tmp_path)
@@ -68,6 +72,7 @@ def test_what_a_finished_one_has_started_goes_on(tmp_path):
     os.kill(child, signal.SIGKILL)
 
 
+@pytest.mark.process
 def test_of_much_output_the_last_whole_lines_are_kept(tmp_path):
     lines = finished(["sh", "-c", "seq 100000 200000"], tmp_path).output().splitlines()
     assert lines[-1] == "200000"
@@ -75,6 +80,7 @@ def test_of_much_output_the_last_whole_lines_are_kept(tmp_path):
     assert {len(line) for line in lines} == {6}
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("program", ["no-such-cli --password sesame", "TOKEN=sesame"])
 def test_a_missing_program_is_named_without_its_arguments(tmp_path, program):
     with pytest.raises(FaultFailed, match="could not be started: No such file") as raised:

@@ -23,6 +23,7 @@ from holdfast.stores import provider, provider_consent
 from holdfast.stores.provider_fault import FailedOver
 from holdfast.verdicts.ledger import compare
 from support.tests.controls.control import fake
+from support.tests.marks import marks_tests
 from support.tests.profiles.test_settings import written
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, until, write
 from support.tests.stores.postgres_lab import running
@@ -74,6 +75,7 @@ def store_at(folder: Path, kind: str, port: int, **entry: Any) -> Any:
 
 
 @pytest.fixture
+@marks_tests("servers")
 def cache(servers: Servers, tmp_path: Path) -> Any:
     servers.replicate("")
     return store_at(tmp_path, "redis", servers.port, password="passwords/right")
@@ -100,6 +102,7 @@ def incident(store: Any, made: FailedOver) -> provider.ProviderFailover:
     return provider.ProviderFailover(NOTHING, NOTHING, None, store, made)
 
 
+@pytest.mark.servers
 def test_a_promoted_postgres_behind_the_name_proves_it(tmp_path):
     with running() as members:
         account = {"secret": "passwords/right", "user": "holdfast", "database": "postgres"}

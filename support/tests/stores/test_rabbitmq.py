@@ -208,6 +208,7 @@ def test_servers_that_each_formed_a_cluster_of_their_own_are_named(api, opened):
     assert "orders: mq-0 is not in touch with mq-1, mq-2" in opened().unsettled(Deadline(1))
 
 
+@pytest.mark.process
 @pytest.mark.parametrize(
     ("files", "seen"),
     [

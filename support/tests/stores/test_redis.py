@@ -21,6 +21,7 @@ def one_leads(world: World) -> None:
     leaders.demand_one_leader(world, world.installation.cache)
 
 
+@pytest.mark.servers
 @pytest.mark.parametrize(
     ("settings", "told"),
     [
@@ -39,6 +40,7 @@ def test_a_server_without_an_append_only_file_is_not_crashed(tmp_path: Path, set
     assert f"redis-1 {told}" in str(refusal.value)
 
 
+@pytest.mark.servers
 @pytest.mark.parametrize("more", ["", 'save ""', 'rename-command CONFIG ""'])
 def test_an_append_only_file_is_enough(tmp_path: Path, more: str) -> None:
     with running(tmp_path, f"appendonly yes\n{more}") as servers:
@@ -47,6 +49,7 @@ def test_an_append_only_file_is_enough(tmp_path: Path, more: str) -> None:
         assert world.installation.cache.risks(Deadline(1)) == []
 
 
+@pytest.mark.servers
 def test_an_append_only_file_that_goes_with_its_pod_is_a_risk(tmp_path: Path) -> None:
     with running(tmp_path, "appendonly yes") as servers:
         system = servers.scenario().installation
@@ -63,6 +66,7 @@ def test_without_a_ready_server_nothing_is_known_of_its_settings(tmp_path: Path)
         world.installation.cache.risks(Deadline(1))
 
 
+@pytest.mark.servers
 @pytest.mark.parametrize(
     ("settings", "entry", "told"),
     [
@@ -82,6 +86,7 @@ def test_a_server_that_turns_the_suite_away(tmp_path: Path, settings: str, entry
             servers.scenario(**entry).installation.cache.risks(Deadline(1))
 
 
+@pytest.mark.servers
 @pytest.mark.parametrize(
     ("settings", "entry", "told"),
     [
@@ -95,6 +100,7 @@ def test_a_sentinel_that_turns_the_suite_away(tmp_path: Path, settings: str, ent
         one_leads(servers.scenario(entry))
 
 
+@pytest.mark.servers
 def test_a_port_at_which_no_sentinel_listens(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
         for port, told in ((free_port(), "refuses connections in every pod"), (servers.port, "is no Sentinel")):
@@ -102,6 +108,7 @@ def test_a_port_at_which_no_sentinel_listens(tmp_path: Path) -> None:
                 one_leads(servers.scenario({"port": port, "password": "passwords/right"}))
 
 
+@pytest.mark.servers
 @pytest.mark.parametrize("closed", [("port",), ("sentinel",), ("port", "sentinel")], ids=" and ".join)
 def test_a_network_policy_is_named(tmp_path: Path, closed: tuple[str, ...]) -> None:
     with running(tmp_path) as servers:
@@ -114,6 +121,7 @@ def test_a_network_policy_is_named(tmp_path: Path, closed: tuple[str, ...]) -> N
             one_leads(world)
 
 
+@pytest.mark.servers
 def test_two_masters_are_red_also_where_the_sentinels_cannot_be_reached(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
         NearObserver().ask_redis(ADDRESSES[1], servers.port, PASSWORD, [["REPLICAOF", "NO", "ONE"]])
@@ -124,6 +132,7 @@ def test_two_masters_are_red_also_where_the_sentinels_cannot_be_reached(tmp_path
                 one_leads(world)
 
 
+@pytest.mark.servers
 @pytest.mark.parametrize("lost", [(0,), (1,), (0, 1), (2,)], ids=["master", "replica", "both", "sentinel"])
 def test_a_server_that_is_down_is_red(tmp_path: Path, lost: tuple[int, ...]) -> None:
     with running(tmp_path) as servers:
@@ -134,6 +143,7 @@ def test_a_server_that_is_down_is_red(tmp_path: Path, lost: tuple[int, ...]) -> 
             one_leads(servers.scenario())
 
 
+@pytest.mark.servers
 def test_a_server_that_hangs_is_not_taken_for_a_closed_door(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
         servers.processes[1].send_signal(signal.SIGSTOP)

@@ -14,6 +14,8 @@ from support.tests.stores.lab import SPACE, address, free_port, until, write, wr
 from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace, read_back
 from support.tests.verdicts.ledgers import verdict_of
 
+pytestmark = pytest.mark.servers
+
 NODES = [address(number) for number in range(4)]  # two masters, then a replica of each
 
 

@@ -22,6 +22,8 @@ from support.tests.controls.control import fake
 from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, until
 from support.tests.stores.redis_lab import SIGN_IN, Servers, namespace
 
+pytestmark = pytest.mark.servers
+
 ONLY = ADDRESSES[0]
 DIRECT = {"command": ["redis-server", "/conf/redis.conf"]}
 OVERRIDING = 'exec redis-server /conf/r.conf --appendonly no --save ""'

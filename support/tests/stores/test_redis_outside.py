@@ -19,6 +19,8 @@ from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, Near
 from support.tests.stores.redis_lab import SIGN_IN, Servers
 from support.tests.stores.test_one_database import over
 
+pytestmark = pytest.mark.servers
+
 FIRST, SECOND = ADDRESSES[:2]
 HOST = f"sessions.{SPACE}"
 MANAGED = 'rename-command CONFIG ""\nrename-command ROLE ""\nsave ""\n'

@@ -18,6 +18,8 @@ from holdfast.stores.redis.memory import read_memory, throws_nothing_away
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, write
 from support.tests.stores.redis_lab import Servers, namespace
 
+pytestmark = pytest.mark.servers
+
 ONLY = ADDRESSES[0]
 
 

@@ -31,6 +31,8 @@ from support.tests.stores.lab import (
 )
 from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace, read_back
 
+pytestmark = pytest.mark.servers
+
 ANNOUNCED = [address(5), address(6)]  # of a Service for each pod
 ALONE = ADDRESSES[:1]
 

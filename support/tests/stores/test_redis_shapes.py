@@ -14,6 +14,8 @@ from support.tests.stores.lab import ADDRESSES, PROXY, SPACE, free_port, haproxy
 from support.tests.stores.redis_lab import Servers, lab, namespace, read_back
 from support.tests.verdicts.ledgers import verdict_of
 
+pytestmark = pytest.mark.servers
+
 FIRST, SECOND = ADDRESSES
 OPERATED = {"failover_by": "an operator", "service": "master"}
 

@@ -13,6 +13,8 @@ from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, cert
 from support.tests.stores.redis_lab import Servers, namespace, read_back
 from support.tests.verdicts.ledgers import verdict_of
 
+pytestmark = pytest.mark.servers
+
 ALONE = ADDRESSES[:1]
 ACL = f"user default off\nuser app on >{PASSWORD} ~app:* +@all -@dangerous +info"
 SHOWN = {"certificate": "client/pem", "key": "client/pem"}

@@ -10,6 +10,8 @@ from holdfast.base.waiting import AccessDenied
 from support.tests.stores.lab import ADDRESSES, address, until, wrong_with
 from support.tests.stores.redis_lab import SIGN_IN, Servers, namespace
 
+pytestmark = pytest.mark.servers
+
 THREE = [*ADDRESSES, address(5)]
 
 

@@ -17,6 +17,7 @@ import pytest
 from psycopg.rows import dict_row
 
 from holdfast.stores.postgres import tables
+from support.tests.marks import marks_tests
 
 SCHEMA = """
 CREATE TABLE customer (number int PRIMARY KEY);
@@ -35,6 +36,7 @@ AGREED = {"order": "customer", "note": "user", "50% off; --": "Shop.Shelf", "pub
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def server() -> Iterator[psycopg.Connection[Any]]:
     """Debian's PostgreSQL, on a socket in a folder of its own."""
     programs = sorted(Path("/usr/lib/postgresql").glob("*/bin"))

@@ -23,6 +23,7 @@ from holdfast.stores.partitions import PartitionedStore
 from holdfast.stores.store import Kind
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
+from support.tests.marks import marks_tests
 from support.tests.stores.lab import ADDRESSES, NearObserver, free_port, listening
 
 TOYS = Path(__file__).with_name("toys")
@@ -37,6 +38,7 @@ def toy(monkeypatch):
 
 
 @pytest.fixture
+@marks_tests("servers")
 def world(toy, monkeypatch):
     """A scenario after its fault: 30 messages were written, and a consumer has asked 11 times."""
     host, port = ADDRESSES[0], free_port()
@@ -209,6 +211,7 @@ FEATURE = """Feature: Jobs
 """
 
 
+@pytest.mark.process
 def test_a_new_noun_has_its_sentences_and_tags_and_is_refused_without_a_feature(tmp_path):
     profile = {"promises": ["queue"], "cluster": {"namespace": "jobs"}, "stream": {"jobs": {"statefulset": "jobs"}}}
     (tmp_path / "holdfast.yaml").write_text(yaml.safe_dump(profile | {"observer": {"image": "holdfast/observer:1"}}))

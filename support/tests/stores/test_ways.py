@@ -15,6 +15,7 @@ from holdfast.stores.failover import Failover
 from holdfast.stores.writers import WayWriters
 from holdfast.verdicts.attempts import Attempt, Outcome
 from holdfast.verdicts.ledger import compare
+from support.tests.marks import marks_tests
 from support.tests.stores import postgres_lab
 from support.tests.stores.lab import ADDRESSES, until, write, wrong_with
 from support.tests.stores.redis_lab import Servers, namespace, read_back, running
@@ -23,6 +24,7 @@ NOTHING: Any = None
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def watched(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
     with running(tmp_path_factory.mktemp("ways")) as made:
         until(lambda: not wrong_with(both_ways(made, "redis-0")), "the Sentinels know each other")

@@ -19,6 +19,7 @@ from holdfast_examples.bud_stack.binding.platform import platform_of
 from holdfast_examples.common.tests.near_system import PASSED, Json, NearSystem
 from holdfast_examples.common.tests.near_system import shipped_steps as shipped_steps
 from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios, shut_for
+from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1]
 EXAMPLE, PUBLISHED = load_profile("bud-stack"), published("bud-stack")
@@ -34,6 +35,7 @@ ACCOUNTS = [one for one in HARMLESS if {"BS-101", "BS-102", "BS-123"} & one.valu
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def platform(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Platform]:
     with tempfile.TemporaryDirectory(prefix="bud-stack-") as folder, ExitStack() as ending:
         Path(folder).chmod(0o755)
@@ -106,6 +108,7 @@ def test_an_open_door_without_its_key_is_a_mistake_of_the_profile(tmp_path: Path
         load_profile(str(file))
 
 
+@pytest.mark.servers
 def test_so_many_promises_need_what_only_the_example_has() -> None:
     assert tuple(map(len, promises_by_reach(EXAMPLE))) == (41, 0, 0)
     assert tuple(map(len, promises_by_reach(PUBLISHED))) == (7, 4, 30)

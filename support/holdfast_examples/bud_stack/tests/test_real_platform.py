@@ -16,6 +16,8 @@ from bud_stack.cluster.kubernetes import UNITS, amount
 from real_platform import NOWHERE, OPERATOR, PASSWORD, Platform
 from ref_testing import until
 
+from support.tests.marks import marks_tests
+
 # A running model, as if it had been deployed.
 RUNNING = """WITH work AS (INSERT INTO workflow (type, total_steps, status, created_by)
     SELECT 'model_deployment', 6, 'completed', id FROM account LIMIT 1 RETURNING id),
@@ -26,6 +28,7 @@ RUNNING = """WITH work AS (INSERT INTO workflow (type, total_steps, status, crea
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def platform(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Platform]:
     """One for all tests: each has customers of its own."""
     # Not in pytest's own folder: it is closed to the database's user.
@@ -148,6 +151,7 @@ def test_the_cheapest_cluster_with_room_comes_first(monkeypatch: pytest.MonkeyPa
     assert [one["cluster_id"] for one in found["recommendations"]] == ["roomy", "tight", "dear"]
 
 
+@pytest.mark.servers
 @pytest.mark.parametrize(
     ("quantity", "unit", "whole"), [("2", "m", 2000), ("667m", "m", 667), ("1Gi", "Mi", 1024), ("2047Ki", "Mi", 1)]
 )

@@ -17,12 +17,15 @@ from bud_stack import direct, messages, sidecar
 from real_platform import HOME, NOWHERE, OPERATOR, Platform
 from ref_testing import PYTHON, until
 
+from support.tests.marks import marks_tests
+
 GROUP = "budapp"
 BEGUN = """INSERT INTO workflow (type, total_steps, created_by, triggered_at, accepted_at)
   SELECT 'cluster_onboarding', 3, id, now(), now() FROM account WHERE email = %s RETURNING id::text"""
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def platform(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Platform]:
     """One for all tests: each has workflows of its own."""
     # Not in pytest's own folder: it is closed to the database's user.

@@ -4,8 +4,11 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import pytest
 from ref_processes import Postgres
 from ref_testing import PYTHON, surroundings
+
+pytestmark = pytest.mark.servers
 
 # A readiness check that is cancelled in the middle leaves its connection like this.
 PROGRAM = """

@@ -16,6 +16,8 @@ from conftest import Program
 from ref_processes import FaultProxy, own_address
 from ref_testing import free_port, until
 
+from support.tests.marks import marks_tests
+
 ADDRESS = own_address()
 CALLER = {"x-request-id": "r-1", "x-correlation-id": "acc-1"}
 
@@ -47,12 +49,14 @@ class Proxy(FaultProxy):
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def echo(start: Callable[..., Program]) -> Program:
     """A gRPC service that calls itself through the proxy."""
     return start("small_grpc.py", TARGET=f"{ADDRESS}:{free_port()}")
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def running(echo: Program, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Proxy]:
     """The proxy with both services behind it."""
     with ThreadingHTTPServer((ADDRESS, 0), Shelf) as shelf:

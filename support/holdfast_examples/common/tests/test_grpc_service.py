@@ -11,6 +11,8 @@ from conftest import Program
 from grpc_health.v1 import health_pb2, health_pb2_grpc
 from ref_testing import free_port, until
 
+pytestmark = pytest.mark.servers
+
 
 @pytest.fixture(scope="module")
 def echo(start: Callable[..., Program]) -> Program:

@@ -11,6 +11,8 @@ from pathlib import Path
 import pytest
 from ref_testing import LONGEST_S, until
 
+pytestmark = pytest.mark.servers
+
 SCRIPT = Path(__file__).parents[1] / "images" / "redis" / "redis-start.sh"
 OWN, OTHER = "redis-1.redis-headless.shop.svc.cluster.local", "redis-2.redis-headless.shop.svc.cluster.local"
 

@@ -6,7 +6,10 @@ import os
 import subprocess
 from pathlib import Path
 
+import pytest
 from ref_testing import COMMON, LONGEST_S
+
+pytestmark = pytest.mark.process
 
 IMAGES = COMMON / "images"
 # Each notes how it was called; psql fails when its file says so.

@@ -11,6 +11,8 @@ import pytest
 from conftest import Program
 from ref_testing import LONGEST_S, until
 
+pytestmark = pytest.mark.process
+
 TRACE = "0af7651916cd43dd8448eb211c80319c"
 WORD = "open-sesame"  # a secret setting
 CALLER = {"x-request-id": "r-1", "x-correlation-id": "c.1", "traceparent": f"00-{TRACE}-b7ad6b7169203331-01"}

@@ -20,6 +20,8 @@ from psycopg.rows import DictRow, dict_row
 from ref_processes import ANYBODY, Line, Postgres, Program
 from ref_testing import HERE, free_port, surroundings, until
 
+from support.tests.marks import marks_tests
+
 HOME = Path(__file__).parents[1]
 PASSWORDS = {f"{role}_PASSWORD": f"{role.lower()}-word" for role in ("INVENTORY", "PRICING", "ORDERS", "ACCEPTANCE_RO")}
 STAFF = "staff-only"  # what staff say to simulate a failure
@@ -123,6 +125,7 @@ class Store:
 
 
 @pytest.fixture(scope="session")
+@marks_tests("servers")
 def running(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Store]:
     """One store for all tests: each has products of its own."""
     # Not in pytest's own folder: it is closed to the database's user.

@@ -38,6 +38,7 @@ from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, HelloDD, Prod
 from holdfast_examples.hello_dd.binding.victims import OWN
 from holdfast_examples.hello_dd.tests.real_store import HOME, PASSWORDS, Store
 from support.tests.controls.control import fake
+from support.tests.marks import marks_tests
 
 PUBLISHED = published("hello-dd")
 Begin = Callable[..., World]
@@ -59,6 +60,7 @@ class Way:
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def documented(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Store]:
     with tempfile.TemporaryDirectory(prefix="hello-dd-") as folder, ExitStack() as ending:
         postgres = Postgres(Path(folder), HOME / "manifests" / "store.sql", PASSWORDS)
@@ -194,6 +196,7 @@ def test_general_sentences_that_read_the_json_of_logs_are_tagged() -> None:
     assert all("needs.own.store_telemetry" in tags for tags in reading)
 
 
+@pytest.mark.servers
 def test_so_many_promises_need_what_only_the_example_has() -> None:
     example = load_profile("hello-dd")
     assert tuple(map(len, promises_by_reach(example))) == (32, 0, 0)

@@ -9,6 +9,8 @@ from pathlib import Path
 import pytest
 from ref_testing import HERE, PYTHON, free_port, surroundings, until
 
+pytestmark = pytest.mark.servers
+
 HOME = Path(__file__).parents[1]
 _PACKAGES = ("amqp==", "async-timeout==", "kombu==", "packaging==", "redis==", "vine==")
 _WORKER = """

@@ -11,6 +11,7 @@ import tarfile
 from pathlib import Path
 from typing import Any
 
+import pytest
 import yaml
 from persys_cloud.settings import Agent
 
@@ -28,6 +29,7 @@ def test_the_image_copies_what_it_is_given_and_nothing_else() -> None:
     assert all((HOME / source).exists() for source in entry["files"].values())
 
 
+@pytest.mark.process
 def test_the_archive_of_workloads_has_every_layer_under_its_digest(tmp_path: Path) -> None:
     (busybox := tmp_path / "busybox").write_text("#!/bin/sh\necho busybox sh httpd")
     busybox.chmod(0o755)

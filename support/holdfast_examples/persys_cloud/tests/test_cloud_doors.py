@@ -19,6 +19,7 @@ from holdfast_examples.common.tests.shut_doors import promises_by_reach, publish
 from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating import leading, order_flow
 from holdfast_examples.persys_cloud.binding.workloads import kinds
+from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1]
 EXAMPLE, PUBLISHED = load_profile("persys-cloud"), published("persys-cloud")
@@ -31,6 +32,7 @@ HARMLESS = [
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def near() -> Iterator[NearSystem]:
     with tempfile.TemporaryDirectory(prefix="cloud-") as folder, ExitStack() as ending:
         cloud = Cloud(Path(folder), ending)

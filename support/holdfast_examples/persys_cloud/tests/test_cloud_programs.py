@@ -16,10 +16,13 @@ from real_cloud import JOB, SERVERS, Cloud
 from ref_processes import ANYBODY
 from ref_testing import until
 
+from support.tests.marks import marks_tests
+
 ORDER = "/workloads/schedule"
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def cloud() -> Iterator[Cloud]:
     """One cloud for all tests: each has workloads of its own."""
     # Not in pytest's own folder: the path of a socket must be short.

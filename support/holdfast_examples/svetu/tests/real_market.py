@@ -23,6 +23,8 @@ from ref_processes import ANYBODY, FaultProxy, Postgres, Program, own_address
 from ref_testing import HERE, PYTHON, free_port, surroundings, until
 from svetu import listings_pb2 as rpc
 
+from support.tests.marks import marks_tests
+
 HOME = Path(__file__).parents[1]
 PATH = "/api/v1/marketplace"
 PASSWORDS = {f"{who}-password": f"{who}-word" for who in ("app", "sync", "auditor")}
@@ -145,6 +147,7 @@ class Market:
 
 
 @pytest.fixture(scope="session")
+@marks_tests("servers")
 def running(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Market]:
     """One marketplace for all tests: each has listings of its own."""
     # Not in pytest's own folder: it is closed to the database's user.

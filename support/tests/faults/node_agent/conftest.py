@@ -6,9 +6,11 @@ import pytest
 
 from support.tests.faults.node_agent.lab import API_SERVER, NAME_SERVER, Node, a_node
 from support.tests.faults.node_agent.packets import Pods
+from support.tests.marks import marks_tests
 
 
 @pytest.fixture(scope="package")
+@marks_tests("servers")
 def whole_node() -> Iterator[Node]:
     with a_node() as made:
         yield made
@@ -22,6 +24,7 @@ def node(whole_node: Node) -> Iterator[Node]:
 
 
 @pytest.fixture(scope="package")
+@marks_tests("servers")
 def pods(whole_node: Node) -> Pods:
     victim = whole_node.pod(number=10, systemd=True)
     return Pods(victim, *(whole_node.pod(number=number) for number in (11, 12, NAME_SERVER, API_SERVER)))

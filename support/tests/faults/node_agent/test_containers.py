@@ -19,6 +19,7 @@ from holdfast.faults.node_agent.fault import AgentFault
 from holdfast.faults.proof import FaultFailed
 from support.tests.faults.node_agent.lab import HANDS, LONG_S, PATIENCE_S, Node, Pod, until
 from support.tests.faults.node_agent.packets import Pods, comes, is_lost
+from support.tests.marks import marks_tests
 
 # Process 1 with four more threads and a child. It repeats its input, and says when it gets SIGUSR1.
 SERVER = """
@@ -150,6 +151,7 @@ Made = tuple[AgentFault, Callable[[], bool]]  # and whether it is in effect
 
 
 @pytest.fixture(params=["drop", "freeze", "fill"])
+@marks_tests("servers")
 def made(request: pytest.FixtureRequest, node: Node, pods: Pods) -> Made:
     if request.param == "drop":
         fault = PodsCutOff(HANDS, "shop", [pods.victim.name], LONG_S, "cut off", both_ways(1))

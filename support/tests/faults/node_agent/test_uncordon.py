@@ -21,6 +21,8 @@ from holdfast.profiles.observer import Source
 from support.tests.fakes.certificates import issue, served
 from support.tests.faults.node_agent.lab import LONG_S, PATIENCE_S, unpack, until
 
+pytestmark = pytest.mark.process
+
 JOB = ArmedJob("uncordon", "run", Source())
 QUICKLY = {"_CALL_S, _LOOK_S = 5.0, 1.0": "_CALL_S, _LOOK_S = 60.0, 0.02", "LINGER_S = 15.0": "LINGER_S = 0.0"}
 

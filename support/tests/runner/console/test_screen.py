@@ -40,6 +40,7 @@ def variables(folder):
     return {**os.environ, "HOLDFAST_RUN_DIR": str(folder), "DIARY": str(folder / "diary"), "CI": "", "TERM": "xterm"}
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 def test_a_log_has_no_noise_and_no_secret(tmp_path, runner):
     ended = forked.run(command(runner, "--tags", "not @JS-505"), cwd=MIXTURE, env=variables(tmp_path))
@@ -54,6 +55,7 @@ def test_a_log_has_no_noise_and_no_secret(tmp_path, runner):
     assert "\n8 scenarios passed, " in text
 
 
+@pytest.mark.process
 def test_a_failed_clean_up_is_in_the_results_of_a_worker_that_has_run_no_scenario(tmp_path):
     words = [*command(PARALLEL)[:-1], "features/jewelry-shop/around_cleanup.feature"]  # one scenario for each worker
     ended = forked.run(words, cwd=MIXTURE, env=variables(tmp_path))
@@ -61,6 +63,7 @@ def test_a_failed_clean_up_is_in_the_results_of_a_worker_that_has_run_no_scenari
     assert "Traceback" not in ended.stdout + ended.stderr
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 def test_a_narrow_terminal_shows_the_running_step_and_is_left_clean_by_a_signal(tmp_path, runner):
     ours, theirs = pty.openpty()
@@ -92,6 +95,7 @@ def test_a_narrow_terminal_shows_the_running_step_and_is_left_clean_by_a_signal(
     assert "the run was stopped before this was known" in seen.rpartition("NOT JUDGED")[2]
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 def test_a_closed_pipe_ends_the_run_in_good_order(tmp_path, runner):
     home = project(tmp_path, {f"s{number}": "all is well" for number in range(200)})
@@ -180,6 +184,7 @@ def test_a_shipped_scenario_is_shown_by_a_path_that_selects_it(tmp_path, monkeyp
     assert workspace.places([shown]) == [f"{file}:7"]
 
 
+@pytest.mark.process
 def test_a_command_that_draws_nothing_does_not_load_rich():
     code = "import sys, holdfast.cli, holdfast.base.progress as p; p.Steps().say(str()); print('rich' in sys.modules)"
     assert subprocess.check_output([sys.executable, "-c", code], stderr=subprocess.DEVNULL) == b"False\n"

@@ -8,10 +8,12 @@ import pytest
 
 from holdfast.observer.observer import Observer
 from support.tests.fakes.kubelet_fake import api_before, real_agent
+from support.tests.marks import marks_tests
 from support.tests.scenario.stop_conditions.prometheus import Prometheus, prometheus
 
 
 @pytest.fixture(scope="package")
+@marks_tests("servers")
 def metrics(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]:
     with prometheus(tmp_path_factory.mktemp("prometheus")) as made:
         yield made

@@ -22,6 +22,7 @@ from holdfast.report.verdict import PROMISE_PARAMETER, read_results, result_of
 from holdfast.runner import rerun
 from holdfast.runner.conclusion import verdict_of
 from holdfast.runner.in_cluster.run import _Run
+from support.tests.marks import marks_tests
 from support.tests.report.test_summary import WAITED
 from support.tests.runner.test_parallel import ALONE, PARALLEL, Ran, behave
 
@@ -123,6 +124,7 @@ def run(home: Path, feature: str, runner: str, *words: str, well: str = "") -> R
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def stopped(tmp_path_factory: pytest.TempPathFactory) -> tuple[Ran, Path]:
     return run(home := tmp_path_factory.mktemp("stopped"), FEATURE, ALONE), home
 
@@ -183,6 +185,7 @@ def test_no_other_pod_goes_on_when_that_of_a_stopped_run_is_lost(
     assert _Run(job, {}, [], {}, tmp_path, Steps()).to_its_end() == ExitCode.STOPPED
 
 
+@pytest.mark.process
 def test_the_faults_of_other_workers_end_too(tmp_path: Path) -> None:
     feature = """
 Feature: Side by side

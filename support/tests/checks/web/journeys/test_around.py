@@ -28,6 +28,7 @@ print(told["step"], told["values"]["order"], told["came"])
 STORE = {"statefulset": "db", "account": {"secret": "a/b"}}
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("actions", [API, FORMS])
 def test_the_agent_needs_only_its_bundle(lab: Lab, tmp_path: Path, actions: dict[str, Any]) -> None:
     system = lab.scenario(actions).world.installation

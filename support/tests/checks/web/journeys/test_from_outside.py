@@ -44,6 +44,7 @@ def asking(lab, balancer, actions=None, **more):
     return lab.scenario_of(profile.model_copy(update={"most_per_second": 20}))
 
 
+@pytest.mark.process
 def test_what_fails_only_at_the_balancer_breaks_the_promise_and_is_named(lab, balancer, monkeypatch):
     monkeypatch.setenv("http_proxy", "http://127.0.0.1:1")
     balancer.pages = {"GET /": moved("/start"), "GET /start": Told()}
@@ -64,6 +65,7 @@ def test_what_fails_only_at_the_balancer_breaks_the_promise_and_is_named(lab, ba
     assert "no healthy backend" in complaint
 
 
+@pytest.mark.process
 def test_beside_a_journey_only_pages_come_from_outside_and_the_ledger_is_whole(lab, balancer):
     scenario = asking(lab, balancer, API)
     scenario.does("Ann", "signs in")
@@ -77,6 +79,7 @@ def test_beside_a_journey_only_pages_come_from_outside_and_the_ledger_is_whole(l
     assert (scenario.ends(), lab.shop.orders) == ([], [])
 
 
+@pytest.mark.process
 def test_beside_them_a_customer_who_is_signed_out_is_noticed(lab, balancer):
     scenario = asking(lab, balancer, API | {"looks": {"get": "/api/orders"}})
     scenario.does("Ann", "signs in")
@@ -87,6 +90,7 @@ def test_beside_them_a_customer_who_is_signed_out_is_noticed(lab, balancer):
     assert len(scenario.world.traffic.customer.signed_out()) == 1
 
 
+@pytest.mark.process
 def test_a_machine_that_does_not_get_the_page_is_unknown_and_starts_no_traffic(lab, balancer, monkeypatch):
     monkeypatch.setenv("HTTPS_PROXY", "http://clerk:hidden@127.0.0.1:1")
     balancer.pages = {"GET /": Told(403)}
@@ -106,6 +110,7 @@ def test_nothing_is_sent_from_this_machine_unless_that_is_asked_for_and_of_use(l
     assert ["--in-cluster" in one for one in caveats] == [True] * (why != "no key")
 
 
+@pytest.mark.process
 def test_the_process_ends_and_leaves_no_file_when_the_run_is_killed(tmp_path):
     code = "from holdfast.observer.on_host import HostAgent; a = HostAgent(); print(flush=True); input()"
     pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)

@@ -15,6 +15,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import project_dir
 from holdfast.profiles import load_profile
 from support.tests import forked
+from support.tests.marks import marks_tests
 from support.tests.project.test_readme import blocks
 
 MANUAL = project_dir() / "support/docs/journeys.md"
@@ -71,6 +72,7 @@ def holdfast(folder: Path, *words: str) -> tuple[int, str]:
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def made(tmp_path_factory: pytest.TempPathFactory) -> Path:
     folder = tmp_path_factory.mktemp("team")
     assert holdfast(folder, "init")[0] == 0
