@@ -254,7 +254,6 @@ def test_a_damaged_backup_is_a_finding_and_a_wrong_option_is_not() -> None:
         _way().why("ERROR: [075]: no backup set found to restore")
 
 
-@pytest.mark.servers
 def test_the_copy_may_run_on_the_nodes_that_are_kept_for_the_database() -> None:
     live = {"nodeSelector": {"pool": "db"}, "tolerations": [{"key": "db", "operator": "Exists"}]}
     restoring = objects.Restoring("copy", PgBackRestSection(stanza="shop", options=HOST), "shop", "a backup", "", {})

@@ -108,7 +108,6 @@ def test_an_open_door_without_its_key_is_a_mistake_of_the_profile(tmp_path: Path
         load_profile(str(file))
 
 
-@pytest.mark.servers
 def test_so_many_promises_need_what_only_the_example_has() -> None:
     assert tuple(map(len, promises_by_reach(EXAMPLE))) == (41, 0, 0)
     assert tuple(map(len, promises_by_reach(PUBLISHED))) == (7, 4, 30)

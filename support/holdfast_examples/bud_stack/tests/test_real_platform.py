@@ -151,7 +151,6 @@ def test_the_cheapest_cluster_with_room_comes_first(monkeypatch: pytest.MonkeyPa
     assert [one["cluster_id"] for one in found["recommendations"]] == ["roomy", "tight", "dear"]
 
 
-@pytest.mark.servers
 @pytest.mark.parametrize(
     ("quantity", "unit", "whole"), [("2", "m", 2000), ("667m", "m", 667), ("1Gi", "Mi", 1024), ("2047Ki", "Mi", 1)]
 )

@@ -196,7 +196,6 @@ def test_general_sentences_that_read_the_json_of_logs_are_tagged() -> None:
     assert all("needs.own.store_telemetry" in tags for tags in reading)
 
 
-@pytest.mark.servers
 def test_so_many_promises_need_what_only_the_example_has() -> None:
     example = load_profile("hello-dd")
     assert tuple(map(len, promises_by_reach(example))) == (32, 0, 0)
