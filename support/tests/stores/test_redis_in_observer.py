@@ -5,6 +5,7 @@ from support.tests.patience import HUNG_S
 from support.tests.stores.lab import ADDRESSES, PASSWORD
 
 
+@pytest.mark.servers
 def test_the_observer_writes_to_a_real_redis_and_reads_it_back(servers, tmp_path, monkeypatch):
     servers.replicate(addresses=ADDRESSES[:1])
     commands = [["SET", "ring", "gold"], ["MGET", "ring", "missing"]]
