@@ -60,6 +60,7 @@ def test_every_control_runs_and_their_number_only_grows(ended: dict[tuple[str, s
     assert len(CONTROLS) >= NEVER_FEWER
 
 
+@pytest.mark.process
 def test_every_sentence_has_a_control() -> None:
     """A new Then-sentence comes with a shop over which it turns red."""
     command = [sys.executable, "-m", "behave", "--dry-run", "--no-summary", "-f", CATALOGUE]

@@ -250,6 +250,7 @@ def test_no_results_are_refused(tmp_path: Path) -> None:
     assert "holdfast test" in str(refused.value)
 
 
+@pytest.mark.process
 def test_a_missing_extra_is_refused_with_its_remedy(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(toolchain, "NODE", replace(toolchain.NODE, in_extra="not/there"))
     monkeypatch.setattr(report, "_node", report._node.__wrapped__)

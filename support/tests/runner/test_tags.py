@@ -21,7 +21,7 @@ from holdfast.base.paths import project_dir
 from holdfast.runner import tags
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast.runner.guard import NothingRunGuard
-from holdfast.runner.reporters import TimedSummary
+from holdfast.runner.runner import TimedSummary
 from support.tests import forked
 from support.tests.lint import check_features
 from support.tests.step_lint import check_steps

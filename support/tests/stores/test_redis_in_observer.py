@@ -1,5 +1,7 @@
 """The host's redis package works in the observer's process, which has only the packages that it was sent."""
 
+import pytest
+
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
 from support.tests.stores.lab import ADDRESSES, PASSWORD
