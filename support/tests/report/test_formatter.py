@@ -14,11 +14,11 @@ from xml.etree import ElementTree
 import pytest
 
 from holdfast.base.catalogue import promises
-from holdfast.report import outcome
 from holdfast.report.advice import split
 from support.tests import forked
-from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
+
+pytestmark = pytest.mark.process
 
 MIXTURE = Path(__file__).parents[1] / "mixture"
 SECRET = "hunter" + "22"
@@ -66,7 +66,6 @@ def behave(folder: Path, *arguments: str, kind: str = "", console: str = "plain"
 
 
 @pytest.fixture(scope="module")
-@marks_tests("process")
 def mixture(tmp_path_factory: pytest.TempPathFactory) -> Run:
     return behave(tmp_path_factory.mktemp("mixture"), "--tags", "not @not_chosen")
 
@@ -136,7 +135,6 @@ def test_junit_says_why_where_and_how_long(mixture: Run) -> None:
     assert 0 < sum(times) == pytest.approx(float(mixture.junit.attrib["time"]), abs=0.1)
 
 
-@pytest.mark.process
 @pytest.mark.parametrize("tags", ["@smoke and not @JS-501", "@nobody_has_this"])
 def test_a_run_with_nothing_red_ends_with_zero(tmp_path: Path, tags: str) -> None:
     run = behave(tmp_path, "--tags", tags, "features/jewelry-shop/mixture.feature")
@@ -283,7 +281,6 @@ def test_a_character_that_cannot_be_written_is_replaced_and_ends_nothing(mixture
     assert json.loads(mixture.attachment(step["attachments"][1])) == {cut: cut}
 
 
-@pytest.mark.process
 @pytest.mark.parametrize("encoding", ["ascii", "latin-1"])
 def test_a_console_that_cannot_print_a_character_prints_its_number(tmp_path: Path, encoding: str) -> None:
     (tmp_path / "steps").mkdir()
@@ -354,7 +351,6 @@ def test_no_secret_reaches_a_file_or_the_console(mixture: Run) -> None:
     assert "password=[redacted]" in mixture.console
 
 
-@pytest.mark.process
 def test_an_error_before_the_first_scenario_is_reported(tmp_path: Path) -> None:
     run = behave(tmp_path, kind="before_all")
     assert run.code == 1
@@ -365,27 +361,23 @@ def test_an_error_before_the_first_scenario_is_reported(tmp_path: Path) -> None:
     assert errors == ["Not judged: something other than the promise broke first.\nRuntimeError: no platform answers"]
 
 
-@pytest.mark.process
 def test_a_run_that_never_began_is_reported_also_when_nobody_said_why(tmp_path: Path) -> None:
     run = behave(tmp_path, kind="before_all_silent")
     assert run.code == 1
     assert run.results["The run as a whole"]["statusDetails"]["message"].startswith("The run ended before its first")
 
 
-@pytest.mark.process
 def test_a_green_run_that_cannot_end_is_not_green_in_the_report(tmp_path: Path) -> None:
     run = behave(tmp_path, "--name", "Looks alike", "--tags", "@JS-501", kind="after_all")
     assert run.code == 1
     assert [name for name, result in run.results.items() if result["status"] == "broken"] == ["The run as a whole"]
 
 
-@pytest.mark.process
 def test_a_dry_run_writes_nothing(tmp_path: Path) -> None:
     behave(tmp_path, "--dry-run")
     assert not (tmp_path / "results").exists()
 
 
-@pytest.mark.process
 @pytest.mark.parametrize("console", ["plain", "pretty"])
 def test_a_failing_clean_up_does_not_end_the_console_or_the_run(tmp_path: Path, console: str) -> None:
     run = behave(tmp_path, "--name", "Cannot clean up|Passes after all of it", console=console)
@@ -395,12 +387,7 @@ def test_a_failing_clean_up_does_not_end_the_console_or_the_run(tmp_path: Path, 
     assert "Exception" not in run.console.replace("Exceptions", "")
 
 
-@pytest.mark.process
 def test_a_scenario_that_is_stopped_from_outside_is_not_called_skipped(tmp_path: Path) -> None:
     run = behave(tmp_path, "--name", "Passes after all of it", kind="stopped")
     assert run.code != 0
     assert run.results["Passes after all of it"]["status"] == "broken"
-
-
-def test_who_stops_a_run_is_not_told_of_an_interrupt() -> None:
-    assert outcome.message_of(KeyboardInterrupt("SIGTERM")) == "Not judged: the run was stopped before this was known."

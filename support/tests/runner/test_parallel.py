@@ -11,22 +11,16 @@ import sys
 import time
 from collections import Counter
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Any
-from unittest.mock import MagicMock
 from xml.etree import ElementTree
 
 import pytest
-from behave.parser import parse_feature
 
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.runner import lifecycle
-from holdfast.runner.order import harm_of, narrowed, order_of, seed_from
-from holdfast.runner.worker import Console
-from holdfast_examples.jewelry_shop.binding.shops import Naming
+from holdfast.base.errors import ExitCode
 from support.tests import forked
-from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
+
+pytestmark = pytest.mark.process
 
 MIXTURE = Path(__file__).parents[1] / "mixture"
 PLAIN = "behave.runner:Runner"
@@ -67,7 +61,6 @@ def behave(project: Path, folder: Path, runner: str, *arguments: str, **variable
 
 
 @pytest.fixture(scope="module")
-@marks_tests("process")
 def both(tmp_path_factory: pytest.TempPathFactory) -> tuple[Ran, Ran, Path, Path]:
     """The known mixture of outcomes, once in file order by behave alone and once by three workers."""
     one, three = tmp_path_factory.mktemp("one"), tmp_path_factory.mktemp("three")
@@ -167,7 +160,6 @@ def run(tmp_path: Path, home: Path, *arguments: str, **variables: str) -> tuple[
     return ran, [line.split() for line in diary.read_text().splitlines()] if diary.exists() else []
 
 
-@pytest.mark.process
 def test_harmless_scenarios_overlap_and_the_others_are_alone_and_last(tmp_path: Path) -> None:
     names = {f"h{number}": "all is well" for number in range(6)} | {f"d{number}": "all is well" for number in range(3)}
     tags = {"d0": "@disruptive", "d1": "@destructive", "d2": "@serial"}
@@ -190,7 +182,6 @@ def test_harmless_scenarios_overlap_and_the_others_are_alone_and_last(tmp_path: 
     assert len({pid for *_, pid in diary}) == 2, "workers are used again"
 
 
-@pytest.mark.process
 def test_a_process_that_dies_fails_the_run_and_only_its_own_scenario(tmp_path: Path) -> None:
     names = {"a": "all is well", "b": "the process dies", "c": "all is well", "d": "all is well"}
     ran, _ = run(tmp_path, project(tmp_path, names), "--jobs", "2")
@@ -201,7 +192,6 @@ def test_a_process_that_dies_fails_the_run_and_only_its_own_scenario(tmp_path: P
     assert "has died (signal 9)" in lost["statusDetails"]["message"]
 
 
-@pytest.mark.process
 def test_the_only_process_may_die_too(tmp_path: Path) -> None:
     names = {"a": "the process dies", "b": "all is well"}
     ran, _ = run(tmp_path, project(tmp_path, names, {"a": "@disruptive", "b": "@disruptive"}), "--jobs", "2")
@@ -209,7 +199,6 @@ def test_the_only_process_may_die_too(tmp_path: Path) -> None:
     assert ran.statuses == {"a": "broken", "b": "passed"}
 
 
-@pytest.mark.process
 def test_a_refusal_is_said_once_and_keeps_its_exit_code(tmp_path: Path) -> None:
     names = {f"h{number}": "all is well" for number in range(4)}
     ran, _ = run(tmp_path, project(tmp_path, names), "--jobs", "2", REFUSE="yes")
@@ -218,7 +207,6 @@ def test_a_refusal_is_said_once_and_keeps_its_exit_code(tmp_path: Path) -> None:
     assert "Traceback" not in ran.text
 
 
-@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 @pytest.mark.parametrize(
     ("sentences", "code"),
@@ -238,7 +226,6 @@ def test_a_refusal_that_was_the_only_trouble_is_the_exit_code(
     assert "Traceback" not in ran.text
 
 
-@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 def test_a_refusal_in_a_hook_is_the_exit_code_too(tmp_path: Path, runner: str) -> None:
     home = project(tmp_path, {"barred": "all is well", "b": "all is well"})
@@ -249,7 +236,6 @@ def test_a_refusal_in_a_hook_is_the_exit_code_too(tmp_path: Path, runner: str) -
 HALF = "Feature: Half\n  @JS-101\n  Scenario: a\n    Given all is well\n    Gievn a\n"
 
 
-@pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
 @pytest.mark.parametrize(
     ("arguments", "code"),
@@ -271,13 +257,11 @@ def test_an_unreadable_feature_stops_only_a_run_that_may_mean_it(
     assert ("half.feature:" in ran.text) == (arguments[0] == "features")
 
 
-@pytest.mark.process
 def test_a_run_that_chose_nothing_is_not_green(tmp_path: Path) -> None:
     ran, _ = run(tmp_path, project(tmp_path, {"a": "all is well"}), "--tags", "@disruptive")
     assert ran.code == ExitCode.NOTHING_RUN
 
 
-@pytest.mark.process
 def test_a_run_that_chose_nothing_still_says_what_refuses_it(tmp_path: Path) -> None:
     home = project(tmp_path, {"a": "all is well"})
     ran, _ = run(tmp_path, home, "--tags", "@disruptive", REFUSE="yes")
@@ -285,7 +269,6 @@ def test_a_run_that_chose_nothing_still_says_what_refuses_it(tmp_path: Path) -> 
     assert "There is no cluster." in ran.text
 
 
-@pytest.mark.process
 def test_stop_ends_the_run_at_the_first_failure(tmp_path: Path) -> None:
     names = {f"w{number}": "it is wrong" for number in range(8)}
     ran, diary = run(tmp_path, project(tmp_path, names), "--jobs", "2", "--stop")
@@ -294,7 +277,6 @@ def test_stop_ends_the_run_at_the_first_failure(tmp_path: Path) -> None:
     assert "untested" in ran.text
 
 
-@pytest.mark.process
 def test_a_formatter_that_writes_one_file_is_refused_with_the_other_way(tmp_path: Path) -> None:
     home = project(tmp_path, {"h0": "all is well"})
     ran, diary = run(tmp_path, home, "--jobs", "2", "-f", "rerun", "-o", str(tmp_path / "red.txt"))
@@ -302,7 +284,6 @@ def test_a_formatter_that_writes_one_file_is_refused_with_the_other_way(tmp_path
     assert "holdfast test --failed" in ran.text
 
 
-@pytest.mark.process
 def test_the_order_is_that_of_the_seed(tmp_path: Path) -> None:
     names = {f"h{number}": "all is well" for number in range(8)}
     home = project(tmp_path, names)
@@ -316,7 +297,6 @@ def test_the_order_is_that_of_the_seed(tmp_path: Path) -> None:
     assert orders[0] != list(names), "not the order of the file"
 
 
-@pytest.mark.process
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGINT])
 def test_who_stops_a_run_gets_its_clean_ups(tmp_path: Path, how: signal.Signals) -> None:
     home = project(tmp_path, dict.fromkeys("abc", "it takes long"))
@@ -334,73 +314,3 @@ def test_who_stops_a_run_gets_its_clean_ups(tmp_path: Path, how: signal.Signals)
         process.kill()
     words_of_diary = diary.read_text()
     assert [words_of_diary.count(word) for word in ("begin", "end", "after_all")] == [2, 2, 2], words_of_diary
-
-
-def test_harm_decides_who_runs_alone() -> None:
-    assert harm_of({"smoke", "JS-101"}) == 0
-    assert harm_of({"serial"}) == harm_of({"disruptive"}) == 1
-    assert harm_of({"disruptive", "destructive"}) == 2
-
-
-FEATURE = """
-Feature: One
-  Scenario: Outside
-    Given x
-  Rule: A rule
-    Scenario Outline: Row <n>
-      Given <n>
-      Examples:
-        | n |
-        | 1 |
-        | 2 |
-    @disruptive
-    Scenario: Breaks
-      Given x
-"""
-
-
-def test_a_feature_is_narrowed_to_one_scenario_inside_its_rule_and_outline() -> None:
-    feature = parse_feature(FEATURE)
-    rows = feature.walk_scenarios()
-    small = narrowed(feature, rows[2])
-    assert [scenario.name for scenario in small.walk_scenarios(with_outlines=True)] == ["Row <n>", rows[2].name]
-    assert [item.type for item in small.run_items] == ["rule"]
-    assert len(feature.walk_scenarios()) == 4, "the feature itself is as it was"
-
-
-def test_every_row_of_an_outline_is_a_unit_of_its_own() -> None:
-    everything = SimpleNamespace(check=lambda tags: True)
-    order = order_of([parse_feature(FEATURE)], SimpleNamespace(tag_expression=everything, name=None), 1)
-    assert sorted(unit.key for unit in order.beside) == [(0, 0), (0, 1), (0, 2)]
-    assert [unit.key for unit in order.alone] == [(0, 3)]
-
-
-def test_a_seed_that_is_no_number_is_refused() -> None:
-    assert seed_from({"HOLDFAST_SEED": "12"}) == 12
-    assert seed_from({}) >= 0
-    with pytest.raises(Refusal, match="is no number"):
-        seed_from({"HOLDFAST_SEED": "twelve"})
-
-
-def test_two_scenarios_of_one_promise_never_share_a_name() -> None:
-    """Neither at the same time in two workers, nor one after the other; nor do the shops of one scenario."""
-
-    def world(worker: str) -> Any:
-        suite: Any = MagicMock(settings=SimpleNamespace(worker=worker), cluster=SimpleNamespace(mutations=[]))
-        return lifecycle.begin(suite, {"JS-205", "smoke"})
-
-    names = [world(worker).scenario for worker in ("1", "2", "1", "", "12") for _ in range(20)]
-    assert len(set(names)) == len(names)
-    assert all(re.fullmatch(r"js205w\d*n\d+", name) for name in names)
-    naming = Naming("abcdef", names[0])
-    slugs = [naming.slug() for _ in range(500)]
-    assert len(set(slugs)) == len(slugs)
-    assert all(re.fullmatch(r"e2e-abcdef-js205w\d*n\d+-[a-z]{4}", slug) and len(slug) <= 60 for slug in slugs)
-
-
-def test_what_was_taken_leaves_no_gap_before_what_follows() -> None:
-    console = Console()
-    os.write(console._file.fileno(), b"first")
-    assert console.take() == "first"
-    os.write(console._file.fileno(), b"second")
-    assert console.take() == "second"
