@@ -12,6 +12,7 @@ import pytest
 
 from support.tests import forked
 from support.tests.controls.table import CONTROLS
+from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1] / "controls"
 FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
@@ -20,6 +21,7 @@ NEVER_FEWER = 202  # controls when this was written; the number may only grow
 
 
 @pytest.fixture(scope="module")
+@marks_tests("process")
 def ended(tmp_path_factory: pytest.TempPathFactory) -> dict[tuple[str, str], tuple[str, str]]:
     """Status and message of each control, by name and state."""
     folder = tmp_path_factory.mktemp("controls")
@@ -58,6 +60,7 @@ def test_every_control_runs_and_their_number_only_grows(ended: dict[tuple[str, s
     assert len(CONTROLS) >= NEVER_FEWER
 
 
+@pytest.mark.process
 def test_every_sentence_has_a_control() -> None:
     """A new Then-sentence comes with a shop over which it turns red."""
     command = [sys.executable, "-m", "behave", "--dry-run", "--no-summary", "-f", CATALOGUE]

@@ -75,6 +75,7 @@ def test_the_old_name_of_the_formatter_may_write_from_several_processes() -> Non
     assert formatter_setup.single_process_formatters(config) == ["json"]
 
 
+@pytest.mark.process
 def test_the_old_module_of_the_command_runs(tmp_path: Path) -> None:
     assert "catalogue" in python(tmp_path, "-m", "support.cli", "--help").stdout
     assert python(tmp_path, "-m", "support.cli", "nothing").returncode == ExitCode.USAGE

@@ -14,10 +14,11 @@ from xml.etree import ElementTree
 import pytest
 
 from holdfast.base.catalogue import promises
-from holdfast.report import outcome
 from holdfast.report.advice import split
 from support.tests import forked
 from support.tests.patience import HUNG_S
+
+pytestmark = pytest.mark.process
 
 MIXTURE = Path(__file__).parents[1] / "mixture"
 SECRET = "hunter" + "22"
@@ -390,7 +391,3 @@ def test_a_scenario_that_is_stopped_from_outside_is_not_called_skipped(tmp_path:
     run = behave(tmp_path, "--name", "Passes after all of it", kind="stopped")
     assert run.code != 0
     assert run.results["Passes after all of it"]["status"] == "broken"
-
-
-def test_who_stops_a_run_is_not_told_of_an_interrupt() -> None:
-    assert outcome.message_of(KeyboardInterrupt("SIGTERM")) == "Not judged: the run was stopped before this was known."

@@ -22,6 +22,7 @@ from holdfast.stores.postgres.restore.ways.pgbackrest import objects
 from holdfast.stores.postgres.restore.ways.pgbackrest.archive import Held, Repository, Unreadable
 from holdfast.stores.postgres.restore.ways.pgbackrest.kind import PgBackRest
 from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestSection
+from support.tests.marks import marks_tests
 from support.tests.stores.lab import ADDRESSES, free_port, until
 from support.tests.stores.postgres_lab import USER, Members
 
@@ -67,6 +68,7 @@ class Past:
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def past() -> Iterator[Past]:
     with tempfile.TemporaryDirectory(prefix="holdfast-") as name:
         shutil.chown(name, USER or os.getuid())

@@ -38,6 +38,7 @@ from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, HelloDD, Prod
 from holdfast_examples.hello_dd.binding.victims import OWN
 from holdfast_examples.hello_dd.tests.real_store import HOME, PASSWORDS, Store
 from support.tests.controls.control import fake
+from support.tests.marks import marks_tests
 
 PUBLISHED = published("hello-dd")
 Begin = Callable[..., World]
@@ -59,6 +60,7 @@ class Way:
 
 
 @pytest.fixture(scope="module")
+@marks_tests("servers")
 def documented(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Store]:
     with tempfile.TemporaryDirectory(prefix="hello-dd-") as folder, ExitStack() as ending:
         postgres = Postgres(Path(folder), HOME / "manifests" / "store.sql", PASSWORDS)
