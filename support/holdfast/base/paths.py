@@ -88,10 +88,10 @@ def path_in_workspace(path: str | Path) -> Path:
     return absolute.relative_to(workspace) if absolute.is_relative_to(workspace) else Path(path)
 
 
-def use_workspace_of(project: Path) -> None:
-    """Search for the workspace from a behave project's folder, wherever behave starts or a hook moves."""
+def use_workspace_of(project: Path | None) -> None:
+    """Search for the workspace from this folder, wherever behave starts or a hook moves. None restores the default."""
     global _project_dir
-    _project_dir = project.resolve()
+    _project_dir = project.resolve() if project else None
 
 
 @cache

@@ -92,6 +92,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             sys.stdout.flush()
             sys.stderr.write(f"{refusal}\n")
             raise SystemExit(int(refusal.exit_code)) from refusal
+        finally:
+            use_workspace_of(None)
         self._tell_unknown_sentences()
         if self.unread:
             raise SystemExit(int(ExitCode.UNREAD))

@@ -21,7 +21,7 @@ from holdfast.base.paths import project_dir
 from holdfast.runner import tags
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast.runner.guard import NothingRunGuard
-from holdfast.runner.runner import TimedSummary
+from holdfast.runner.reporters import TimedSummary
 from support.tests import forked
 from support.tests.lint import check_features
 from support.tests.step_lint import check_steps
@@ -228,10 +228,10 @@ def test_tags_of_ones_own_are_named_in_the_projects_settings(tmp_path: Path) -> 
 
 
 def test_a_selection_from_a_file_of_settings_names_the_file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (tmp_path / ".behaverc").write_text("[behave]\ntags = ~@wip\n")
+    (tmp_path / ".behaverc").write_text("[behave]\ntags = ~@wipp\n")
     monkeypatch.chdir(tmp_path)
     with pytest.raises(Refusal, match=r"in \./\.behaverc"):
-        tags.refuse_unknown_tags(["~@wip"], tmp_path)
+        tags.refuse_unknown_tags(["~@wipp"], tmp_path)
 
 
 @pytest.mark.process
@@ -319,7 +319,7 @@ def test_a_run_that_judged_nothing_is_not_green(status: Status, capsys: pytest.C
 
 def test_the_summary_tells_how_long_the_whole_run_took(monkeypatch: pytest.MonkeyPatch) -> None:
     now = chain([100.0], repeat(175.0))
-    monkeypatch.setattr("holdfast.runner.runner.time", SimpleNamespace(monotonic=lambda: next(now)))
+    monkeypatch.setattr("holdfast.runner.reporters.time", SimpleNamespace(monotonic=lambda: next(now)))
     summary = TimedSummary(Configuration([]))
     summary.stream = io.StringIO()
     summary.on_feature(parse_feature(GOOD))
