@@ -50,11 +50,11 @@ def put_holdfast_first(config: Any) -> None:
 
     Raises Refusal for a team's subclass of AllureFormatter.
     """
-    ours, subclasses, others = [], [], []
+    holdfast_formatters, subclasses, others = [], [], []
     for name, output in _with_outputs(config):
         formatter = select_formatter_class(name)
         if issubclass(formatter, HoldfastFormatter):
-            ours.append((name, output))
+            holdfast_formatters.append((name, output))
         elif not issubclass(formatter, AllureFormatter):
             others.append((name, output))
         elif formatter is not AllureFormatter:
@@ -63,8 +63,9 @@ def put_holdfast_first(config: Any) -> None:
         place = f"{inspect.getfile(subclasses[0])}: {subclasses[0].__name__}"
         problem = f"{place} would write Allure results without masking secrets."
         raise Refusal(problem, f"Derive it from {FORMATTER} instead of AllureFormatter.", ExitCode.USAGE)
-    ours.sort(key=lambda pair: select_formatter_class(pair[0]) is HoldfastFormatter)  # a team's subclass wins
-    first = ours[0] if ours else (FORMATTER, StreamOpener("reports/results"))
+    # A team's subclass of HoldfastFormatter wins over the class itself.
+    holdfast_formatters.sort(key=lambda pair: select_formatter_class(pair[0]) is HoldfastFormatter)
+    first = holdfast_formatters[0] if holdfast_formatters else (FORMATTER, StreamOpener("reports/results"))
     config.format = [name for name, _ in (first, *others)]
     config.outputs = [output for _, output in (first, *others)]
 

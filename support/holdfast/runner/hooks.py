@@ -12,7 +12,7 @@ from holdfast.runner.fault_plan import sentences
 from holdfast.runner.handover import hand_over_from_default_runner
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.tags import is_requested_wip
-from holdfast.runner.team_hooks import once
+from holdfast.runner.team_hooks import not_repeated_by_team_hook
 from holdfast.runner.workspace import refuse_foreign_start
 from holdfast.scenario.hits import Announced
 
@@ -34,7 +34,7 @@ def before_features(features: Any, config: Any) -> Any:
     return lifecycle.for_whom(features, config)
 
 
-@once
+@not_repeated_by_team_hook
 def before_all(context: Any) -> None:
     """Makes the suite of each platform, or refuses the run with one sentence and its own exit code."""
     try:
@@ -44,14 +44,14 @@ def before_all(context: Any) -> None:
         lifecycle.refuse(refusal)
 
 
-@once
+@not_repeated_by_team_hook
 def after_all(context: Any) -> None:
     """Releases the run's lease on the cluster."""
     if "holdfast_suites" in context:
         lifecycle.stop(context.holdfast_suites)
 
 
-@once
+@not_repeated_by_team_hook
 def before_scenario(context: Any, scenario: Any) -> None:
     """Skips with a reason what cannot run here; gives every other scenario a new world."""
     tags, subject = {str(tag) for tag in scenario.effective_tags}, subject_of(scenario.feature)
@@ -70,14 +70,14 @@ def before_scenario(context: Any, scenario: Any) -> None:
     maintenance.observe_from_elsewhere(world, sentences.named_in(scenario.all_steps, world))
 
 
-@once
+@not_repeated_by_team_hook
 def before_step(context: Any, step: Any) -> None:
     """Limits the step's faults to what `holdfast profile check` lists for it."""
     if world := context_state.world_of(context):
         world.things.put(sentences.announced(step, world))
 
 
-@once
+@not_repeated_by_team_hook
 def after_step(context: Any, step: Any) -> None:
     """A step's finding counts only while the run still holds its lease."""
     world = context_state.world_of(context)
@@ -97,7 +97,7 @@ def after_step(context: Any, step: Any) -> None:
     world.ending = any(step is other for other in list(context.scenario.all_steps)[-2:-1])
 
 
-@once
+@not_repeated_by_team_hook
 def after_scenario(context: Any, scenario: Any) -> None:
     """Evidence, clean-up, invariants; what is wrong there fails the scenario."""
     if world := context_state.world_of(context):

@@ -24,6 +24,6 @@ def reason_to_skip(scenario: Any) -> str:
     outline = scenario.parent
     if getattr(outline, "assigned_row", scenario) is not scenario:
         problem = f"{outline.location}: a hook has changed this outline's rows, so parallel workers would repeat them."
-        raise Refusal(problem, "Run it with plain `behave`, or without --jobs and --seed.", ExitCode.USAGE)
+        raise Refusal(problem, "Use plain `behave`, or remove --jobs and --seed: they start workers.", ExitCode.USAGE)
     selected_lines = getattr(outline, "selected_lines", None)
     return "" if selected_lines is None or scenario.line in selected_lines else "this row was not selected"

@@ -18,7 +18,7 @@ MAY_SKIP = frozenset({"before_feature", "before_rule", "before_scenario", "befor
 _running_team_hooks: list[str] = []
 
 
-def once(hook: Hook) -> Hook:
+def not_repeated_by_team_hook(hook: Hook) -> Hook:
     """Decorate a holdfast hook so that it does not run a second time when the team's hook of that name calls it."""
 
     @wraps(hook)
@@ -29,19 +29,19 @@ def once(hook: Hook) -> Hook:
     return guarded
 
 
-def combine(environment: dict[str, Any], ours: Mapping[str, Hook]) -> set[str]:
+def combine(environment: dict[str, Any], holdfast_hooks: Mapping[str, Hook]) -> set[str]:
     """Add our hooks to the environment, and return the names of the hooks that the team has defined.
 
     `environment` holds the globals of environment.py. Its `before_*` hooks run after ours, its `after_*` hooks before
     ours. A file with its own `before_features`, as in release 0.1, calls `lifecycle` itself and is left alone.
     """
-    if environment.get("before_features") not in (None, ours["before_features"]):
+    if environment.get("before_features") not in (None, holdfast_hooks["before_features"]):
         return set()
     defined = set()
     for name, value in environment.items():
-        if name.startswith(("before_", "after_")) and value is not ours.get(name):
+        if name.startswith(("before_", "after_")) and value is not holdfast_hooks.get(name):
             defined.add(name)
-    for name, hook in ours.items():
+    for name, hook in holdfast_hooks.items():
         environment[name] = _combined(name, hook, environment[name]) if name in defined else hook
     return defined
 
