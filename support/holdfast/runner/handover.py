@@ -16,7 +16,7 @@ from typing import Any
 from behave.runner import Runner
 
 from holdfast.base.paths import shipped_dir, use_workspace_of
-from holdfast.runner.workspace import RUNNER_CLASS
+from holdfast.runner.workspace import RUNNER_CLASS, imports_hooks
 
 
 def hand_over_from_default_runner() -> None:
@@ -25,6 +25,8 @@ def hand_over_from_default_runner() -> None:
     if type(default_runner) is not Runner:
         return
     config, project = default_runner.config, Path(default_runner.base_dir)
+    if not imports_hooks(project / config.environment_file):
+        return
     use_workspace_of(project)
     formats = config.format
     if project.resolve() in [Path(path).resolve() for path in config.paths]:

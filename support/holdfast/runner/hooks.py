@@ -80,15 +80,18 @@ def before_step(context: Any, step: Any) -> None:
 @not_repeated_by_team_hook
 def after_step(context: Any, step: Any) -> None:
     """A step's finding counts only while the run still holds its lease."""
-    world = context_state.world_of(context)
-    if world is None:  # a hook such as before_feature has called `execute_steps`
+    if getattr(context, "scenario", None) is None:  # a hook such as before_feature has called `execute_steps`
         return
-    world.things.put(Announced())  # a team's hook, or its step that has called this one, goes on
-    advising.note_blame(world, step)
+    world = context_state.world_of(context)
+    if world:
+        world.things.put(Announced())  # a team's hook, or its step that has called this one, goes on
+        advising.note_blame(world, step)
     needs.skip_if_told(context.scenario, step)
     rerun.note_red_step(context.config, context.scenario, step)
+    if world is None:
+        return
     try:
-        lifecycle.judge(context.holdfast_suite, step, world)
+        lifecycle.judge(world.suite, step, world)
         lifecycle.judge_traffic(world, step)
     except Refusal:
         context.scenario.continue_after_failed_step = False

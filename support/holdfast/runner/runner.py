@@ -137,7 +137,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         if project is None:
             hooked = (home for home in workspace.homes() if (home / self.config.environment_file).is_file())
             project = next(hooked, workspace_dir())
-        elif self.loaded_environment is None and not workspace.imports_hooks(project / self.config.environment_file):
+        elif not workspace.imports_hooks(project / self.config.environment_file):
             super().setup_paths()
             return
         self.uses_holdfast = True

@@ -78,9 +78,9 @@ def other_project(config: Any) -> Path | None:
 
 
 def imports_hooks(environment_file: Path) -> bool:
-    """Return whether an environment.py imports holdfast's hooks, without running it."""
+    """Return whether an environment.py imports all of holdfast's hooks, without running it."""
     text = environment_file.read_text(encoding="utf-8", errors="replace") if environment_file.is_file() else ""
-    return re.search(r"^\s*(from|import) holdfast\.runner(\.| import )hooks\b", text, re.MULTILINE) is not None
+    return re.search(r"^\s*from holdfast\.runner\.hooks import \*", text, re.MULTILINE) is not None
 
 
 def places(paths: Sequence[str], say: Callable[[str], object] = lambda _: None) -> list[str]:
@@ -159,7 +159,7 @@ def refuse_foreign_start(runner: object, home: Path) -> None:
         problem = "behave's default runner would skip holdfast's safety checks."
         remedy = f"Run behave in {workspace_dir()} with {RUNNER}, or use `holdfast test`."
     elif hasattr(runner, "uses_holdfast"):
-        problem = f"{home / 'environment.py'} imports holdfast's hooks indirectly, so the safety checks did not run."
+        problem = f"{home / 'environment.py'} lacks the import that switches on holdfast's safety checks."
         remedy = f"Add this line at its top: from {HOOKS_MODULE} import *"
     else:
         problem = f"{inspect.getfile(runner_class)}: {runner_class.__name__} would skip holdfast's safety checks."

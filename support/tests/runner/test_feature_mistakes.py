@@ -236,10 +236,10 @@ def behave(folder: Path, *words: str, cwd: Path | None = None) -> tuple[int, str
 
 @pytest.mark.process
 def test_plain_behave_refuses_before_it_asks_for_a_cluster_and_junit_says_so(tmp_path: Path) -> None:
-    parsed(tmp_path, HEAD + ONE + ONE)
+    parsed(tmp_path, f"{HEAD}  Scenario: Empty\n")
     words = ["--junit", "--junit-directory", str(tmp_path), "features/web", str(tmp_path / "my.feature")]
     code, told = behave(tmp_path, *words)
-    assert (code, "has the same name" in told) == (ExitCode.USAGE, True), told
+    assert (code, "has no steps" in told) == (ExitCode.USAGE, True), told
     assert 'errors="1"' in (tmp_path / "TESTS-holdfast.xml").read_text()
 
 

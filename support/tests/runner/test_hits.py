@@ -166,7 +166,9 @@ def attempt(
         context.__contains__.return_value = True
         hooks.before_step(context, step)
         if after:
-            with mock.patch.multiple(hooks, needs=mock.DEFAULT, rerun=mock.DEFAULT, shared_faults=mock.DEFAULT):
+            with mock.patch.multiple(
+                hooks, lifecycle=mock.DEFAULT, needs=mock.DEFAULT, rerun=mock.DEFAULT, shared_faults=mock.DEFAULT
+            ):
                 hooks.after_step(context, step)
     injector = Injector(world, runner, mock.Mock(explained=set()), {}, mock.Mock())
     refusal = None

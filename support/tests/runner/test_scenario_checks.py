@@ -54,7 +54,7 @@ def test_an_unknown_sentence_is_told_with_those_like_it(tmp_path: Path) -> None:
 
 @pytest.mark.process
 @pytest.mark.parametrize("words", [[], ["--dry-run"]])
-def test_an_unknown_sentence_gets_no_python(tmp_path: Path, words: list[str]) -> None:
+def test_an_unknown_sentence_is_explained_before_behaves_snippet(tmp_path: Path, words: list[str]) -> None:
     (tmp_path / "steps").mkdir()
     (tmp_path / "one.feature").write_text(TEXT)
     command = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *words, "."]
@@ -62,7 +62,7 @@ def test_an_unknown_sentence_gets_no_python(tmp_path: Path, words: list[str]) ->
     ended = forked.run(command, cwd=tmp_path, env=variables)
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
     assert "one.feature:4: this sentence does not exist: Given a shop\n" in ended.stdout
-    assert "@given" not in ended.stdout
+    assert ended.stdout.index("does not exist") < ended.stdout.index("@given")
     assert "All sentences exist" not in ended.stdout
 
 

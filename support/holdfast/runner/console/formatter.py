@@ -112,8 +112,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
     def match(self, _match: Any) -> None:
         """A step begins."""
         if self._runner and self._steps:
-            step, context = self._steps.popleft(), self._runner.context
-            self._world = world_of(context) or getattr(context, "world", None)  # hooks of release 0.1 set the latter
+            step, self._world = self._steps.popleft(), world_of(self._runner.context)
             self.send("step", f"{step.keyword} {step.name}")
 
     def result(self, step: Any) -> None:
