@@ -6,7 +6,7 @@ import codecs
 import contextlib
 import io
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import cache, lru_cache
 from pathlib import Path
 from typing import Any
@@ -14,6 +14,7 @@ from typing import Any
 from behave.parser import Parser, ParserError, State
 
 from holdfast.base import own_needs
+from holdfast.base.feature_settings import configured_files, configured_language
 from holdfast.base.paths import feature_dirs, is_own, shipped_dir, workspace_dir
 from holdfast.base.releases import table
 from holdfast.base.topics import ALL, TOPICS
@@ -24,14 +25,6 @@ _MARKS = (
 )
 # The first word of a line between what cannot be seen: a tab, a no-break space, a character without width.
 _KEYWORD = re.compile(r"^(\s*)[\u200b\u2060\ufeff]*([^\s|]+)\s+")
-
-_configured_language = "en"
-
-
-def use_language(language: str | None) -> None:
-    """Set the language of the team's feature files that have no `# language:` line: behave's `lang` setting."""
-    global _configured_language
-    _configured_language = language or "en"
 
 
 class Unreadable(Exception):
@@ -133,7 +126,7 @@ def read(file: Path, language: str | None = None) -> Any:
 def shared(file: Path, language: str | None = None) -> Any:
     """Like `read`, but parsed once for all callers, who must neither run nor change the feature."""
     try:
-        return _parsed(file.absolute(), language or _configured_language, file.read_bytes(), Path.cwd())
+        return _parsed(file.absolute(), language or configured_language(), file.read_bytes(), Path.cwd())
     except OSError as error:
         raise Unreadable(file, 1, str(error.strerror)) from error
 
@@ -146,7 +139,19 @@ def _parsed(file: Path, language: str, _content: bytes, _cwd: Path) -> Any:
 
 def features_of(folder: Path | None = None) -> Iterator[tuple[Path, Any]]:
     """The `shared` features below a folder (default: shipped and own) with their files, except unreadable ones."""
-    for file in _files(folder):
+    return _readable_features(_files(folder))
+
+
+def features_that_may_run() -> Iterator[tuple[Path, Any]]:
+    """Yield the shipped features, and the team's in features/ and in behave's `paths` setting, each with its file."""
+    files: dict[Path, Path] = {}
+    for file in (*_files(None), *configured_files()):
+        files.setdefault(file.resolve(), file)
+    return _readable_features(files.values())
+
+
+def _readable_features(files: Iterable[Path]) -> Iterator[tuple[Path, Any]]:
+    for file in files:
         try:
             feature = shared(file)
         except Unreadable:

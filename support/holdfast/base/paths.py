@@ -6,6 +6,7 @@ import os
 from functools import cache
 from pathlib import Path
 
+BEHAVE_CONFIG_FILES = ("behave.ini", ".behaverc", "setup.cfg", "tox.ini", "pyproject.toml")  # highest priority first
 PROFILE_FILE = "holdfast.yaml"  # the default profile, which also marks the root of a workspace
 _CLONE_FILES = ("support/holdfast/base/paths.py", "features/requirements", "steps")
 

@@ -10,7 +10,7 @@ from functools import cache, partial
 from typing import Any, TypeVar
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import features_of
+from holdfast.base.feature_files import features_that_may_run
 from holdfast.clusters import lab
 from holdfast.clusters.asleep import is_asleep
 from holdfast.clusters.base import ClusterProvider
@@ -316,7 +316,7 @@ def _planned(
             return str(_or_error(partial(rbac.why_not, cluster, profile, "fences")))
         return str(_or_error(partial(of(entry).lacking, [tag])))
 
-    for file, feature in features_of():
+    for file, feature in features_that_may_run():
         subjects = [one for one in subjects_of(str(file), {name: profile}, feature.tags) if not one.missing]
         scenarios = [(one, set(map(str, one.effective_tags))) for one in feature.walk_scenarios()] if subjects else []
         plans = [(one, tags, waived(tags, today), needs(tags), promise_ids(tags)) for one, tags in scenarios]

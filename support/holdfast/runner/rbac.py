@@ -10,7 +10,7 @@ from typing import Any
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import features_of
+from holdfast.base.feature_files import features_that_may_run
 from holdfast.faults import drain, janitor
 from holdfast.kube import Cluster
 from holdfast.kube.rbac import Permission, lacking, may_do_anything
@@ -60,7 +60,7 @@ def _use_of(tag: str) -> str:
 
 def uses_promised(profile: Profile, *, machines: bool = True) -> list[str]:
     """The uses that the scenarios have that this platform promises. `machines`: whether any could be made to fail."""
-    promised = [feature for file, feature in features_of() if runs_for(file, profile)]
+    promised = [feature for file, feature in features_that_may_run() if runs_for(file, profile)]
     tags = [{str(tag) for tag in one.effective_tags} for feature in promised for one in feature.walk_scenarios()]
     return uses_of(tags, without_means(profile, machines=machines))
 

@@ -18,7 +18,8 @@ from behave.runner_util import load_step_modules, print_undefined_step_snippets
 from behave.step_registry import AmbiguousStep
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import read, use_language
+from holdfast.base.feature_files import read
+from holdfast.base.feature_settings import use_language
 from holdfast.base.interrupts import end_with_caller
 from holdfast.base.loading import loading
 from holdfast.base.paths import is_own, shipped_dir, use_workspace_of, workspace_dir

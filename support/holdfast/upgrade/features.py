@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from holdfast.base.feature_files import Unreadable, read
+from holdfast.base.feature_settings import configured_language
 from holdfast.base.releases import table
 from holdfast.runner.reading.spelling import respelt
 
@@ -18,7 +19,7 @@ _CELL = re.compile(r"(?<!\\)\|")
 def rewrite(file: Path, lines: list[str]) -> Iterator[tuple[int, str, bool]]:
     """Changes only the lines of steps, tags and examples that behave's parser finds."""
     try:
-        feature = read(file)
+        feature = read(file, configured_language())
     except Unreadable as error:
         yield error.line, f"not upgraded: {error.why}.", True
         return

@@ -76,6 +76,7 @@ def project(tmp_path):
     variables = {name: value for name, value in os.environ.items() if not name.startswith(("HOLDFAST_", "ALLURE_"))}
     with small_api() as api:
         api.body = {"metadata": {"name": "shop"}, "status": {"allowed": True}, "items": [], "gitVersion": "v1.34.0"}
+        api.body["spec"] = {}
         variables["HOLDFAST_KUBECONFIG"] = str(api.write_kubeconfig(tmp_path, {"token": "good"}))
         variables["HOLDFAST_STATE"] = str(tmp_path / "state")
         project = Project(tmp_path / "team", variables)

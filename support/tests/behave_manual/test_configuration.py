@@ -135,3 +135,61 @@ def test_a_pending_step_keeps_no_promise(project):
     )
     project.run("behave --tags @wip")
     assert project.statuses() == [("Draft", "skipped")]
+
+
+GERMAN_FAULT = "Funktion: Kasse\n  @disruptive\n  Szenario: Stromausfall\n    Angenommen the till is open\n"
+
+
+@pytest.mark.parametrize(
+    ("file", "text"),
+    [
+        ("behave.ini", f"{SETTINGS}lang = de\n"),
+        ("pyproject.toml", '[tool.behave]\nlang = "de"\n'),
+        ("home/.behaverc", "[behave]\nlang = de\n"),
+    ],
+    ids=["ini", "toml", "home"],
+)
+def test_commands_that_do_not_start_behave_read_features_in_the_teams_language(project, file, text):
+    project.variables["HOME"] = str(project.root / "home")
+    without_faults = project.run("holdfast rights")
+    project.write("features/till.feature", f"# language: de\n{GERMAN_FAULT}")
+    with_faults = project.run("holdfast rights")
+    assert with_faults != without_faults
+
+    project.write("features/till.feature", GERMAN_FAULT)
+    project.write(file, text)
+    assert project.run("holdfast rights", cwd="features") == with_faults
+    assert "Kasse: 1" in project.run("holdfast profile check --read-only")
+    assert "0 places to change by hand" in project.run("holdfast upgrade")
+
+
+@pytest.mark.parametrize(
+    "paths", ["tests/acceptance", "tests/acceptance/power.feature:3", ".\n  features\n  missing", "@list.txt", "linked"]
+)
+def test_commands_that_do_not_start_behave_find_features_in_the_configured_paths(project, paths):
+    feature = "Feature: Power\n  @disruptive\n  Scenario: Power cut\n    Given the till is open\n"
+    project.write("tests/acceptance/power.feature", feature)
+    project.write("list.txt", "tests/acceptance/power.feature\n")
+    (project.root / "linked").mkdir()
+    (project.root / "linked/acceptance").symlink_to("../tests/acceptance")
+    without_faults = project.run("holdfast rights")
+    project.write("behave.ini", f"{SETTINGS}paths = {paths}\n")
+    assert project.run("holdfast rights") != without_faults
+    output = project.run("holdfast profile check --read-only")
+    assert "Power: 1" in output
+    assert "Till: 2" in output
+
+
+@pytest.mark.parametrize(
+    ("file", "text"),
+    [
+        ("setup.cfg", "[behave\n"),
+        ("setup.cfg", "[behave]\nlogging_level = loud\n"),
+        ("pyproject.toml", "[tool]\n"),
+        ("pyproject.toml", "[tool.behave]\npaths = [1]\n"),
+    ],
+)
+def test_a_malformed_configuration_does_not_stop_commands_that_do_not_start_behave(project, file, text):
+    expected = project.run("holdfast rights")
+    project.write(file, text)
+    assert project.run("holdfast rights") == expected

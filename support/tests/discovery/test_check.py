@@ -42,7 +42,7 @@ DATABASE = {
 def one_feature(monkeypatch: pytest.MonkeyPatch) -> None:
     """Whatever scenarios the project has."""
     file = "features/postgres/failover.feature"
-    monkeypatch.setattr(checking, "features_of", lambda: [(file, parse_feature(FEATURE, filename=file))])
+    monkeypatch.setattr(checking, "features_that_may_run", lambda: [(file, parse_feature(FEATURE, filename=file))])
 
 
 def databases() -> FakeApi:

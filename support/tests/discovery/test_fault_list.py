@@ -205,7 +205,9 @@ def test_what_the_node_agent_does_to_a_website(monkeypatch: pytest.MonkeyPatch) 
 
 def test_a_teams_own_steps_are_never_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
     file = workspace_dir() / "features" / "prices" / "prices.feature"
-    monkeypatch.setattr(profile_check, "features_of", lambda: [(file, parse_feature(OWN, filename=str(file)))])
+    monkeypatch.setattr(
+        profile_check, "features_that_may_run", lambda: [(file, parse_feature(OWN, filename=str(file)))]
+    )
     monkeypatch.setattr(subjects, "is_own", lambda _: True)
     lines = listed(made.website(), {"promises": [], "workloads": {"site": {"deployment": "site", "replicas": 2}}})
     stopped = row(lines, "every instance of the site is stopped for 20s.")

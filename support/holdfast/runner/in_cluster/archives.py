@@ -11,6 +11,7 @@ from pathlib import Path
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import (
+    BEHAVE_CONFIG_FILES,
     cache_dir,
     clone_dir,
     examples_dir,
@@ -29,7 +30,7 @@ PACKAGES = "packages"  # their folder in the archive
 SHIPPED = f"{PACKAGES}/holdfast/shipped"
 # What a pod gets of the workspace, beside the features that are named: a repository may be large, and hold secrets.
 _FOLDERS = ("features", "steps", "support")
-_SETTINGS = ("environment.py", "behave.ini", ".behaverc", "setup.cfg", "tox.ini", "pyproject.toml")
+_SETTINGS = ("environment.py", *BEHAVE_CONFIG_FILES)
 
 
 def suite(project: str, named: Iterable[Path]) -> dict[str, Path | str]:

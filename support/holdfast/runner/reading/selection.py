@@ -14,7 +14,8 @@ from behave.runner_util import collect_feature_locations
 from behave.tag_expression.parser import TagExpressionError
 
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.feature_files import Unreadable, features_of, shared, teams_topics, text_of, use_language
+from holdfast.base.feature_files import Unreadable, features_of, shared, teams_topics, text_of
+from holdfast.base.feature_settings import use_language
 from holdfast.base.paths import is_own, workspace_dir
 from holdfast.base.releases import moved_feature
 from holdfast.base.topics import ALL

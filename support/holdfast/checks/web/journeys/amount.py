@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
-from holdfast.base.feature_files import features_of
+from holdfast.base.feature_files import features_that_may_run
 from holdfast.base.paths import is_own
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.journeys import doing, fresh, script
@@ -72,7 +72,8 @@ def _shipped(profile: Profile) -> Iterator[Forecast]:
 def _own(profile: Profile) -> Iterator[Forecast]:
     if not doing.names([profile]):
         return
-    for scenario in (one for file, feature in features_of() if is_own(file) for one in feature.walk_scenarios()):
+    own_features = [feature for file, feature in features_that_may_run() if is_own(file)]
+    for scenario in (scenario for feature in own_features for scenario in feature.walk_scenarios()):
         done = list(_journeys(profile, scenario.all_steps))
         once = sum(records_of(made) for again, _, _, made in done if not again)
         yield from ((site, text, made, once) for again, site, text, made in done if again)

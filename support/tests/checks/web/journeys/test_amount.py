@@ -34,7 +34,7 @@ FEATURE = """Feature: Orders
 
 def told(monkeypatch, actions, feature="", **site):
     own = [("features/own.feature", parse_feature(feature))] if feature else []
-    monkeypatch.setattr(amount, "features_of", lambda: own)
+    monkeypatch.setattr(amount, "features_that_may_run", lambda: own)
     monkeypatch.setattr(amount, "is_own", bool)
     web = {"shop": {"url": "http://shop", "actions": actions, **site}}
     return amount.lines(Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web}))[1:]
