@@ -86,6 +86,11 @@ def attach_figures(rows: Iterable[Sequence[Any]]) -> None:
     _show(f"<table>{redact(figures.body[start:end])}</table>")
 
 
+def show_paragraph(text: str) -> None:
+    """Show a paragraph of plain text on the scenario's page."""
+    _show(f"<p>{html.escape(redact(text))}</p>")
+
+
 def _show(fragment: str) -> None:
     """Appends HTML to the running scenario's description (see listener)."""
     allure.dynamic.description_html(fragment)  # type: ignore[no-untyped-call]

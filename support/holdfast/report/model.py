@@ -12,6 +12,7 @@ from typing import Literal, get_args
 from holdfast.base.catalogue import Promise, promises
 from holdfast.report.caveats import read_caveats
 from holdfast.report.environment import COMMAND, IMAGES, read_environment
+from holdfast.report.inferences import Inference, read_inferences
 from holdfast.report.outages import Failure, failures_of, faults_of, when
 from holdfast.report.restores import RestoreFigure, restores_of
 from holdfast.report.subjects import Subject
@@ -38,6 +39,7 @@ class Check:
     writes: Writes | None = None  # None: not read back, or not recorded
     red_before: Sequence[Result] = ()  # its earlier attempts in this run, as with `--failed`
     restores: Sequence[RestoreFigure] = ()
+    inferences: Sequence[Inference] = ()
 
     @property
     def verdict(self) -> Verdict:
@@ -173,7 +175,7 @@ def restore_rows(run: Run) -> list[Sequence[str]]:
     return [
         (
             f"{run.name_of(check.result)}: {one.title}",
-            "; ".join(filter(None, (str(one.bounds), one.remark))),
+            "; ".join(filter(None, (one.value, one.remark))),
             span(one.promised),
             f"{SIGNS[one.verdict]} {one.verdict}",
         )
@@ -188,7 +190,8 @@ def read_run(results: Path, verdict: RunVerdict) -> Run:
     for told in last_told(results):
         result = result_of(told)
         seen = faults_of(told), failures_of(told, results), writes_of(told, results)
-        checks.append(Check(result, *seen, before.get(result.history, ()), restores_of(told, results)))
+        red_before = before.get(result.history, ())
+        checks.append(Check(result, *seen, red_before, restores_of(told, results), read_inferences(told, results)))
     run = run_of(verdict, checks, read_environment(results), promises_in(results))
     return replace(run, caveats=read_caveats(results))
 

@@ -8,6 +8,7 @@ from math import inf
 from pathlib import Path
 from typing import Any, Literal
 
+from holdfast.base.inferred import mark_inferred, mark_inferred_briefly
 from holdfast.report.attach import attach_json, read_attached
 from holdfast.verdicts.restore import Bounds, Verdict, span
 
@@ -27,6 +28,7 @@ class RestoreFigure:
     promised: float
     verdict: Verdict  # of its step: a small loss does not make up for an empty copy
     remark: str = ""
+    inferred_from: str = ""  # empty for a measured figure
 
     @classmethod
     def of(cls, what: What, bounds: Bounds, promised: float, verdict: Verdict, remark: str = "") -> RestoreFigure:
@@ -42,16 +44,22 @@ class RestoreFigure:
         return Bounds(self.least, inf if self.most is None else self.most)
 
     @property
+    def value(self) -> str:
+        """The bounds in words, marked if they are inferred."""
+        return mark_inferred(str(self.bounds), self.inferred_from)
+
+    @property
     def line(self) -> str:
         """For the console, below its scenario."""
-        told = f"Restore:   {self.title}: {self.bounds}, promised {span(self.promised)}"
+        told = f"Restore:   {self.title}: {self.value}, promised {span(self.promised)}"
         return "; ".join(filter(None, (told, self.remark)))
 
     @property
     def brief(self) -> str:
         """For the console's closing table."""
         worst = f"over {span(self.least)}" if self.most is None else span(self.most)
-        return f"{'back after' if self.what == 'time' else 'loses'} {worst}"
+        label = "back after" if self.what == "time" else "loses"
+        return mark_inferred_briefly(f"{label} {worst}", self.inferred_from)
 
     def attach(self) -> None:
         attach_json(_NAME, asdict(self))

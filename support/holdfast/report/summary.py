@@ -47,7 +47,7 @@ def summary(run: Run, changes: Sequence[Change] = ()) -> str:
         *(block for one in red[:_ISSUES] for block in _issue(one, run)),
         [f"The report has {len(red) - _ISSUES} more."] if len(red) > _ISSUES else [],
         _table(("Failure", "Customers waited", "Promised", "In time", "Confirmed writes"), list(_costs(run))),
-        _table(("Restore of the backup", "Measured", "Promised", "Verdict"), restore_rows(run)),
+        _table(("Restore of the backup", "Result", "Promised", "Verdict"), restore_rows(run)),
         _table(("Test script", "Verdict", "Results"), list(_scripts(run))),
         _skipped(run),
         ["What has changed since the last run:", "", *changed] if changed else [],

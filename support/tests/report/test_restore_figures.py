@@ -26,6 +26,17 @@ def test_both_figures_are_told_everywhere() -> None:
         assert "6 s to 7 s" in told
         assert "more than 16.7 minutes" in told
     document = document_of(run, Changes(), finished=True)
-    assert document["checks"][0]["restore"]["time"] == {"lower_s": 6, "upper_s": 7, "limit_s": 600, "verdict": "kept"}
+    measured = {"lower_s": 6, "upper_s": 7, "limit_s": 600, "verdict": "kept", "inferred_from": None}
+    assert document["checks"][0]["restore"]["time"] == measured
     assert document["checks"][1]["restore"] is None
     assert 'figure="loss"} +Inf' in exposition(document)
+
+
+def test_an_inferred_figure_is_marked_everywhere() -> None:
+    loss = RestoreFigure("loss", 60, 61, 900, "kept", inferred_from="the time of the Job")
+    run = Run(RunVerdict([]), {}, [], [Check(RESULT, restores=[loss])])
+    for output in (loss.line, summary(run), figures.restores(run)):
+        assert "60 s to 61 s (inferred from the time of the Job, not measured)" in output
+    assert loss.brief == "loses 61 s (inferred)"
+    document = document_of(run, Changes(), finished=True)
+    assert document["checks"][0]["restore"]["loss"]["inferred_from"] == "the time of the Job"

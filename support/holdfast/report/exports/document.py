@@ -74,11 +74,12 @@ def _check(check: Check, changes: Changes) -> Json:
         "writes_lost": check.writes.lost if check.writes else None,
         "outages": [_outage(*pair) for pair in zip(check.outages, changes.trends(check.outages), strict=True)],
         "restore": {one.what: _restore(one) for one in check.restores} or None,
+        "inferred": [str(inference) for inference in check.inferences],
     }
 
 
 def _restore(one: RestoreFigure) -> Json:
-    return {**_bounds(one), "limit_s": one.promised, "verdict": one.verdict}
+    return {**_bounds(one), "limit_s": one.promised, "verdict": one.verdict, "inferred_from": one.inferred_from or None}
 
 
 def _outage(failure: Failure, trend: Sequence[Point]) -> Json:

@@ -37,7 +37,7 @@ def served(answers: Sequence[Answers]) -> str:
 def restores(run: Run) -> str:
     """Nothing without a restore drill."""
     rows = [list(map(text, row)) for row in restore_rows(run)]
-    return table("numbers", ("", "Measured", "Promised", "Verdict"), rows) if rows else ""
+    return table("numbers", ("", "Result", "Promised", "Verdict"), rows) if rows else ""
 
 
 def used(use: Used) -> str:
