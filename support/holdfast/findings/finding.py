@@ -21,6 +21,8 @@ class Stops(Enum):
     PRIMARY = "no member that takes writes is hit without `allow.data_loss`"
     PARTITION = "no member that takes writes is cut off from the others without `allow.data_loss`"
     OUTAGE = "its pods are not all deleted without `allow.data_loss`"
+    REPLACEMENT = "none of its pods is deleted, evicted or replaced without `allow.data_loss`"
+    RESTART = "none of its pods is restarted, deleted, evicted or replaced without `allow.data_loss`"
     FAULTS = "no fault hits it"
 
 
