@@ -10,6 +10,7 @@ from functools import cached_property
 from typing import Any
 
 from holdfast.clusters.asleep import AWAKE_SIZE
+from holdfast.discovery.disruption_budgets import budget_findings
 from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.sources import Sources
@@ -317,19 +318,11 @@ class DeclaredWorkload:
     def _budget_risks(self, endangered: str) -> Iterator[Finding]:
         """Whether PodDisruptionBudgets allow a drain to evict all pods at once, or none ever."""
         known = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
-        budgets = {one["metadata"]["name"]: one["spec"] for one in self.around.selecting("poddisruptionbudgets", known)}
+        budgets = self.around.selecting("poddisruptionbudgets", known)
         if not budgets and self.around.is_read("poddisruptionbudgets"):
             yield rules.NO_BUDGET.found("no PodDisruptionBudget: a drain may evict all pods at once", endangered)
-        for name, spec in budgets.items():
-            least = spec.get("minAvailable", 0)
-            keeps_all = least == "100%" or (isinstance(least, int) and least >= self.size)
-            if keeps_all or spec.get("maxUnavailable") in (0, "0%"):
-                seen = f"the PodDisruptionBudget {name} allows no eviction: no node with one of its pods can be drained"
-                yield rules.BUDGET_BLOCKS_DRAIN.found(seen, endangered).of(budget=name)
-            most = spec.get("maxUnavailable")
-            if spec.get("minAvailable") in (0, "0%") or most == "100%" or (isinstance(most, int) and most >= self.size):
-                seen = f"the PodDisruptionBudget {name} allows the eviction of all {self.size} pods at once"
-                yield rules.BUDGET_ALLOWS_ALL.found(seen, endangered).of(budget=name)
+        for budget in budgets:
+            yield from budget_findings(self.around, budget, self.pods, self.size, endangered)
 
     def has_lasting_volume(self, container: Json) -> bool:
         """Whether anything that the container mounts outlives its pod."""
