@@ -98,9 +98,9 @@ class Namespace:
         budgets = [(one, one["spec"].get("selector") or {}) for one in self.all("poddisruptionbudgets")]
         return {"services": Selectors(services), "poddisruptionbudgets": Selectors(budgets)}
 
-    def _gateway(self, namespace: str, name: str) -> Json | None:
+    def _gateway(self, namespace: str, name: str, resource: str) -> Json | None:
         try:
-            return self.cluster.get("gateways", name, namespace or self.name) if self.cluster else None
+            return self.cluster.get(resource, name, namespace or self.name) if self.cluster else None
         except ApiError:  # it often belongs to another team
             return None
 

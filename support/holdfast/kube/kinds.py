@@ -70,6 +70,8 @@ _KINDS: dict[str, ResourceKind] = {
     "ingressclasses": ResourceKind("networking.k8s.io/v1", "IngressClass", "ingressclasses", _CLUSTER_WIDE),
     "httproutes": ResourceKind("gateway.networking.k8s.io/v1", "HTTPRoute", "httproutes"),
     "gateways": ResourceKind("gateway.networking.k8s.io/v1", "Gateway", "gateways"),
+    "listenersets": ResourceKind("gateway.networking.k8s.io/v1", "ListenerSet", "listenersets"),
+    "xlistenersets": ResourceKind("gateway.networking.x-k8s.io/v1alpha1", "XListenerSet", "xlistenersets"),
     "ingressroutes": ResourceKind("traefik.io/v1alpha1", "IngressRoute", "ingressroutes"),
     "routes": ResourceKind("route.openshift.io/v1", "Route", "routes"),
     "leases": ResourceKind("coordination.k8s.io/v1", "Lease", "leases"),

@@ -9,7 +9,9 @@ from fnmatch import fnmatchcase
 
 from holdfast.kube.kinds import Json
 
-Gateway = Callable[[str, str], Json | None]  # by namespace (empty: the route's own) and name
+# Reads a route's parent by its namespace (empty for the route's own), its name and its resource, such as "gateways".
+Gateway = Callable[[str, str, str], Json | None]
+_LISTENER_SETS = {"ListenerSet": "listenersets", "XListenerSet": "xlistenersets"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,15 +100,30 @@ def _through_gateway(route: Route, parents: Sequence[Json], gateway: Gateway) ->
     """With what the listener says; one for HTTPS is preferred."""
     found = []
     for parent in parents:
-        body = gateway(parent.get("namespace", ""), parent["name"]) or {"spec": {}}
-        address = next((str(one["value"]) for one in body.get("status", {}).get("addresses") or []), "")
-        for one in body["spec"].get("listeners") or []:
+        listeners, address = _listeners_and_address(parent, gateway)
+        for one in listeners:
             meant = parent.get("sectionName", one["name"]) == one["name"] and parent.get("port") in (None, one["port"])
             host, secure = route.host or one.get("hostname", ""), one["protocol"] == "HTTPS"
             if meant and one["protocol"] in ("HTTP", "HTTPS") and fnmatchcase(host, one.get("hostname", "*")):
                 port = 0 if one["port"] == (443 if secure else 80) else one["port"]
                 found.append(replace(route, host=host, secure=secure, address=address, public_port=port))
     return max(found, key=lambda one: one.secure, default=route)
+
+
+def _listeners_and_address(parent: Json, read: Gateway) -> tuple[list[Json], str]:
+    """Return the listeners of a route's parent, and the address of the Gateway that serves them."""
+    kind, namespace = parent.get("kind", "Gateway"), parent.get("namespace", "")
+    if kind != "Gateway" and kind not in _LISTENER_SETS:  # such as a Service, in a service mesh
+        return [], ""
+    body = read(namespace, parent["name"], _LISTENER_SETS.get(kind, "gateways"))
+    if body is None:
+        return [], ""
+    gateway = body
+    if kind in _LISTENER_SETS:
+        reference = body["spec"]["parentRef"]
+        gateway = read(reference.get("namespace", namespace), reference["name"], "gateways") or {}
+    addresses = gateway.get("status", {}).get("addresses")
+    return body["spec"].get("listeners") or [], str(addresses[0]["value"]) if addresses else ""
 
 
 def _of_ingress_route(body: Json) -> Iterator[Route]:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from holdfast.kube import Json, NotFound, policies
+from holdfast.kube import Json, policies
+from holdfast.kube.endpoints import read_endpoints
 from holdfast.scenario.workloads import Workload
 from holdfast.stores.access import access_denied, policies_of
 
@@ -32,9 +33,8 @@ class WayIn:
 
     def look(self) -> Behind:
         system = self.store.system
-        try:
-            body = system.cluster.get("endpoints", self.service, system.namespace)
-        except NotFound:  # an ExternalName, or the name of a pod
+        body = read_endpoints(system.cluster, system.namespace, self.service)
+        if body is None:  # an ExternalName, or the name of a pod
             return Behind({"metadata": {}}, [], proxied=True)
         found = [one for subset in body.get("subsets") or [] for one in subset.get("addresses") or []]
         addresses, members = [str(one["ip"]) for one in found], self.store.pods()

@@ -36,9 +36,9 @@ def skipped_balancer(system: Installation) -> str:
 
 
 def _routes(system: Installation) -> list[Route]:
-    def gateway(namespace: str, name: str) -> Json | None:
+    def gateway(namespace: str, name: str, resource: str) -> Json | None:
         try:
-            return system.cluster.get("gateways", name, namespace or system.namespace)
+            return system.cluster.get(resource, name, namespace or system.namespace)
         except ApiError:  # it often belongs to another team
             return None
 

@@ -1,0 +1,35 @@
+"""Reads the ready addresses of a Service, also on a cluster that maintains only EndpointSlices."""
+
+from __future__ import annotations
+
+from holdfast.kube import Cluster, Json, NotFound
+
+
+def read_endpoints(cluster: Cluster, namespace: str, service: str) -> Json | None:
+    """Return the Service's Endpoints object, or its EndpointSlices in the same form. Return None if it has neither.
+
+    The Endpoints object comes first, because Patroni records its leader in that object's annotations.
+    """
+    try:
+        return cluster.get("endpoints", service, namespace)
+    except NotFound:
+        slices = cluster.list("endpointslices", namespace, f"kubernetes.io/service-name={service}")
+    if not slices:
+        return None
+    # A dual-stack Service lists each pod twice. An Endpoints object has only the Service's first address family.
+    if len({body.get("addressType") for body in slices}) > 1:
+        family = cluster.get("services", service, namespace)["spec"]["ipFamilies"][0]
+        slices = [body for body in slices if body["addressType"] == family]
+    return {"metadata": {"name": service}, "subsets": [_as_subset(body) for body in slices]}
+
+
+def _as_subset(endpoint_slice: Json) -> Json:
+    addresses = []
+    for endpoint in endpoint_slice.get("endpoints") or []:
+        if endpoint.get("conditions", {}).get("ready") is False:
+            continue
+        address = {"ip": endpoint["addresses"][0]}
+        if "targetRef" in endpoint:
+            address["targetRef"] = endpoint["targetRef"]
+        addresses.append(address)
+    return {"addresses": addresses, "ports": endpoint_slice.get("ports") or []}
