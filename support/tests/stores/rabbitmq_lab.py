@@ -45,8 +45,9 @@ class Brokers:
             own |= {"MNESIA_BASE": home / "data", "SERVER_ADDITIONAL_ERL_ARGS": _QUIET}
             variables = {f"RABBITMQ_{name}": str(value) for name, value in own.items()}
             self._run(number, ["rabbitmq-server"], HOME=str(home), **variables)
+        check = f"health/checks/port-listener/{self.tls_port}"  # the listeners start last
         for number in numbers:
-            until(lambda at=number: self.call("GET", "health/checks/is-in-service", at=at), f"node {number} serves")
+            until(lambda at=number: self.call("GET", check, at=at), f"node {number} serves")
 
     def start_epmd(self) -> None:
         """The nodes' port mapper, which would outlive them if they started it."""

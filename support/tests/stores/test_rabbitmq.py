@@ -242,7 +242,6 @@ def test_the_copy_keeps_how_messages_are_stored_and_nothing_that_drops_or_forwar
     assert copy == {
         "x-queue-type": "classic",
         "x-max-priority": 3,
-        "x-queue-version": 2,
         "x-expires": 3_600_000,
         "x-dead-letter-exchange": "",
         "x-dead-letter-routing-key": "holdfast.a.nowhere",
@@ -264,3 +263,19 @@ def test_only_a_policy_that_a_scenario_could_run_into_is_unfit():
 def test_an_incomplete_entry_is_refused(keys, remedy):
     with pytest.raises(ValidationError, match=remedy):
         RabbitMqSection.model_validate(ENTRY | keys)
+
+
+@pytest.mark.parametrize(("key", "value"), [("queue-version", 1), ("queue-mode", "lazy")])
+def test_the_copy_has_no_storage_setting_that_newer_servers_reject(key, value):
+    for original in (queue("classic", policy={key: value}), queue("classic", arguments={f"x-{key}": value})):
+        assert f"x-{key}" not in Queue(original).arguments_of_copy("holdfast.a")
+
+
+def test_a_server_that_rejects_the_quorum_status_path_still_has_a_leader(api, opened):
+    api["status"] = 400  # as RabbitMQ 3.10 does
+    assert opened().unsettled(Deadline(1)) == []
+
+
+def test_any_other_rejected_request_is_named_with_its_path(api, opened):
+    api["%2F"] = 400
+    assert "GET /api/queues/%2F?disable_stats=true returned 400" in opened().unsettled(Deadline(1))[0]

@@ -19,7 +19,9 @@ _WAIT_MS = int(2000 * LONGEST_S)
 # A policy that matches holdfast's queue must allow so much, or it would drop messages that then seem lost.
 _LEAST = {"max-length": _MOST, "max-length-bytes": 100 * _MOST, "message-ttl": _WAIT_MS, "expires": _WAIT_MS}
 _LEAST |= {"delivery-limit": 5}
-_COPIED = ("max-priority", "queue-mode", "queue-version", "single-active-consumer")  # how it stores and delivers
+# `queue-mode` and `queue-version` are not copied. They do not change when a message is confirmed, and RabbitMQ 4.3
+# rejects values for a new queue that it still tolerates in a policy or on an existing queue.
+_COPIED = ("max-priority", "single-active-consumer")
 _LOST, _DOWN = "QU-101, QU-103", "QU-102, QU-104, QU-106"
 
 

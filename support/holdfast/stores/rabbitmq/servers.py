@@ -16,6 +16,7 @@ from holdfast.stores.rabbitmq.section import RabbitMqSection
 PLAIN = "disable_stats=true"  # statistics are seconds old, and wait for every server
 _ASK_S = 5.0
 _AT_ONCE = 8
+_LONGEST_ERROR = 2000  # characters: any error of the server, but not a whole page from a proxy
 _NOT_AMQP = ("IncompatibleProtocol", "FrameTooLarge", "InvalidFrame")  # what pika makes of a TLS alert
 _API = "Enable the plugin rabbitmq_management; if its port wants TLS, say `management_tls: true`."
 _PATH = "Name its `management.path_prefix` (management_path), or its port (management_port)."
@@ -140,18 +141,23 @@ class Servers:
         urls = [f"{scheme}://{place}{entry.management_path}/api/{path}" for place, path in places]
         questions = [{**how, "url": url} for url in urls]
         answers = iter(self._store.system.observer.ask_several(questions, _AT_ONCE, _ASK_S) if urls else ())
-        return [self._read(pod, next(answers)) if pod.ip else Silent(f"{pod} has no address") for pod, _ in asked]
+        return [
+            self._read(pod, path, next(answers)) if pod.ip else Silent(f"{pod} has no address") for pod, path in asked
+        ]
 
-    def _read(self, pod: Pod, answer: Mapping[str, Any]) -> Any:
+    def _read(self, pod: Pod, path: str, answer: Mapping[str, Any]) -> Any:
         status, text = answer.get("status"), answer.get("text", "")
         if status in (401, 403):
             seen = f"the management API of {pod.name} answers {status} {text}".strip()
             raise access_denied(self._store.name, seen, self._rights(), certain=not self._api.proven)
         if status in (404, 406):  # the latter for a path that this version lacks
             return None
+        if status == 400 and path.startswith("queues/quorum/") and path.endswith("/status"):
+            return None  # RabbitMQ 3.10 lacks this path too, but rejects it as malformed
         if status == 200 and text.startswith(("{", "[")):
             return json.loads(text)
-        return Silent(f"the management API of {pod.name} does not answer: {answer['error'] or f'{status} {text:.100}'}")
+        error = answer["error"] or f"GET /api/{path} returned {status} {text[:_LONGEST_ERROR]}".strip()
+        return Silent(f"the management API of {pod.name} does not answer: {error}")
 
 
 def best_connected(pods: Mapping[str, Pod], views: Mapping[str, Any], silent: Mapping[str, str]) -> Pod:
