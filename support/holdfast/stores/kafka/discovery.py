@@ -17,12 +17,11 @@ from holdfast.plugin.discovery import (
     Json,
     Namespace,
     PromisesAtRisk,
-    Rule,
     port_of,
     program_of,
     rules,
 )
-from holdfast.stores.kafka.settings import MIN_ISR, QUORUM, UNCLEAN
+from holdfast.stores.kafka.settings import MIN_ISR, QUORUM, UNCLEAN, WEAK_DEFAULTS
 
 _PORT, _SAFE_SIZE = 9092, 3
 _PROGRAM = re.compile(r"^(cp-kafka|cp-server|kafka(-native)?)\s|\skafka$")  # the image's name, or the container's
@@ -32,10 +31,6 @@ _ENDANGERED = PromisesAtRisk(spare="QU-102", readiness="QU-102", budget="QU-106"
 _NEW_POOL = "Add a KafkaNodePool whose `storage` is a `persistent-claim`, move the partitions, and remove the old pool."
 
 # It stops nothing, since the team's topics may set their own.
-WEAK_DEFAULTS = Rule(
-    "kafka-topic-defaults",
-    f"Set `{_FACTOR}=3`, `{MIN_ISR}=2` and `{UNCLEAN}=false` on the brokers. Topics that exist keep their replicas.",
-)
 
 
 @dataclass(frozen=True)

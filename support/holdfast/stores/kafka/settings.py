@@ -11,7 +11,16 @@ MIN_ISR, UNCLEAN = "min.insync.replicas", "unclean.leader.election.enable"
 TOPIC_KEYS = (MIN_ISR, UNCLEAN, "flush.messages", "flush.ms")
 OFFSETS, OFFSETS_FACTOR = "__consumer_offsets", "offsets.topic.replication.factor"
 TAKEOVER_KEYS = ("broker.session.timeout.ms", "controller.quorum.fetch.timeout.ms")
-BROKER_KEYS = ("log.dirs", "log.dir", "metadata.log.dir", "process.roles", OFFSETS_FACTOR, *TAKEOVER_KEYS)
+_UNSAFE_DEFAULTS = {"default.replication.factor": "1", MIN_ISR: "1", UNCLEAN: "true"}
+BROKER_KEYS = (
+    "log.dirs",
+    "log.dir",
+    "metadata.log.dir",
+    "process.roles",
+    OFFSETS_FACTOR,
+    *TAKEOVER_KEYS,
+    *_UNSAFE_DEFAULTS,
+)
 # Whatever the brokers' defaults: nothing is compacted or expires during a run, and a killed run's records do expire.
 _KEPT = {"cleanup.policy": "delete", "retention.bytes": "-1", "retention.ms": str(24 * 3600 * 1000)}
 _KEPT |= {"compression.type": "producer"}  # the observer has no native codec
@@ -35,6 +44,13 @@ INTERNAL_REPLICA = Rule(
     "kafka-offsets-replicas",
     f"{_REASSIGN}. `{OFFSETS_FACTOR}=3` and `transaction.state.log.replication.factor=3` count only for a topic that "
     "does not exist yet.",
+)
+WEAK_DEFAULTS = Rule(
+    "kafka-topic-defaults",
+    f"Set `default.replication.factor=3`, `{MIN_ISR}=2` and `{UNCLEAN}=false` in the brokers' configuration. "
+    f"From Kafka 4.1 on, a cluster-wide dynamic `{MIN_ISR}` overrides that file, so also change it with "
+    "kafka-configs.sh, as the default of the entity type `brokers`. Existing topics inherit that value but keep their "
+    "replicas, so give them three replicas first.",
 )
 QUORUM = Rule("kafka-controller-quorum", "Run three controllers, on three nodes.")
 UNSEEN = Rule(
@@ -124,6 +140,13 @@ class Settings:
     def no_copy(self) -> Iterator[Finding]:
         told, promises = "the messages have no copy: there is one replica of", "QU-101, QU-102, QU-103, QU-104, QU-106"
         return self._of_topics(ONE_REPLICA, lambda topic: len(topic.replicas) == 1 and not self.alone, told, promises)
+
+    def unsafe_defaults(self) -> Iterator[Finding]:
+        """Check the defaults for new topics that are in effect, which may differ from the configuration file."""
+        unsafe = [f"{key} is {value}" for key, value in _UNSAFE_DEFAULTS.items() if self.broker.get(key) == value]
+        if unsafe:
+            risk = "a topic without settings of its own can lose accepted messages with one broker"
+            yield WEAK_DEFAULTS.found(f"{risk}: {', '.join(unsafe)}", "QU-101, QU-103")
 
     def stops_writes(self) -> Iterator[Finding]:
         """What keeps producers waiting for as long as one member is away."""

@@ -92,7 +92,9 @@ class Kafka(PartitionedStore):
 
     def other_risks(self) -> Sequence[str]:
         settings = self._settings()
-        return [*settings.stops_writes(), *settings.stops_readers(), *settings.unseen()]
+        # With fewer than three brokers, no defaults are both safe and available.
+        defaults = settings.unsafe_defaults() if self.entry.least >= 3 else ()
+        return [*settings.stops_writes(), *settings.stops_readers(), *defaults, *settings.unseen()]
 
     def why_down(self) -> Sequence[str]:
         settings = self._settings()
