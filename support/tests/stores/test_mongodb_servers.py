@@ -276,3 +276,22 @@ def test_no_part_of_a_sharded_cluster_is_written_to(mongo):
     for number, told in ((1, "is a mongos"), (0, "is a configsvr")):
         with pytest.raises(AccessDenied, match=f"(?s){told}.*no sharded cluster"):
             mongo.store([number]).write()
+
+
+def test_the_vote_of_a_deleted_arbiter_is_reported_until_it_is_removed(mongo):
+    mongo.start((*THREE, 3), "--replSet", "rs")
+    mongo.found({0: {}, 1: {}, 2: {}, 3: {"arbiterOnly": True}})
+    mongo.admin(0, {"setDefaultRWConcern": 1, "defaultWriteConcern": {"w": "majority"}})
+    store = settled(mongo.store(THREE))
+    assert rules.VOTER_WITHOUT_POD not in codes(store.other_risks())
+
+    mongo.signal(3, SIGKILL)
+    until(lambda: rules.VOTER_WITHOUT_POD in codes(store.other_risks()), "the dead voter is reported")
+    assert store.other_risks()[0].startswith(f"{mongo.host(3)} has one of 4 votes")
+
+    config = mongo.admin(0, {"replSetGetConfig": 1})["config"]
+    config.update(members=config["members"][:3], version=config["version"] + 1)  # what rs.remove() does
+    mongo.admin(0, {"replSetReconfig": config})
+    assert not {rules.VOTER_WITHOUT_POD, rules.NEEDS_EVERY_MEMBER} & set(codes(store.other_risks()))
+    mongo.signal(2, SIGKILL)
+    until(lambda: attempts(mongo.store((0, 1)))[0].outcome == "ok", "a write is confirmed without one secondary")

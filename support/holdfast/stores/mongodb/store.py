@@ -100,7 +100,7 @@ class MongoDB(Store):
         """What stops the writes while one member is away, and what endangers other applications."""
         view = self.look()
         durability = self._durability(view)
-        return [*durability.stalls(), *durability.weak_default(), *view.chains()]
+        return [*view.voters_without_pod(), *durability.stalls(), *durability.weak_default(), *view.chains()]
 
     def takeover(self) -> RecoveryBudget:
         """Secondaries call an election when they have not heard of the primary for `electionTimeoutMillis`."""

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.plugin.store import Leadership, Pod
+from holdfast.plugin.store import Finding, Leadership, Pod
 from holdfast.stores.mongodb import rules
 
 Json = Mapping[str, Any]
@@ -100,6 +100,20 @@ class View:
         chained = {name: to for name, to in sources.items() if primary and to in names and to != primary.host}
         seen = (f"{name} copies the secondary {names[to]}, and stalls when that hangs" for name, to in chained.items())
         return [rules.CHAINED.found(one, "DB-107") for one in seen]
+
+    def voters_without_pod(self) -> list[Finding]:
+        """Return a finding for each unreachable voter that is none of the store's pods."""
+        if self.speaker is None or self.silent:  # a pod that does not answer may be that voter
+            return []
+        pod_hosts = {member.host for member in self.members}
+        voters = {entry["host"] for entry in self.speaker.config.get("members", ()) if entry.get("votes", 1)}
+        findings = []
+        for entry in self.speaker.status.get("members", ()):
+            host = entry["name"]
+            if host in voters and host not in pod_hosts and entry.get("health") == 0:
+                message = f"{host} has one of {len(voters)} votes, but is unreachable and none of the running pods"
+                findings.append(rules.VOTER_WITHOUT_POD.found(message, "DB-101, DB-102, DB-103", passing=True))
+        return findings
 
     def strangers(self) -> list[str]:
         """The members with data that the set sees at work, and that are none of these pods."""
