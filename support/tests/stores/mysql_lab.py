@@ -62,6 +62,9 @@ class Servers:
     def start(self, member: int, *options: str) -> None:
         """Without options, with those that it had."""
         self._options[member] = options or self._options.get(member, ())
+        pod = self.cluster.get("pods", f"orders-{member}", SPACE)
+        pod["spec"]["containers"][0]["args"] = list(self._options[member])
+        self.cluster.put("pods", pod, SPACE)
         own = ["--mysqlx=OFF"] if self._mysql else ["--innodb-log-file-size=8M", "--aria-pagecache-buffer-size=2M"]
         place = [f"--bind-address={self.hosts[member]}", f"--port={self.port}", f"--server-id={member + 1}"]
         files = [f"--{name}={self.folder}/{member}{end}" for name, end in _FILES.items()]

@@ -30,6 +30,7 @@ from holdfast.stores.mysql import rules, table
 from holdfast.stores.mysql.client import Client, Failed
 from holdfast.stores.mysql.member import Member
 from holdfast.stores.mysql.section import MysqlSection
+from holdfast.stores.mysql.startup import configured_value
 
 _RATE = 10.0  # steady writes a second, each of which takes a connection for as long as it hangs
 _COPIED_S = 20.0  # seconds for a row to reach every member at rest
@@ -98,10 +99,18 @@ class InPods(BaseStore):
         members = view.members if self.entry.failover else [first]
         return [
             *rules.together(found for one in members for found in rules.of_disk(one, promises)),
+            *self._restart_risks(first, promises),
             *self.copy_risks(view),
             *self.client.unsafe_tables(view.ip(first), first, promises),
             *self.not_persistent([view.pods[one.name] for one in members]),
         ]
+
+    def _restart_risks(self, member: Member, promises: str) -> Iterable[str]:
+        """Report settings that are safe now, but that a restart of this member would undo."""
+        for pod in self.system.parts.bodies(self.name):
+            if pod["metadata"]["name"] == member.name:
+                configured = configured_value(self.around, pod, "sync_binlog")
+                yield from rules.binlog_after_restart(member, configured, promises)
 
     @abstractmethod
     def copy_risks(self, view: View) -> Iterable[str]:

@@ -35,6 +35,8 @@ _STARTED = """(SELECT CAST(UNIX_TIMESTAMP() - VARIABLE_VALUE AS UNSIGNED) FROM /
 _SESSION = "SET SESSION sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION', sql_select_limit = 18446744073709551615"
 _FORBIDDEN = (1044, 1142, 1227)
 _NO_PLUGIN = 2059
+_SYNC_BINLOG_ORIGIN = """SELECT GLOBAL_VALUE_ORIGIN AS origin FROM information_schema.SYSTEM_VARIABLES
+  WHERE VARIABLE_NAME = 'SYNC_BINLOG'"""
 
 
 class Connection(pymysql.Connection):  # type: ignore[misc]
@@ -135,6 +137,8 @@ def _state(connection: Connection, told: Told) -> Json:
     account = _if_allowed(lambda: run(connection, "SHOW CREATE USER CURRENT_USER()"))
     values |= {name.lower(): most for name, most in re.findall(r"\b(MAX_\w+_PER_HOUR) (\d+)", str(account))}
     values["max_user_connections"] = str(run(connection, "SELECT @@max_user_connections AS most")[0]["most"])
+    if "MariaDB" in values["version"] and values["log_bin"] == "ON":
+        values["sync_binlog_origin"] = run(connection, _SYNC_BINLOG_ORIGIN)[0]["origin"]
     return {
         "values": values,
         "grants": grants,  # without the hash of the password

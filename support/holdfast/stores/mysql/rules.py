@@ -13,8 +13,9 @@ IGNORING = {  # Galera's option -> its effect; three members split in halves onc
     "pc.ignore_quorum": "both sides confirm writes when the cluster splits",
 }
 
-NOT_FLUSHED = Rule("mysql-commits-not-flushed", "Set `innodb_flush_log_at_trx_commit = 1`.", Stops.PRIMARY)
-BINLOG_NOT_FLUSHED = Rule("mysql-binlog-not-flushed", "Set `sync_binlog = 1`.", Stops.PRIMARY)
+_AT_START = "in the server's option file or on its command line. `SET GLOBAL` lasts only until the next restart."
+NOT_FLUSHED = Rule("mysql-commits-not-flushed", f"Set `innodb_flush_log_at_trx_commit = 1` {_AT_START}", Stops.PRIMARY)
+BINLOG_NOT_FLUSHED = Rule("mysql-binlog-not-flushed", f"Set `sync_binlog = 1` {_AT_START}", Stops.PRIMARY)
 NOT_TRANSACTIONAL = Rule(
     "mysql-tables-not-innodb",
     "Run `ALTER TABLE ... ENGINE = InnoDB` for each; it locks and rewrites the table.",
@@ -27,7 +28,9 @@ ASYNCHRONOUS = Rule(
 )
 GIVES_UP = Rule(
     "mysql-semi-sync-gives-up",
-    f"Set the timeout of semi-synchronous replication to {FOR_GOOD_MS} ms or more, and let it wait without a replica.",
+    "Semi-synchronous replication can lose writes once it stops waiting for a replica. If you cannot accept that, use "
+    "Galera or Group Replication. Do not just raise the timeout: some failover managers, such as mariadb-operator, "
+    "write to the new primary before any replica follows it, so every failover would hang for that long.",
     Stops.PRIMARY,
 )
 SPLIT_BRAIN = Rule(
@@ -71,6 +74,19 @@ def of_disk(member: Member, promises: str) -> Iterator[Finding]:
     if member["log_bin"] == "ON" and member["sync_binlog"] != "1":
         effect = "the binary log is not flushed, so a crash of the machine loses the last commits"
         yield _found(BINLOG_NOT_FLUSHED, member, "sync_binlog", "1", effect, promises)
+
+
+def binlog_after_restart(member: Member, configured: str, promises: str) -> Iterator[Finding]:
+    """Report a `sync_binlog` that is safe only until a restart. `configured` is its value in the manifests, if any."""
+    if member["log_bin"] != "ON" or member["sync_binlog"] != "1" or configured == "1":
+        return
+    if configured.isdigit():
+        reason = f"its manifests set sync_binlog = {configured}"
+    elif member["sync_binlog_origin"] == "SQL" and not configured:
+        reason = "sync_binlog = 1 comes from SET GLOBAL, its manifests do not set it, and MariaDB's default is 0"
+    else:
+        return
+    yield BINLOG_NOT_FLUSHED.found(f"{member.name} may not flush its binary log after a restart: {reason}", promises)
 
 
 def of_source(member: Member, promises: str) -> Iterator[Finding]:
