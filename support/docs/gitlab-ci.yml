@@ -8,7 +8,7 @@ holdfast:
   timeout: 2h
   script:
     - ': "${HOLDFAST_KUBECONFIG:?is not set, or is protected while this branch is not}"'
-    - pip install --quiet "holdfast[report] @ git+${HOLDFAST_SOURCE:?}"
+    - pip install --quiet "holdfast[report,mysql,mongodb,rabbitmq,kafka] @ git+${HOLDFAST_SOURCE:?}"
     # Before the job's own limit, so that faults are reverted and the report is uploaded.
     - timeout --preserve-status 110m holdfast test --junit --tags @smoke
   cache:

@@ -33,7 +33,8 @@ def install() -> int:
     name, packages = _name(), _words("packages")
     home = Path(tempfile.mkdtemp(prefix="holdfast-", dir=os.environ["RUNNER_TEMP"]))
     uv, python = ["sh", str(CHECKOUT / ".ci/uv"), "--quiet"], str(home / "venv/bin/python")
-    sync = [*uv, "sync", "--project", str(CHECKOUT), "--frozen", "--no-dev", "--extra", "report"]
+    sync = [*uv, "sync", "--project", str(CHECKOUT), "--frozen", "--no-dev"]
+    sync += ["--all-extras", "--no-extra", "embedded"]  # the report, and the client of every store
     # Only an editable install takes the checkout for its workspace. uv's cache would miss a change of the code.
     sync += [] if Path.cwd() == CHECKOUT else ["--no-editable", "--reinstall-package", "holdfast"]
     variables = {"UV_PYTHON": "3.11", **os.environ, "UV_PROJECT_ENVIRONMENT": str(home / "venv")}

@@ -8,6 +8,7 @@ import re
 import signal
 import subprocess
 import sys
+import tomllib
 from pathlib import Path
 
 import pytest
@@ -165,6 +166,7 @@ def test_holdfast_comes_from_the_checkout_also_for_a_plugin(tmp_path) -> None:
     (job := Job(tmp_path)).run("install", packages="./plugin")
     sync, more = (job.root / "temp/uv").read_text().splitlines()
     assert f"--project {shipped_dir()} --frozen" in sync
+    assert "--all-extras --no-extra embedded" in sync
     *_, overrides, plugin = more.split()
     assert (Path(overrides).read_text(), plugin) == (f"holdfast @ {shipped_dir().as_uri()}\n", "./plugin")
 
@@ -180,3 +182,9 @@ def test_the_job_for_gitlab_names_the_files_that_a_run_writes(tmp_path, monkeypa
     job = yaml.safe_load((shipped_dir() / "support/docs/gitlab-ci.yml").read_text())["holdfast"]
     assert job["cache"]["paths"] == [str(file) for file in folders.history_files()]
     assert job["artifacts"]["reports"]["junit"] == str(folders.latest_dir() / junit.FILE)
+
+
+def test_the_job_for_gitlab_installs_the_client_of_every_store() -> None:
+    extras = tomllib.loads((shipped_dir() / "pyproject.toml").read_text())["project"]["optional-dependencies"]
+    installed = re.search(r"holdfast\[(.+?)\]", (shipped_dir() / "support/docs/gitlab-ci.yml").read_text())[1]
+    assert set(installed.split(",")) == set(extras) - {"embedded"}
