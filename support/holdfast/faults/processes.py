@@ -23,7 +23,7 @@ from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
 
 _COMMAND_S = 10.0  # seconds for one command in a container; they do their work in milliseconds
-_TOLD = 300  # characters of an error in the reason for a skip
+_TOLD = 2000  # characters of an error in the reason for a skip
 _NOT_RUN = 500  # the status with which the runtime says that it could not start a command
 _STOPPED = "T"  # the state that /proc shows for a stopped process
 # Exited meanwhile: the child of a stopped process stays a zombie.

@@ -10,7 +10,8 @@ from typing import Any, Literal, NamedTuple
 # unsent: an attempt that was left out, to spare the target or the observer; it counts for nothing.
 Outcome = Literal["ok", "fail", "info", "uncopied", "unsent"]
 _MOST_CONSUMED = 1000  # in one result: a line of the journal must fit into one piece of it
-_LONGEST = 200  # characters of a text: enough for any message, and the journal stays small
+_LONGEST = 200  # characters of a note, so that the journal stays small
+_LONGEST_ERROR = 2000  # characters: clients put the addresses that they tried before the server's own words
 
 
 class Consumed(NamedTuple):
@@ -51,7 +52,7 @@ class Result:
         """The non-empty fields, for one JSON line."""
         told = {
             "outcome": self.outcome,
-            "error": self.error[:_LONGEST],
+            "error": self.error[:_LONGEST_ERROR],
             "status": self.status,
             "answered_by": self.answered_by,
             "timeline": self.timeline,

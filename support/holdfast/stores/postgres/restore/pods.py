@@ -17,7 +17,7 @@ _ATTEMPTS = 3  # crashes of a container, or failed pods of a Job, after which it
 _LINES, _LOGS = 200, 8  # of each log; logs
 _USUAL = ("ContainerCreating", "PodInitializing", "CrashLoopBackOff")  # reasons for which a container waits
 _BAD_EVENTS = ("FailedCreate", "FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox", "ProvisioningFailed")
-_SAID = 200  # characters of what the cluster says
+_SAID = 2000  # characters of what the cluster says
 # PostgreSQL's messages, and what they mean. Nothing of a log is quoted: it may hold rows.
 _KNOWN = (
     (

@@ -96,7 +96,7 @@ class PgBackRest:
             raise Unknown(f"the copy's image has no {missing[1]}; set `restore.pgbackrest.image`")
         if not (error := _ERROR.search(log)):
             return []
-        told = f"pgBackRest ends with error {error[1]}: {error[2][:300]}"  # it names files, and quotes none
+        told = f"pgBackRest ends with error {error[1]}: {error[2]}"  # it names files, and quotes none
         if error[1] in _DAMAGED and not re.search(r"(backup|archive)\.info", error[2]):
             return [rules.INCOMPLETE.found(told, rules.PROMISE)]
         raise Unknown(
@@ -119,7 +119,7 @@ class PgBackRest:
         told = system.cluster.exec(system.namespace, pod, command, container=self._server["name"], within=_LIST_S)
         if told.code:
             raise Unknown(
-                f"{command[0]} fails in {pod} with code {told.code}: {(told.stderr or told.stdout).strip()[:300]}\n"
+                f"{command[0]} fails in {pod} with code {told.code}: {(told.stderr or told.stdout).strip()}\n"
                 "Remedy:    `restore.pgbackrest.command` must run pgBackRest there, as archive_command does."
             )
         return told.stdout
