@@ -223,3 +223,21 @@ def test_a_failure_of_the_archive_is_told_from_one_of_the_drill(live: Platform) 
         way.why(f"An error occurred (AccessDenied)\n{first}")
     with pytest.raises(Unknown, match="does not reach the archive"):
         way.why("Could not connect to the endpoint URL")
+
+
+def test_the_copy_runs_as_an_existing_service_account(live: Platform) -> None:
+    assert "serviceAccountName" not in live.drafted()
+    live.api.put("serviceaccounts", "reader", HOME)
+    with pytest.raises(Refusal, match=f"no ServiceAccount reader in {PLACE}"):
+        live.plan(service_account="reader")
+    live.api.put("serviceaccounts", "reader", PLACE)
+    spec = live.drafted(service_account="reader")
+    assert spec["serviceAccountName"] == "reader"
+    assert "serviceAccountTemplate" not in spec
+    with pytest.raises(ValidationError, match="not both"):
+        live.way(service_account="reader", identity={"role": "reader"})
+
+
+def test_a_refused_identity_names_the_service_account_key(live: Platform) -> None:
+    with pytest.raises(Unknown, match=r"restore\.cnpg\.service_account"):
+        live.way().why("Unable to locate credentials")

@@ -48,6 +48,8 @@ def objects_for(
         "postgresql": _settings(live),
         "externalClusters": [{"name": _SOURCE, **source}],
     }
+    if section.service_account:
+        drafted["serviceAccountName"] = section.service_account
     cluster = _object(API, "Cluster", name, spec=drafted)
     cluster["metadata"]["annotations"] = {"cnpg.io/skipWalArchiving": "enabled"}
     return [*logins, *catalogs, *stores, cluster]

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from ipaddress import ip_network
+from typing import Self
 
-from pydantic import Field, field_validator
+from pydantic import Field, field_validator, model_validator
 
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import Rules
@@ -37,13 +38,21 @@ class RecoverySection(WaySection):
     credentials: NameOrEmpty = ""
     """a Secret in the copy's namespace, with the keys of the live one and an account that only reads the archive"""
     identity: dict[str, str] = {}
-    """annotations of the copy's ServiceAccount, where the cloud's workload identity opens the archive"""
+    """annotations of the copy's ServiceAccount, whose name is random; for a workload identity that accepts any name"""
+    service_account: NameOrEmpty = ""
+    """an existing ServiceAccount in the copy's namespace that may read the archive; needs CloudNativePG 1.29"""
     storage_class: NameOrEmpty = ""
     """for the copy's volumes; empty: as the live ones"""
     archive: list[Network] = []
     """where the archive and its sign-in are; needed unless `endpointURL` names a Service"""
     api_server: list[Network] = []
     """the API server's endpoints; needed if the account may not read the EndpointSlice default/kubernetes"""
+
+    @model_validator(mode="after")
+    def _has_one_identity(self) -> Self:
+        if self.identity and self.service_account:
+            raise ValueError("set `identity` or `service_account`, not both: annotate that ServiceAccount yourself")
+        return self
 
     def rbac(self) -> Rules:
         return {"look": {"get": [OBJECT_STORES]}}

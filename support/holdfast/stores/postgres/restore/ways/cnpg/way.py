@@ -30,8 +30,11 @@ _OURS = {
     r"Could not connect to the endpoint|Connect timeout on endpoint|Can't connect to cloud provider": (
         "the copy does not reach the archive: look at `restore.cnpg.archive`, and at the archive's own NetworkPolicies"
     ),
-    r"AccessDenied|InvalidAccessKeyId|SignatureDoesNotMatch|\(403\)|Unable to locate credentials": (
-        "the archive refuses the copy's account: look at `restore.cnpg.credentials` or `identity`"
+    r"AccessDenied|InvalidAccessKeyId|SignatureDoesNotMatch|\(403\)|Unable to locate credentials"
+    r"|AADSTS\d+|iam\.serviceAccounts\.getAccessToken": (
+        "the archive refuses the copy's account: look at `restore.cnpg.credentials`. With a workload identity, "
+        "bind it to a ServiceAccount in the copy's namespace, and name that as `restore.cnpg.service_account` "
+        "(needs CloudNativePG 1.29 or later)"
     ),
     r"dial tcp \S+:443: (i/o timeout|connect:)": (
         "the copy does not reach the API server: look at `restore.cnpg.api_server`"
@@ -73,6 +76,7 @@ class Recovery:
             refuse(f"the Cluster {self._name} archives to no object store", _ARCHIVE_IT.text)
         check_place(self._cluster, self._home, self._promised.namespace)
         self._check_secrets(live, archive)
+        self._check_service_account()
         url, egress = fence.to_archive(self._cluster, self._home, archive.store.get("endpointURL", ""), section.archive)
         egress += fence.to_api_server(self._cluster, section.api_server)
         authority, account = f"{name}-archive-ca", self._account()
@@ -107,6 +111,15 @@ class Recovery:
 
     def _text(self, place: Json, namespace: str) -> str:
         return stored_text(self._cluster, "secrets", f"{place['name']}/{place['key']}", namespace)
+
+    def _check_service_account(self) -> None:
+        """Refuse a ServiceAccount that does not exist, because the operator would wait for it for ever."""
+        name, namespace = self._section.service_account, self._promised.namespace
+        if name and not find(self._cluster, "serviceaccounts", name, namespace):
+            refuse(
+                f"there is no ServiceAccount {name} in {namespace}",
+                "Create it with an identity that can only read the archive, or correct `restore.cnpg.service_account`.",
+            )
 
     def _check_secrets(self, live: Json, archive: Archive) -> None:
         """The copy's namespace has what its pods need, and not the account that writes the archive."""
