@@ -8,7 +8,7 @@ from math import inf
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.clients.sql import QuestionFailed, SqlClient
-from holdfast.faults.copies import COPY, Copy
+from holdfast.faults.copies import COPY, Copy, fence
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError, Json
 from holdfast.observer.run import ObserverError
@@ -30,6 +30,12 @@ _STARTING = re.compile(
 )
 _NO_DATABASE = re.compile(r'database "[^"]*" does not exist')
 _READ_ONLY = "25006"
+# What clients log when a NetworkPolicy drops their packets.
+_NO_CONNECTION = re.compile(
+    r"(connection|operation|connect|urlopen error) timed out|connect ?timeout|timeout expired|dial tcp \S+ i/o timeout"
+    r"|failed to connect to .*timeout|could not connect to the endpoint|network is unreachable|no route to host",
+    re.IGNORECASE,
+)
 
 
 @dataclass(slots=True)
@@ -93,6 +99,8 @@ class Arrival:
         seen = f"it took {took}" if took.most < inf else f"after {span(took.least)} {self._last.waits}"
         slow = rules.SLOW.found("the restore is slower than promised", rules.PROMISE)
         causes = self._causes() if took.most == inf else []
+        if took.most == inf and not causes:
+            seen += f"; {self._isolation}"
         return broken(f"The restored copy does not answer within {span(limit)}", seen, causes or [slow])
 
     def _failed(self) -> Broken:
@@ -101,15 +109,30 @@ class Arrival:
         if causes := self._causes():
             sentence = EMPTY if causes[0].rule is rules.EMPTY else "The backup cannot be restored"
             return broken(sentence, self._last.failed, causes)
-        return broken("The backup cannot be restored", "", [rules.NOT_RESTORED.found(self._last.failed, rules.PROMISE)])
+        cause = rules.NOT_RESTORED.found(self._last.failed, rules.PROMISE)
+        return broken("The backup cannot be restored", self._isolation, [cause])
+
+    @property
+    def _isolation(self) -> str:
+        """A hint for any failure without a known cause: a blocked client may hang or fail without a message."""
+        return f"holdfast's NetworkPolicy {fence.NAME} restricts connections out of {self.fault.place}"
 
     def _unknown(self) -> Unknown:
         sentence = f"The copy in {self.fault.place} was hindered, so nothing is known of the backup."
         return Unknown(f"{sentence}\nSeen:      {self._last.hindered}")
 
     def _causes(self) -> list[Finding]:
+        """Return the causes that the copy's logs name. Raises Unknown if they show a blocked connection."""
         log = pods.logs_of(self.world.installation.cluster, self._pods())
-        return list(self.way.why(log)) or pods.causes_in(log)
+        causes = list(self.way.why(log))
+        if not causes and _NO_CONNECTION.search(log):
+            raise Unknown(
+                f"The restore could not open a connection, so the backup was not tested: {self._isolation}.\n"
+                f"Seen:      {self._last.failed or self._last.waits}, and a log reports an unreachable host\n"
+                "Remedy:    Open the path to the archive: with `manifest`, add a NetworkPolicy to the file. "
+                "The live database stays blocked, so restore into a server that the copy starts itself."
+            )
+        return causes or pods.causes_in(log)
 
     def _new(self, kind: str) -> list[Json]:
         fields = "type=Warning" if kind == "events" else ""
