@@ -29,6 +29,7 @@ def _pinned(took: float = 20, has: int = 90) -> Pinned:
         cycle=Cycle(30, rules.RARE_WAL.found("archive_timeout is 30 s")),
         database=fake(sql=sql, leader_address="live", entry=fake(tables={})),
         world=fake(traffic=fake(attempts=lambda _: _WRITES, ledger="ledger")),
+        live_tables={},
         reader=lambda _: sql,
     )
     return Pinned(drill, Pin("the WAL", wal="1"), Archived(), (100, 101), datetime(2026, 1, 1, tzinfo=UTC), arrival)

@@ -5,11 +5,12 @@ from __future__ import annotations
 import contextlib
 import secrets
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 from math import inf
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.inferred import mark_inferred
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.clients.sql import Account, QuestionFailed, SqlClient
 from holdfast.faults import means
@@ -18,6 +19,7 @@ from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.observer.run import ObserverError
 from holdfast.report.attach import attach_figures
+from holdfast.report.inferences import attach_inference
 from holdfast.report.restores import RestoreFigure
 from holdfast.scenario import traffic_guard
 from holdfast.scenario.fault_injection import injector
@@ -32,6 +34,7 @@ from holdfast.stores.postgres.restore.arrival import Arrival
 from holdfast.stores.postgres.restore.judging import Restored, broken
 from holdfast.stores.postgres.restore.section import Restore
 from holdfast.stores.postgres.restore.server import Server
+from holdfast.stores.postgres.restore.table_queries import TableStatistics, compare_tables, read_statistics
 from holdfast.stores.postgres.restore.way import WAYS, CopyPlan, Cycle, Pin, Way
 from holdfast.verdicts.ledger import compare
 from holdfast.verdicts.restore import Archived, Bounds, Verdict, loss, span
@@ -103,6 +106,7 @@ class Drill:
     cycle: Cycle
     segment_size: int  # 0: its backup is no WAL archive
     samples: list[writing.Sample] = field(default_factory=list)
+    live_tables: dict[str, TableStatistics] = field(default_factory=dict)  # when the drill began
 
     @classmethod
     def begin(cls, world: World) -> None:
@@ -113,6 +117,8 @@ class Drill:
         database.demand_access()
         rehearse(database)
         drill = cls(world, database, restore, way, way.cycle(), 0 if way.pin().taken else wal.segment_size(database))
+        live = Server(database.sql, database.leader_address, database.table)
+        drill.live_tables = read_statistics(live, database.entry.tables)
         traffic_guard.begin(world, database.write_slowly(writing.LONGEST_S + _AFTER_S))
         drill._write()
         world.things.put(drill)
@@ -214,13 +220,19 @@ class Pinned:
         restored = self._compared()
         error = restored.judge(limit)
         verdict: Verdict = "kept" if error is None else "broken" if isinstance(error, Broken) else "not known"
-        RestoreFigure.of("loss", restored.age, limit, verdict, restored.counted).attach()
+        figure = RestoreFigure.of("loss", restored.age, limit, verdict, restored.counted)
+        figure = replace(figure, inferred_from=restored.age_inferred_from)
+        figure.attach()
+        if figure.inferred_from and error is None:
+            statement = f'A restore of "{self.drill.database.name}" loses at most {span(restored.age.most)} of data'
+            attach_inference(statement, figure.inferred_from)
         worst = "without limit" if restored.cycle.seconds == inf else span(restored.cycle.seconds)
         attach_figures(
             [
-                ("Age of the oldest write that it lacks", str(restored.age), restored.counted),
-                ("The same at the worst moment", worst, restored.cycle.setting),
+                ("Age of the oldest write that it lacks", figure.value, restored.counted),
+                ("The same at the worst moment", mark_inferred(worst, "the settings"), restored.cycle.setting),
                 ("Tables with rows", len(restored.copy.filled), f"{len(restored.live.filled)} in the live database"),
+                *((f"Rows of {table.name}", str(table), "") for table in restored.comparisons),
             ]
         )
         if error:
@@ -230,15 +242,19 @@ class Pinned:
         database, traffic, copy = self.drill.database, self.drill.world.traffic, self.arrival.server
         attempts, rows, tables = traffic.attempts(DIRECT), copy.rows(traffic.ledger), database.entry.tables
         ledger = compare(attempts, rows, "the copy")
+        live = Server(database.sql, database.leader_address, copy.table)
+        copy_reader = Server(self.drill.reader(self.arrival.plan), copy.address, copy.table)
         return Restored(
             self.pin,
             self.drill.cycle,
             loss(attempts, {row.seq for row in rows}, self.moment, self.archived),
             len(ledger.altered) + len(ledger.duplicates),
-            Server(database.sql, database.leader_address, copy.table).contents(tables, restored=False),
-            Server(self.drill.reader(self.arrival.plan), copy.address, copy.table).contents(tables, restored=True),
+            live.contents(tables, restored=False),
+            copy_reader.contents(tables, restored=True),
             tables,
             self._reach(copy),
+            compare_tables(live, copy_reader, self.drill.live_tables),
+            self.at.timestamp(),
         )
 
     def _reach(self, copy: Server) -> Bounds | None:

@@ -10,6 +10,7 @@ from holdfast.base.waiting import Broken, Unknown
 from holdfast.findings.finding import Finding
 from holdfast.scenario.blame import with_changes
 from holdfast.stores.postgres.restore import rules
+from holdfast.stores.postgres.restore.freshness import Shortfall, TableComparison, find_shortfalls
 from holdfast.stores.postgres.restore.server import Contents
 from holdfast.stores.postgres.restore.way import Cycle, Pin
 from holdfast.verdicts.restore import Bounds, Loss, span
@@ -35,10 +36,39 @@ class Restored:
     copy: Contents
     tables: Collection[str]  # that the profile names
     reach: Bounds | None = None  # the age of the backup, if it is older than all of the writer's rows
+    comparisons: Sequence[TableComparison] = ()
+    pinned_at: float = 0.0  # seconds since the epoch
+
+    @property
+    def shortfalls(self) -> list[Shortfall]:
+        """The evidence that the team's data in the copy is older than the backup, the strongest first."""
+        named = bool(self.tables)
+        backup_age = self._backup_age.most
+        if backup_age == inf:
+            return []
+        return find_shortfalls(
+            self.comparisons, self.pinned_at, backup_age, named=named, has_test_writes=self._has_ours
+        )
 
     @property
     def age(self) -> Bounds:
-        """Of the oldest confirmed write that the copy lacks."""
+        """The age of the oldest confirmed write that the copy lacks. It has no upper bound if the copy seems stale."""
+        if shortfalls := self.shortfalls:
+            return Bounds(max(self._backup_age.least, shortfalls[0].proven_age))
+        return self._backup_age
+
+    @property
+    def age_inferred_from(self) -> str:
+        """What `age` was inferred from; empty if the test writes or the copy's last commit show it."""
+        if any(shortfall.proven_age for shortfall in self.shortfalls):
+            return "the timestamp of a missing row"
+        if self.pin.taken and not self.pin.claimed and self._backup_age != self.loss.age:
+            return "the time of the backup's Job"
+        return ""
+
+    @property
+    def _backup_age(self) -> Bounds:
+        """The loss according to the test writes, or else to the time of the backup."""
         own = self.loss.age
         if own.most < inf or self.reach is None or self.loss.withheld:
             return own
@@ -58,6 +88,11 @@ class Restored:
         seen = f"restored was {self.pin.told}; {self.counted}"
         for sentence, cause in self._defects():
             return broken(sentence, seen, [cause])
+        for shortfall in self.shortfalls:
+            if shortfall.proven_age > rpo:
+                sentence = f"The backup lacks data that is more than {span(shortfall.proven_age)} old"
+                cause = rules.OLD_DATA.found(shortfall.evidence, rules.PROMISE)
+                return broken(f"{sentence}. The limit is {span(rpo)}", seen, [cause])
         too_rare = [self.cycle.setting] if self.cycle.seconds > rpo else []
         if self.age.against(rpo) == "broken":
             sentence = f"The backup lacks what was confirmed {span(self.age.least)} before; promised is {span(rpo)}"
@@ -67,7 +102,25 @@ class Restored:
             worst = "without limit" if self.cycle.seconds == inf else f"for {span(self.cycle.seconds)}"
             sentence = f"Confirmed data can stay out of the backup {worst}; promised is {span(rpo)}"
             return broken(sentence, f"this time the loss was {self.age}, by luck of the moment; {seen}", too_rare)
-        return self._doubt(rpo, seen)
+        return self._suspicion(seen) or self._doubt(rpo, seen)
+
+    def _suspicion(self, seen: str) -> Unknown | None:
+        """Return an inconclusive result if the copy has less of the team's data than its age explains."""
+        shortfalls = self.shortfalls
+        if not shortfalls:
+            return None
+        remedy = (
+            "Check that the backup reads the live database, and not an old one or a replica that has stopped. "
+            "If the rows were loaded after the backup, take a new backup and run the drill again."
+        )
+        unreadable = [shortfall.table.name for shortfall in shortfalls if not shortfall.table.readable]
+        if unreadable:
+            remedy += f" With SELECT on {', '.join(unreadable)}, holdfast can also look for the missing rows' dates."
+        lines = ["The backup may hold old data: the copy lacks more of the live rows than its age explains."]
+        lines.append(f"Seen:      {seen}")
+        lines.extend(f"Why:       {shortfall.evidence}" for shortfall in shortfalls)
+        lines.append(f"Remedy:    {remedy}")
+        return Unknown("\n".join(lines))
 
     def _doubt(self, rpo: float, seen: str) -> Unknown | None:
         """An RPO may be too long to wait for. An archive that stands still would break it later."""

@@ -30,6 +30,9 @@ SLOW = Rule(
     "postgres-restore-slow", "Take full backups more often, so that less WAL is replayed, or restore in parallel."
 )
 LATE = Rule("postgres-archive-late", "Find out what delays the backups or the archiving of WAL: their logs tell.")
+OLD_DATA = Rule(
+    "postgres-backup-old-data", "Make the backup read the live database, not an old one or a replica that has stopped."
+)
 STALE = Rule(
     "postgres-backup-stale",
     "See that the restore takes the newest backup, and that this has the whole database of the profile's `account`.",

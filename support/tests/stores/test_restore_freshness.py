@@ -1,0 +1,158 @@
+"""Stale and healthy backups on a real PostgreSQL. The copy is a real dump, loaded into a second database."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.clients.sql import Account, SqlClient
+from holdfast.stores.postgres.restore import freshness, rules
+from holdfast.stores.postgres.restore.judging import Restored
+from holdfast.stores.postgres.restore.server import Server
+from holdfast.stores.postgres.restore.table_queries import compare_tables, read_statistics
+from holdfast.stores.postgres.restore.way import Cycle, Pin
+from holdfast.verdicts.restore import Bounds, Loss
+from support.tests.stores.lab import ADDRESSES, PASSWORD
+from support.tests.stores.postgres_lab import Members
+
+RPO_S, BACKUP_AGE_S = 90_000, 520
+ORDERS = "CREATE TABLE orders (id serial PRIMARY KEY, placed timestamptz DEFAULT now())"
+GRANT = "GRANT SELECT ON orders TO holdfast"
+
+
+def insert(rows: int, age: str = "0 s") -> str:
+    return f"INSERT INTO orders (placed) SELECT now() - interval '{age}' FROM generate_series(1, {rows})"
+
+
+class Shop:
+    """The live database `app`, and its copy in `postgres`. The account is the quickstart's, without SELECT."""
+
+    def __init__(self, members: Members, observer: Any) -> None:
+        self.members = members
+        self.job_time = 0.0
+        self.live, self.copy = (
+            Server(SqlClient(observer, Account("holdfast", PASSWORD, name), members.port), ADDRESSES[0], "ledger")
+            for name in ("app", "postgres")
+        )
+
+    def run(self, *statements: str) -> None:
+        for statement in statements:
+            self.members.do(statement, "SELECT pg_stat_force_next_flush()", "SELECT 1", database="app")
+
+    def dump(self) -> None:
+        self.job_time = time.time()
+        self.members.run("pg_dump", "-Fc", "-t", "orders*", "-f", "orders.dump", self.members.socket("app"))
+        self.members.run("pg_restore", "-d", self.members.socket("postgres"), "orders.dump")
+
+    def run_job_on_old_data(self) -> None:
+        self.job_time = time.time()
+
+    def drill(self, meanwhile: Sequence[str] = (), tables: Sequence[str] = ("orders",)) -> Restored:
+        at_start = read_statistics(self.live, tables)
+        self.run(*meanwhile)
+        return Restored(
+            pin=Pin("the dump", taken=datetime.fromtimestamp(self.job_time, UTC)),
+            cycle=Cycle(3600, rules.RARE_BACKUP.found("hourly")),
+            loss=Loss(13, 13, Bounds(6), 0, 0, 0),
+            damaged=0,
+            live=self.live.contents(tables, restored=False),
+            copy=self.copy.contents(tables, restored=True),
+            tables=tables,
+            reach=Bounds(BACKUP_AGE_S - 5, BACKUP_AGE_S),
+            comparisons=compare_tables(self.live, self.copy, at_start),
+            pinned_at=self.job_time + BACKUP_AGE_S,
+        )
+
+
+@pytest.fixture
+def shop(members: Members, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Shop]:
+    monkeypatch.setattr(freshness, "_CLOCK_SKEW_S", 0.0)  # there is only one clock here
+    yield Shop(members, members.scenario(tmp_path).installation.observer)
+    for database in ("app", "postgres"):
+        members.do("DROP TABLE IF EXISTS orders", database=database)
+
+
+@pytest.mark.parametrize(
+    ("since", "evidence"),
+    [
+        ([insert(4900)], "of about 5,000 rows of public.orders"),
+        ([insert(4900), "ANALYZE orders"], "had about 5,000 before the backup"),
+        ([insert(4900), "ANALYZE orders", "SELECT pg_stat_reset()"], "of about 5,000 rows"),
+        ([insert(4900), GRANT, "SELECT pg_stat_reset()"], "of about 5,000 rows"),
+    ],
+    ids=["never analyzed", "analyzed", "counters lost", "no statistics"],
+)
+def test_a_new_dump_of_old_data_is_inconclusive(shop: Shop, since: list[str], evidence: str) -> None:
+    shop.run(ORDERS, insert(100))
+    shop.dump()
+    shop.run(*since)
+    shop.run_job_on_old_data()
+    for tables in (["orders"], []):
+        restored = shop.drill(tables=tables)
+        error = restored.judge(RPO_S)
+        assert isinstance(error, Unknown)
+        assert evidence in str(error)
+        assert "Remedy:" in str(error)
+        assert str(restored.age).startswith("more than")
+
+
+@pytest.mark.parametrize(
+    "schema",
+    [
+        ORDERS,
+        "CREATE TABLE orders (placed timestamp DEFAULT CURRENT_TIMESTAMP) PARTITION BY RANGE (placed);"
+        "CREATE TABLE orders_all PARTITION OF orders DEFAULT; CREATE INDEX ON orders (placed DESC)",
+    ],
+    ids=["primary key", "partitioned, with an index on the date"],
+)
+def test_one_missing_row_beyond_the_limit_is_proof_and_needs_no_scan(shop: Shop, schema: str) -> None:
+    shop.run(schema, GRANT, insert(5000, "9 days"))
+    shop.dump()
+    shop.run(insert(1, "3 days"), "ANALYZE orders")
+    scanned = "SELECT sum(seq_tup_read) FROM pg_stat_user_tables"
+    before = shop.members.do(scanned, database="app")
+    restored = shop.drill()
+    assert isinstance(restored.judge(RPO_S), Broken)
+    assert "lacks a row of public.orders whose placed is more than" in str(restored.judge(RPO_S))
+    assert isinstance(restored.judge(10 * RPO_S), Unknown)
+    assert shop.members.do(scanned, database="app") == before
+
+
+HEALTHY = {
+    "grown": ([insert(2000), "ANALYZE orders"], [insert(4000), "ANALYZE orders"], []),
+    "grown fiftyfold, with dates": ([GRANT, insert(100, "9 days")], [insert(4900)], []),
+    "grown fiftyfold, and still growing": ([insert(100)], [insert(4900)], [insert(5000)]),
+    "queue": ([insert(9000), "DELETE FROM orders WHERE id > 10"], [insert(5000)], []),
+    "bloated": ([insert(20000), "ANALYZE orders", "DELETE FROM orders WHERE id % 100 > 0"], [], []),
+    "no statistics": ([insert(5000)], ["SELECT pg_stat_reset()"], []),
+    "old records imported": ([GRANT, insert(5000)], [insert(100, "300 days")], []),
+    "migrated": ([GRANT, insert(5000)], ['ALTER TABLE orders RENAME placed TO "100% new"', "ANALYZE orders"], []),
+}
+
+
+@pytest.mark.parametrize("case", HEALTHY)
+def test_a_healthy_backup_passes_and_its_age_is_marked_as_inferred(shop: Shop, case: str) -> None:
+    before, after, during_drill = HEALTHY[case]
+    shop.run(ORDERS, *before)
+    shop.dump()
+    shop.run(*after)
+    restored = shop.drill(during_drill)
+    assert [table.name for table in restored.comparisons] == ["public.orders"]
+    assert restored.judge(RPO_S) is None
+    assert restored.age_inferred_from == "the time of the backup's Job"
+
+
+def test_test_writes_in_the_copy_measure_its_age_whatever_was_loaded_since(shop: Shop) -> None:
+    shop.run(ORDERS, insert(100))
+    shop.dump()
+    shop.run(insert(4900))
+    restored = replace(shop.drill(), loss=Loss(100, 10, Bounds(5, 6), 0, 0, 0))
+    assert restored.judge(RPO_S) is None
+    assert restored.age_inferred_from == ""
