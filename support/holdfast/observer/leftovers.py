@@ -17,6 +17,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.kube.errors import Conflict
 from holdfast.kube.lookups import find
+from holdfast.kube.owned import require_not_foreign
 from holdfast.observer import presence
 from holdfast.observer.install import MANAGED, NAMESPACE
 
@@ -51,7 +52,7 @@ class Record(Leftover):
     run: str
     at: float  # when it was last written, in seconds since the epoch
     least: int  # how many; 0: they were not counted
-    most: int  # more than `least` while traffic runs, which outlives a killed run
+    most: int  # more than `least` if outcomes are unknown, or while traffic runs, which outlives a killed run
     ended: bool  # whether the scenario came to its clean-up
 
     def has_expired(self, now: datetime) -> bool:
@@ -64,9 +65,9 @@ class Share:
 
     count: Callable[[], tuple[int, int]]  # at least and at most; another thread calls it
 
-    def stays(self, number: int) -> None:
-        """So many are there, and no more will come."""
-        self.count = lambda: (number, number)
+    def stays(self, number: int, unknown: int = 0) -> None:
+        """Set the final count: `number` records are there, and `unknown` more may be."""
+        self.count = lambda: (number, number + unknown)
 
 
 class Note:
@@ -77,6 +78,9 @@ class Note:
         self._words = asdict(leftover.reworded(lambda text: text[:_LETTERS]))
         self._key, self.shares = secrets.token_hex(6), list[Share]()
         self._written = (0, 0)
+        self.record: Record | None = None  # the latest, also if it could not be written; None if nothing stays
+        with contextlib.suppress(ApiError):  # `write` reports that
+            require_not_foreign(self._cluster, "configmaps", name_of(namespace), NAMESPACE)
         self._lock, self._closed = threading.Lock(), threading.Event()
         threading.Thread(target=self._keep, name="leftovers", daemon=True).start()
 
@@ -99,6 +103,7 @@ class Note:
                 return
             told, at = (least, most) if self._counted else (0, 0), self._cluster.now().timestamp()
             record = Record(**self._words, run=self._run, at=at, least=told[0], most=told[1], ended=ended)
+            self.record = record if most else None
             text = json.dumps({**asdict(record), "text": _told(self._namespace, [record])})  # for the janitor's log
             _store(self._cluster, self._namespace, self._key, text if most else None)
             self._written = (least, most)
@@ -111,10 +116,20 @@ def name_of(namespace: str) -> str:
 
 def notices(cluster: Cluster, namespace: str, own_run: str = "") -> list[str]:
     """A line for each kind of test data that other runs have left. Raises ApiError."""
+    return describe(namespace, list(_left(cluster, namespace, own_run).values()))
+
+
+def describe(namespace: str, records: Sequence[Record]) -> list[str]:
+    """Return a line for each kind of test data among these records, which come oldest first."""
     kinds: dict[tuple[str, str, str, bool], list[Record]] = {}
-    for one in _left(cluster, namespace, own_run).values():
-        kinds.setdefault((one.place, one.what, one.remedy, one.ended), []).append(one)
-    return [_told(namespace, records) for records in kinds.values()]
+    for record in records:
+        kinds.setdefault((record.place, record.what, record.remedy, record.ended), []).append(record)
+    return [_told(namespace, alike) for alike in kinds.values()]
+
+
+def recorded_runs(cluster: Cluster, namespace: str) -> set[str]:
+    """Return the runs that have announced test data for this namespace and not removed it. Raises ApiError."""
+    return {record.run for record in _read(cluster, namespace).values()}
 
 
 def forget(cluster: Cluster, namespace: str, which: Callable[[Record], bool], own_run: str = "") -> int:
@@ -185,6 +200,11 @@ def _told(namespace: str, records: Sequence[Record]) -> str:
     last, prefixes = records[-1], list(dict.fromkeys(one.prefix for one in records))
     least, most = sum(one.least for one in records), sum(one.most for one in records)
     count = f"about {least} to {most} " if most > least else f"about {most} " if most else ""
+    doubt = ""
+    if last.ended and most > least:
+        count = f"about {least} " if least else f"up to {most} "
+        which = f"{most - least} more writes" if least else "these writes"
+        doubt = f"Whether {which} are stored is unknown. "
     when = f"{datetime.fromtimestamp(last.at, UTC):%-d %B %Y, %H:%M} UTC"
     runs = len({one.run for one in records})
     killed = "" if last.ended else "killed "
@@ -192,6 +212,6 @@ def _told(namespace: str, records: Sequence[Record]) -> str:
     why = "not removed by" if last.ended else "left by"
     return (
         f"Test data in {last.place} of the namespace {namespace}, {why} {who} ({when}): {count}{last.what}, "
-        f"whose names begin with {', '.join(prefixes)}. {last.remedy} "
+        f"whose names begin with {', '.join(prefixes)}. {doubt}{last.remedy} "
         f"`holdfast status --forget {prefixes[0] if len(prefixes) == 1 else ALL}` ends this notice."
     )

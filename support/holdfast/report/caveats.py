@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from holdfast.report.attach import attach_json, read_attached
+from holdfast.report.left_records import read_left_notices
 from holdfast.report.verdict import last_told
 
 _NAME = "Caveat"
@@ -16,5 +17,8 @@ def attach_caveat(sentence: str) -> None:
 
 
 def read_caveats(results: Path) -> list[str]:
-    """Those of a run, each once."""
-    return list(dict.fromkeys(one for told in last_told(results) for one in read_attached(told, results, _NAME)))
+    """Return the caveats of a run, each once. The test data that it has left comes first."""
+    caveats = read_left_notices(results)
+    for result in last_told(results):
+        caveats += read_attached(result, results, _NAME)
+    return list(dict.fromkeys(caveats))

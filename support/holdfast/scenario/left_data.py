@@ -10,6 +10,7 @@ from holdfast.kube import ApiError, NotFound
 from holdfast.observer import leftovers
 from holdfast.observer.leftovers import Leftover, Note, Record, Share
 from holdfast.report.caveats import attach_caveat
+from holdfast.report.left_records import attach_left_record
 from holdfast.report.redaction import redact
 from holdfast.scenario.suite import ScenarioScope
 
@@ -20,6 +21,8 @@ class LeftData:
 
     world: ScenarioScope
     _notes: dict[Leftover, Note] = field(default_factory=dict)
+    ended_runs: Collection[str] = ()  # the runs of this profile that `holdfast uninstall` has found in the cluster
+    spared: dict[str, str] = field(default_factory=dict)  # what a sweep has left in place, and why
 
     @property
     def has_janitor(self) -> bool:
@@ -41,10 +44,25 @@ class LeftData:
             told = leftover.reworded(redact)
             note = Note(suite.cluster, suite.profile.cluster.namespace, suite.run, told, counted=counted)
             self._notes[leftover] = note
-            self.world.clean_ups.add(f"note which {told.what} stay", lambda: _try(note.close, leftover))
+            self.world.clean_ups.add(f"note which {told.what} stay", lambda: self._close(note, leftover))
         self._notes[leftover].shares.append(share)
         self.record()
         return share
+
+    def _close(self, note: Note, leftover: Leftover) -> None:
+        """Write the final count, and report what stays in this run's own results, unless it expires by itself."""
+        _try(note.close, leftover)
+        if note.record and not leftover.expires_s:
+            attach_left_record(self.world.suite.profile.cluster.namespace, note.record)
+
+    def recorded_runs(self) -> set[str]:
+        """Return the runs of which this cluster has a record for the profile's namespace. Raises ApiError."""
+        suite = self.world.suite
+        return {*self.ended_runs, *leftovers.recorded_runs(suite.cluster.unrecorded(), suite.profile.cluster.namespace)}
+
+    def spare(self, what: str, why: str) -> None:
+        """Have `holdfast uninstall` print "stays: <what>, because <why>"."""
+        self.spared[what] = why
 
     def record(self) -> None:
         """Writes the counts that have changed now, not within the next seconds."""

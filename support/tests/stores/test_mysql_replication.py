@@ -10,6 +10,7 @@ import pytest
 
 from holdfast.base.cleaning import raise_first
 from holdfast.base.errors import Refusal
+from holdfast.base.ownership import NotOwned
 from holdfast.base.waiting import AccessDenied, Deadline, Unknown
 from holdfast.observer.agent.queries import ask
 from holdfast.stores.mysql import client, pods
@@ -313,8 +314,37 @@ def test_what_a_killed_run_has_left_is_removed(lab: Servers) -> None:
     caught_up(lab)
     lab.store().write()
     assert lab.store().remove_own_data().endswith(", the database holdfast")
-    lab.do("CREATE DATABASE holdfast")  # as by a run that has ended before its table
-    assert [lab.store().remove_own_data() for _ in range(2)] == ["the database holdfast", ""]
+
+
+def test_a_teams_database_named_holdfast_stays_although_it_is_empty(lab: Servers) -> None:
+    lab.do("CREATE DATABASE holdfast")
+    caught_up(lab)
+    killed, later = lab.store(), lab.store()
+    killed.write()
+    assert later.remove_own_data() == f"the table holdfast.{killed._table.name}"
+    assert (lab.traces(), list(later.system.left_data.spared)) == (["holdfast"], ["the database holdfast"])
+    lab.do("DROP DATABASE holdfast")
+
+
+def test_a_teams_procedure_keeps_the_database_that_holdfast_created(lab: Servers) -> None:
+    lab.store().write()
+    lab.do("CREATE PROCEDURE holdfast.theirs() SELECT 1")
+    lab.do("GRANT EXECUTE ON PROCEDURE holdfast.theirs TO PUBLIC")
+    assert "the database" not in lab.store().remove_own_data()
+    assert lab.traces() == ["holdfast"]
+    lab.do("DROP DATABASE holdfast")
+
+
+def test_a_teams_table_of_the_same_name_is_neither_written_nor_dropped(lab: Servers, monkeypatch: Any) -> None:
+    monkeypatch.setattr("holdfast.stores.mysql.table.new_ledger", lambda _: "r1-abcdef")
+    lab.do("CREATE DATABASE holdfast", "CREATE TABLE holdfast.holdfast_r1_abcdef (id INT)")
+    caught_up(lab)
+    store = lab.store()
+    with pytest.raises(NotOwned):
+        store.write()
+    assert asyncio.run(ask(store._table.left(HOSTS[0], lab.port)))["error"] == ""
+    assert (store.remove_own_data(), lab.traces()) == ("", ["holdfast", "holdfast_r1_abcdef"])
+    lab.do("DROP DATABASE holdfast")
 
 
 def test_outside_it_is_known_by_its_address_alone(lab: Servers) -> None:

@@ -8,11 +8,13 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.observer.agent.ledger_ids import checksum
 from holdfast.stores.postgres import writer
 from support.tests.stores.lab import ADDRESSES, until
 from support.tests.stores.postgres_lab import Members
 
-_ROW = "INSERT INTO {} (ledger_id, client, seq, payload, checksum) VALUES ('run-abcdef', 'direct', 1, '', '')"
+_VALUES = f"'run-abcdef', 'direct', 1, '', '{checksum('run-abcdef', 'direct', 1, '')}'"
+_ROW = f"INSERT INTO {{}} (ledger_id, client, seq, payload, checksum) VALUES ({_VALUES})"
 _TRIGGER = """
 CREATE FUNCTION publish() RETURNS event_trigger SECURITY DEFINER LANGUAGE plpgsql AS
 $$ BEGIN ALTER PUBLICATION feed ADD TABLE holdfast.ledger; END $$;

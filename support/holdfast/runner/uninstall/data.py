@@ -51,10 +51,13 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, d
     for name, entry in whole.stores.items():
         world = World(suite, "uninstall", name)
         world.installation = GenericSystem(world)
+        world.installation.left_data.ended_runs = dead
         try:
             store = any_store_of(world.installation, entry.noun)
             if (store.pods() or not entry.has_pods) and (what := store.remove_own_data()):
                 removal.removed(f"{what} in {name}")
+            for spared, reason in world.installation.left_data.spared.items():
+                removal.stays(f"{spared} in {name}", reason)
         except TROUBLE as error:
             why = f"it could not be asked ({redact(str(error).splitlines()[0].rstrip('.'))}). {_AGAIN}"
             code = ExitCode.PLATFORM_FAILED if dead else ExitCode.OK

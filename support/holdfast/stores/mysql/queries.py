@@ -161,19 +161,29 @@ def _sql(connection: Connection, told: Told) -> Json:
 
 
 def _drop(connection: Connection, told: Told) -> Json:
-    """Drops these tables, and then the database if it was made for them. Sends no DDL for what is not there."""
+    """Drop those of `tables` whose comment is one of `marks`, then the database if it was made for them and is empty.
+
+    Sends no DDL for what is not there.
+    """
     database = told["database"]
-    listing = f"SELECT TABLE_NAME AS name FROM information_schema.TABLES WHERE TABLE_SCHEMA = '{database}'"
+    listing = f"""
+        SELECT TABLE_NAME AS name, TABLE_COMMENT AS comment FROM information_schema.TABLES
+        WHERE TABLE_SCHEMA = '{database}'"""
     if "error" in (found := _sql(connection, {**told, "writes": True, "statements": [listing]})):
         return found
-    there = {row["name"] for row in found["rows"]}
+    marked = [row["name"] for row in found["rows"] if row["name"] in told["tables"] and row["comment"] in told["marks"]]
     run(connection, "SET SESSION lock_wait_timeout = 5")
-    for table in sorted(there & {*told["tables"]}):
+    for table in sorted(marked):
         connection.select_db(database)  # replication filters judge DDL by the default database
         run(connection, f"DROP TABLE IF EXISTS `{table}`")
-    if told["with_database"] and there <= {*told["tables"]} and run(connection, "SHOW DATABASES LIKE %s", database):
-        run(connection, f"DROP DATABASE IF EXISTS `{database}`")
-    return {}
+    if not told["with_database"] or len(marked) < len(found["rows"]):
+        return {}
+    routines = run(connection, "SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = %s", database)
+    events = run(connection, "SELECT 1 FROM information_schema.EVENTS WHERE EVENT_SCHEMA = %s", database)
+    if routines or events or not run(connection, "SHOW DATABASES LIKE %s", database):
+        return {}
+    run(connection, f"DROP DATABASE IF EXISTS `{database}`")
+    return {"database_dropped": True}
 
 
 def _asked(question: Callable[[Connection, Told], Json]) -> Callable[[Told, float], Json]:

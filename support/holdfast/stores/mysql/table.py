@@ -10,6 +10,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 
+from holdfast.plugin.ownership import COMMENT, NO_PROOF, NotOwned
 from holdfast.plugin.store import (
     LONGEST_S,
     Leftover,
@@ -26,7 +27,9 @@ from holdfast.stores.mysql.member import Member
 
 _OWN = "holdfast"  # the only database that is ever made or dropped
 _WHAT = "tables of holdfast"
-_COMMENT = "test data of holdfast"
+# MySQL has no comment on a database, so the table carries the mark of both.
+_COMMENT_WITH_DATABASE = f"{COMMENT}, in a database that holdfast created"
+_MARKS = (COMMENT, _COMMENT_WITH_DATABASE)
 _MAKE = """CREATE TABLE IF NOT EXISTS `{}` (
   client VARCHAR(40) NOT NULL, seq BIGINT NOT NULL, note VARCHAR(255) NOT NULL, PRIMARY KEY (client, seq)
 ) ENGINE = InnoDB DEFAULT CHARSET = ascii COMMENT = '{}'"""
@@ -56,8 +59,11 @@ class OwnTable:
                 raise unsafe_target(f"{seen} without their table, and stop.", "Nothing was written. Set it to TOI.")
 
     def make(self, host: str, places: Callable[[], Sequence[str]]) -> None:
-        """`places`: where it is to be dropped when the scenario ends. Raises Failed."""
+        """`places`: where it is to be dropped when the scenario ends. Raises Failed and NotOwned."""
         store = self._client.store
+        for row in self._client.rows(host, f"{_LISTING.format(self._client.database)} AND TABLE_NAME = '{self.name}'"):
+            if row["comment"] not in _MARKS:
+                raise NotOwned(f"The table {self._client.database}.{self.name}", "Run the scenario again.")
         if self._blind:
             attach_caveat(
                 f'The store "{store.name}" takes writes, and counts as a primary. Whether it is a replica all the '
@@ -67,7 +73,7 @@ class OwnTable:
         store.system.left_data.removed_by("drop the table of the writers", lambda: self._drop(places()), note)
         # Also where the database is there: a replica that is not in the profile may lack it.
         database = [f"CREATE DATABASE IF NOT EXISTS {_OWN}"] if self._client.database == _OWN else []
-        table = _MAKE.format(self.name, _COMMENT)
+        table = _MAKE.format(self.name, _COMMENT_WITH_DATABASE if self._with_database else COMMENT)
         self._client.rows(host, "SET SESSION lock_wait_timeout = 5", *database, self._use, table, writes=True)
 
     def _drop(self, hosts: Sequence[str]) -> None:
@@ -76,7 +82,7 @@ class OwnTable:
 
     @property
     def _own(self) -> Json:
-        return {"tables": [self.name], "with_database": self._with_database, "galera": self._galera}
+        return {"tables": [self.name], "marks": _MARKS, "with_database": self._with_database, "galera": self._galera}
 
     def left(self, host: str, port: int) -> Json:
         """The question by which the observer drops it when holdfast has died."""
@@ -113,15 +119,22 @@ class OwnTable:
 
 
 def remove_all(client: Client, host: str) -> str:
-    """Drops the tables of all runs, and the database `holdfast` if that leaves it empty. Says what that was."""
+    """Drops the tables of all runs, and the database if holdfast created it and it is empty. Says what that was."""
     database = client.database
     found = client.rows(host, _LISTING.format(database))
-    own = [row for row in found if row["comment"] == _COMMENT and re.fullmatch(r"holdfast_\w+", row["name"])]
+    own = [row for row in found if row["comment"] in _MARKS and re.fullmatch(r"holdfast_\w+", row["name"])]
     if not client.entry.has_pods and (young := [row["name"] for row in own if (row["age"] or 0) < _IN_USE_S]):
         why = f"a run in another cluster may use it until it is {_IN_USE_S / 60:g} minutes old"
         raise Unknown(f"{database}.{young[0]} is spared: {why}")
     empty = database == _OWN and len(own) == len(found) and bool(client.rows(host, f"SHOW DATABASES LIKE '{_OWN}'"))
-    if own or empty:
-        client.ask("drop", host, 5 * ASK_S, tables=[row["name"] for row in own], with_database=empty)
+    with_database = empty and any(row["comment"] == _COMMENT_WITH_DATABASE for row in own)
+    tables = [row["name"] for row in own]
+    removed = [f"the table {database}.{name}" for name in tables]
+    if tables:
+        answer = client.ask("drop", host, 5 * ASK_S, tables=tables, marks=_MARKS, with_database=with_database)
+        if answer.get("database_dropped"):
+            removed.append(f"the database {_OWN}")
+    if empty and not with_database:
+        client.store.system.left_data.spare(f"the database {_OWN}", f"{NO_PROOF}. Drop it if it is not yours")
     client.store.system.left_data.swept(_WHAT, 0.0)
-    return ", ".join([*(f"the table {database}.{row['name']}" for row in own), *[f"the database {_OWN}"] * empty])
+    return ", ".join(removed)

@@ -7,15 +7,16 @@ nothing is ever written to a table that it would be sent.
 
 from __future__ import annotations
 
-import re
 from collections.abc import Collection, Sequence
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.ownership import COMMENT, NotOwned
 from holdfast.clients.sql import QuestionFailed, SqlClient
 from holdfast.profiles.model import Account
 from holdfast.stores.access import access_denied
 from holdfast.stores.postgres import authentication
 from holdfast.stores.postgres.members import STARTED
+from holdfast.stores.postgres.ownership import OWNS_ROW, OWNS_SCHEMA, OWNS_TABLE, TABLE_COMMENT, TABLE_IS_FOREIGN
 
 _OWN = "holdfast"  # the schema that is made
 # Raises an error that names whatever would stream the table. Plug-ins other than pgoutput decode every table.
@@ -36,11 +37,19 @@ END $$
 TIMELINE = "left(pg_walfile_name(pg_current_wal_lsn()), 8)"
 _MAY_CREATE = "SELECT has_database_privilege(current_database(), 'CREATE') AS may"
 _PUBLISHED = "HF001"  # the SQLSTATE of that error
+_FOREIGN = "HF002"  # the SQLSTATE for a table of that name which is somebody else's
 # No unique key: a doubled write must be visible. Address and timeline are those of the member that stores the row.
 # Through a pooler in its own pod every member has the same address, and is known by the moment of its start.
 _MAKE = """
-DROP TABLE IF EXISTS holdfast.ledger;
-CREATE SCHEMA IF NOT EXISTS holdfast;
+DO $$ BEGIN
+    IF {table_is_foreign} THEN
+        RAISE EXCEPTION 'holdfast.ledger is not a table of holdfast' USING ERRCODE = '{code}';
+    END IF;
+    IF to_regnamespace('holdfast') IS NULL THEN
+        CREATE SCHEMA holdfast;
+        COMMENT ON SCHEMA holdfast IS '{mark}';
+    END IF;
+END $$;
 CREATE TABLE holdfast.ledger (
     ledger_id text NOT NULL,
     client text NOT NULL,
@@ -55,11 +64,12 @@ CREATE TABLE holdfast.ledger (
 );
 COMMENT ON TABLE holdfast.ledger IS '{ledger}'
 """
-# Only the table that was made for this ledger: a later run may have made its own meanwhile.
 _REMOVE = """
-DO $$ BEGIN
-    IF obj_description(to_regclass('holdfast.ledger'), 'pg_class') = '{ledger}' THEN
+DO $$ DECLARE owns_schema boolean := {owns_schema}; BEGIN
+    IF {owns_table} THEN
         DROP TABLE holdfast.ledger;
+    END IF;
+    IF owns_schema AND to_regclass('holdfast.ledger') IS NULL THEN
         BEGIN
             DROP SCHEMA holdfast;
         EXCEPTION WHEN dependent_objects_still_exist OR insufficient_privilege THEN
@@ -73,13 +83,12 @@ _OF_LEDGER = "WITH gone AS (DELETE FROM {table} WHERE ledger_id = %s RETURNING 1
 _ORPHANED = """
 WITH gone AS (
     DELETE FROM {table}
-    WHERE at < now() - interval '1 day' OR regexp_replace(ledger_id, '-[0-9a-f]{{6}}$', '') = ANY(%s)
+    WHERE {owns_row} AND (at < now() - interval '1 day' OR regexp_replace(ledger_id, '-[0-9a-f]{{6}}$', '') = ANY(%s))
     RETURNING 1
 ) SELECT count(*) FROM gone
 """
-_OF_ANY_RUN = "WITH gone AS (DELETE FROM {table} WHERE ledger_id ~ %s RETURNING 1) SELECT count(*) FROM gone"
-_LEDGER = r"^[\w.-]+-[0-9a-f]{6}$"
-_MADE_FOR = "SELECT coalesce(obj_description(to_regclass('holdfast.ledger'), 'pg_class'), '')"
+_OF_ANY_RUN = "WITH gone AS (DELETE FROM {table} WHERE {owns_row} RETURNING 1) SELECT count(*) FROM gone"
+_MADE_FOR = f"SELECT CASE WHEN {OWNS_TABLE} THEN {TABLE_COMMENT} ELSE '' END"
 _FORGOTTEN_S = 10.0  # seconds; some thousand rows without an index go in far less than one
 _FORBIDDEN = "42501"  # SQLSTATE insufficient_privilege
 
@@ -89,6 +98,22 @@ def table_in(schema: str) -> str:
     return f"{schema or _OWN}.ledger"
 
 
+def _removal(ledger: str | None = None) -> str:
+    """Return the statement that drops holdfast's table, and its schema if holdfast created that and it is empty.
+
+    With a ledger it drops only the table of that ledger, because a later run may have created its own meanwhile.
+    """
+    owns_table = OWNS_TABLE if ledger is None else f"{OWNS_TABLE} AND {TABLE_COMMENT} = '{ledger}'"
+    return _REMOVE.format(owns_table=owns_table, owns_schema=OWNS_SCHEMA)
+
+
+def _foreign_table() -> NotOwned:
+    return NotOwned(
+        "The table holdfast.ledger",
+        "Give holdfast a database of its own, and name it as `database` in the profile's `account`.",
+    )
+
+
 class OwnTable:
     """The table at the primary, asked under the account that owns it."""
 
@@ -96,27 +121,38 @@ class OwnTable:
         self._sql, self._leader, self._schema = sql, leader, schema
 
     def demand_right(self, store: str, account: Account) -> None:
-        """Raises AccessDenied when the account may not make it; writes nothing."""
+        """Raises AccessDenied when the account may not make it, and NotOwned when its name is taken; writes nothing."""
         if not (self._schema or self._sql.value(self._leader, _MAY_CREATE)):
             remedy = authentication.filled("GRANT CREATE ON DATABASE {database} TO {user};", account)
             raise access_denied(store, f"{account.user} may not make a table of its own", remedy)
+        if not self._schema and self._sql.value(self._leader, f"SELECT {TABLE_IS_FOREIGN}"):
+            raise _foreign_table()
 
     def made_for(self) -> str:
         """The ledger for which a run has made it; empty when there is none. Raises QuestionFailed."""
-        ledger = "" if self._schema else str(self._sql.value(self._leader, _MADE_FOR, within=_FORGOTTEN_S))
-        return ledger if re.fullmatch(_LEDGER, ledger) else ""
+        return "" if self._schema else str(self._sql.value(self._leader, _MADE_FOR, within=_FORGOTTEN_S))
 
     def make(self, ledger: str, timeline: str = TIMELINE) -> None:
         """Makes it anew, unless it is there already. `timeline`: the SQL by which the server tells its own.
 
-        Raises Refusal when the account may not, or when logical replication would take it in; else QuestionFailed.
+        Raises Refusal when the account may not, when a team's table has its name, or when logical replication would
+        take it in; else QuestionFailed.
         """
         # One transaction: the check sees what an event trigger has done with the new table, and undoes it all.
-        made = _MAKE.format(ledger=ledger, started=STARTED, timeline=timeline)
-        statements = self._unpublished if self._schema else f"{made};{self._unpublished}"
+        made = _MAKE.format(
+            ledger=ledger,
+            started=STARTED,
+            timeline=timeline,
+            table_is_foreign=TABLE_IS_FOREIGN,
+            code=_FOREIGN,
+            mark=COMMENT,
+        )
+        statements = self._unpublished if self._schema else f"{_removal()};{made};{self._unpublished}"
         try:
             self._sql.ask(self._leader, statements, within=_FORGOTTEN_S)
         except QuestionFailed as error:
+            if error.sqlstate == _FOREIGN:
+                raise _foreign_table() from error
             if error.sqlstate == _PUBLISHED:
                 raise Refusal(
                     f"The suite's table {table_in(self._schema)} would be replicated by {error.error.splitlines()[0]}, "
@@ -138,20 +174,20 @@ class OwnTable:
         if self._schema:
             self._ask(_OF_LEDGER, ledger)
             return
-        self._sql.ask(self._leader, _REMOVE.format(ledger=ledger), within=_FORGOTTEN_S)
+        self._sql.ask(self._leader, _removal(ledger), within=_FORGOTTEN_S)
 
     def left(self, ledger: str) -> Sequence[str]:
         """The statements that remove what was made for a ledger; the observer runs them if holdfast has died."""
-        return [] if self._schema else [_REMOVE.format(ledger=ledger)]
+        return [] if self._schema else [_removal(ledger)]
 
     def forget_left_overs(self, dead: Collection[str]) -> int:
-        """Removes rows older than a day, and those of dead runs; their number. Raises QuestionFailed."""
+        """Removes holdfast's rows older than a day, and those of dead runs; their number. Raises QuestionFailed."""
         return self._ask(_ORPHANED, sorted(dead))
 
     def remove_all(self) -> str:
         """Removes the table that any run has made, or the rows in the owner's; says which. Raises QuestionFailed."""
         if self._schema:
-            count = self._ask(_OF_ANY_RUN, _LEDGER)
+            count = self._ask(_OF_ANY_RUN)
             return f"{count} rows of {table_in(self._schema)}" if count else ""
         if not (ledger := self.made_for()):
             return ""
@@ -162,9 +198,9 @@ class OwnTable:
     def _unpublished(self) -> str:
         return _UNPUBLISHED.format(schema=self._schema or _OWN, code=_PUBLISHED)
 
-    def _ask(self, statement: str, parameter: object) -> int:
+    def _ask(self, statement: str, *parameters: object) -> int:
         """Deletes rows, unless a subscriber would be sent that."""
         if self._sql.code(self._leader, self._unpublished, within=_FORGOTTEN_S) == _PUBLISHED:
             return 0
-        whole = statement.format(table=table_in(self._schema))
-        return int(self._sql.value(self._leader, whole, [parameter], within=_FORGOTTEN_S))
+        whole = statement.format(table=table_in(self._schema), owns_row=OWNS_ROW)
+        return int(self._sql.value(self._leader, whole, list(parameters), within=_FORGOTTEN_S))

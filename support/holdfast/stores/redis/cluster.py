@@ -170,8 +170,9 @@ class Redis(Answering, Store):
     def demand_rights(self, master: Pod) -> None:
         """AccessDenied: if its ACL user may not do what the writers do. Nothing is written: there is no such key."""
         waits = [["WAIT", "0", "1"]] if self.entry.failover else []
+        key = self.key(own_keys.unused_name())
         try:
-            self.ask(master.ip, ["SET", self.key("tried"), "", "XX"], ["MGET", self.key("tried")], *waits)
+            self.ask(master.ip, ["SET", key, "", "XX"], ["MGET", key], *waits)
         except (ObserverError, RespError) as error:  # whatever else is wrong, the writers measure it
             if isinstance(error, RespError) and error.code == "NOPERM":
                 authentication.demand(self.name, master.name, "", error, proven=False, user=self.entry.user)

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import re
+import secrets
 from collections.abc import Callable, Sequence
 from typing import Any
 
 from holdfast.base.english import the
+from holdfast.base.ownership import owns_value, run_of
 from holdfast.base.waiting import Unknown
 from holdfast.kube import ApiError
 from holdfast.observer.agent.ledger_ids import KEY_LIFE_S
@@ -24,12 +26,18 @@ Ask = Callable[..., list[Any]]  # commands, and `within`, to one server on one c
 
 _KEYS = "keys of holdfast's writers"
 _OWN_KEY = re.compile(rf"-[0-9a-f]{{6}}:(copied|beside|kept|{DIRECT}|{FURTHER}):\d{{6}}$")  # ledger, probe and number
+_IN_USE_S = LONGEST_S + 300  # for so long after a write, its scenario may still read the key back
 _SCANNED = 10_000  # keys in one step, which takes the server some milliseconds
 _AT_ONCE = 500  # keys in one command
 
 
 def key_of(prefix: str, ledger: str, attempt: Attempt) -> str:
     return f"{prefix}{ledger}:{attempt.probe}:{attempt.seq:06d}"
+
+
+def unused_name() -> str:
+    """Return a name for trying a command out. It is random, so that the command cannot hit a team's key."""
+    return f"tried-{secrets.token_hex(16)}"
 
 
 def note(system: Installation, store: str, prefix: str) -> Share:
@@ -79,8 +87,43 @@ def clean_up(remove: Callable[[], None], store: str, prefix: str, noted: Share) 
 
 
 def sweep(system: Installation, ask: Ask, prefix: str) -> str:
-    """Removes those of any run, but only keys of a ledger's shape: the prefix may be a team's, too."""
-    keys = list(filter(_OWN_KEY.search, matching(ask, f"{prefix}*-*:*:*")))
-    delete(ask, keys)
+    """Remove the keys of runs that have ended, and return what was removed.
+
+    Two clusters may share a Redis. A run in the other one would report the removal of its keys as lost writes,
+    so the keys of a run that this cluster has no record of stay until they are too old to be read back.
+    """
+    recorded_runs = system.left_data.recorded_runs()
+    removed = 0
+    for ledger, keys in _marked_keys(ask, prefix).items():
+        if run_of(ledger) in recorded_runs or _are_abandoned(ask, keys):
+            delete(ask, keys)
+            removed += len(keys)
+        else:
+            why = "a run in another cluster may be using them. They expire within an hour"
+            system.left_data.spare(f"{len(keys)} keys {prefix}{ledger}:*", why)
     system.left_data.swept(_KEYS, 0.0, prefix=prefix)
-    return f"{len(keys)} keys {prefix}*" if keys else ""
+    return f"{removed} keys {prefix}*" if removed else ""
+
+
+def _marked_keys(ask: Ask, prefix: str) -> dict[str, list[str]]:
+    """Return, by ledger, the keys whose values prove that holdfast wrote them."""
+    candidates = list(filter(_OWN_KEY.search, matching(ask, f"{prefix}*-*:*:*")))
+    by_ledger: dict[str, list[str]] = {}
+    for start in range(0, len(candidates), _AT_ONCE):
+        batch = candidates[start : start + _AT_ONCE]
+        for key, value in zip(batch, ask(["MGET", *batch])[0], strict=True):
+            ledger = key.removeprefix(prefix).rsplit(":", 2)[0]
+            if owns_value(value, ledger) or value == f"kept {key}":
+                by_ledger.setdefault(ledger, []).append(key)
+    return by_ledger
+
+
+def _are_abandoned(ask: Ask, keys: Sequence[str]) -> bool:
+    """Return whether the scenario that wrote these keys must be over. The TTL of a writer's key shows its age."""
+    if ":kept:" in keys[0]:  # it starts with another TTL
+        return False
+    try:
+        seconds_left = int(ask(["TTL", max(keys)])[0])
+    except RespError:  # the account needs no permission for TTL
+        return False
+    return 0 <= seconds_left < KEY_LIFE_S - _IN_USE_S

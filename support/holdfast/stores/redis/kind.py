@@ -32,6 +32,7 @@ from holdfast.stores.redis import (
     writer,
 )
 from holdfast.stores.redis.cluster import SERVER, Redis, Sentinels
+from holdfast.stores.redis.keys import unused_name
 from holdfast.stores.redis.outside import OutsideRedis
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.victims import VICTIMS
@@ -73,7 +74,7 @@ class RedisStore(Redis):
 
     def _demand_acl(self) -> None:
         """Asks each command alone, since a refusal hides the next. Nothing is written: there is no such key."""
-        key, denials = self.key("tried"), []
+        key, denials = self.key(unused_name()), []
         commands = [["INFO", "server"], ["GET", key], ["MGET", key], ["SET", key, "", "XX"]]
         commands += [["WAIT", "0", "1"]] if self.entry.failover else []
         for pod, command in product(self.ready_pods()[:1], commands):
@@ -102,7 +103,7 @@ class RedisStore(Redis):
         places += [(one.master, int(one.port)) for one in view.watchers[:1] if self.entry.asks_for_master]
         for host, port in places:
             try:
-                self.ask(host, ["GET", self.key("tried")], port=port)
+                self.ask(host, ["GET", self.key(unused_name())], port=port)
             except RespError as error:
                 authentication.demand(self.name, host, "", error, proven=False, user=self.entry.user)
                 found.append(f"the master at {host} refuses: {error}")

@@ -13,6 +13,7 @@ from holdfast.observer.observer import RespError
 from holdfast.scenario.workloads import Pod
 from holdfast.stores.redis import authentication, rules
 from holdfast.stores.redis.cluster import Redis, facts_of
+from holdfast.stores.redis.keys import unused_name
 
 _MEGABYTE = 1_000_000  # bytes that must be free: with less, the next few writes evict keys
 RESERVE = _MEGABYTE  # which the writers leave free
@@ -91,7 +92,7 @@ def of_facts(server: str, facts: Mapping[str, str]) -> Memory:
 
 def _refusal(redis: Redis, master: Pod) -> str:
     try:
-        redis.ask_server(master, ["SET", redis.key("room"), "x", "PX", "1"])  # gone after a millisecond
+        redis.ask_server(master, ["SET", redis.key(unused_name()), "x", "PX", "1"])  # gone after a millisecond
     except RespError as error:
         if error.code == "NOPERM":
             authentication.demand(redis.name, master.name, "", error, proven=False, user=redis.entry.user)

@@ -85,7 +85,7 @@ class OutsideRedis(OutsideStore, Answering):
 
     def _refusals(self) -> list[str]:
         """Of the writers' commands. Nothing is written: there is no such key. Raises AccessDenied."""
-        key, found, denials = f"{self.entry.key_prefix}tried", [], []
+        key, found, denials = self.entry.key_prefix + keys.unused_name(), [], []
         for command in (["MGET", key], ["SET", key, "", "XX"]):
             try:
                 self.tell(command)

@@ -1,0 +1,31 @@
+"""The test data that this run has left. Each scenario attaches its own, and the report adds them up."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import asdict
+from pathlib import Path
+
+from holdfast.observer import leftovers
+from holdfast.report.attach import attach_json, read_attached
+
+_NAME = "Test data that was left"
+
+
+def attach_left_record(namespace: str, record: leftovers.Record) -> None:
+    """Add what a scenario has not removed to its result."""
+    attach_json(_NAME, {"namespace": namespace, "record": asdict(record)})
+
+
+def read_left_notices(results: Path) -> list[str]:
+    """Return a notice for each kind of test data that a run has left, also in attempts that were repeated."""
+    by_namespace: dict[str, set[leftovers.Record]] = {}
+    for file in results.glob("*-result.json"):
+        result = json.loads(file.read_text(encoding="utf-8"))
+        for attached in read_attached(result, results, _NAME):
+            by_namespace.setdefault(attached["namespace"], set()).add(leftovers.Record(**attached["record"]))
+    notices = []
+    for namespace, records in sorted(by_namespace.items()):
+        oldest_first = sorted(records, key=lambda record: (record.at, record.what, record.prefix))
+        notices += leftovers.describe(namespace, oldest_first)
+    return notices
