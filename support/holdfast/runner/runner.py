@@ -122,6 +122,10 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             from holdfast.runner.console.promises import print_table
 
             print_table(read_run(results_dir(), verdict_of(results_dir())), sys.stdout, self.config)
+        if self._reports and self.uses_holdfast:
+            from holdfast.runner.console.left_data import print_left_data
+
+            print_left_data(results_dir(), sys.stdout)
         return failed
 
     def _consoles(self) -> list[ConsoleFormatter]:

@@ -8,7 +8,7 @@ from functools import partial
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks.web.journeys.customer import Customer, request_of, wrong_answer
 from holdfast.checks.web.journeys.keys import Keys, asks_by_id
-from holdfast.checks.web.journeys.records import Records, leftover_of, stored
+from holdfast.checks.web.journeys.records import Records, count_outcomes, leftover_of
 from holdfast.checks.web.journeys.removal import Removal, Written
 from holdfast.checks.web.journeys.script import Script
 from holdfast.observer.leftovers import Share
@@ -21,7 +21,7 @@ def perform(customer: Customer, made: Script, sentence: str) -> None:
     shares = [customer.system.left_data.expect(leftover_of(customer, write)) for write in made.writes]
     begun, done = SYSTEM_CLOCK.now(), customer.perform(made.steps)
     for place, share in enumerate(shares):
-        share.stays(stored(filter(None, [done.writes.get(str(place))])))
+        share.stays(*count_outcomes(filter(None, [done.writes.get(str(place))])))
     customer.go_on(done, made)
     changes, since = customer.shared.changes, dict[int, int]()
     for step in made.steps[: done.step] if done.step >= 0 else made.steps:

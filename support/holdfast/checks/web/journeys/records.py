@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
-from itertools import islice, takewhile
+from itertools import chain, islice, takewhile
 from typing import Any, Self
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -44,7 +44,7 @@ def leftover_of(customer: Customer, write: WritingAction) -> Leftover:
     elif is_short:
         remedy = "Remove each with DELETE at the path of `write.remove` in the profile."
     else:
-        remedy = f'Remove them as the action "{write.undo[-1]["sentence"]}" does.'
+        remedy = f'Remove them as the action "{write.undone_by}" does.'
     return Leftover(target_of(customer.system), f'records of "{write.sentence}"', customer.shared.prefix, remedy)
 
 
@@ -184,11 +184,13 @@ class Records:
             before, left = len(left), [group for group, _ in failed]
             if at_once == 1 and len(left) in (0, before):
                 break
+        staying = list(chain.from_iterable(left))
         if share:
-            share.stays(spared + unnamed + sum(map(len, left)))
+            confirmed, unknown = count_outcomes(staying)
+            share.stays(confirmed, unknown + spared + unnamed)
         if failed:
-            told = f"their names begin with {self.customer.shared.prefix}\n{_why(failed[0][1], self.write.undo)}"
-            raise Unknown(f"{sum(map(len, left))} written records could not be deleted; {told}")
+            headline = not_deleted(staying, self.customer.shared.prefix)
+            raise Unknown(f"{headline}\n{_why(failed[0][1], self.write.undo)}")
         return unnamed
 
     def _named(self, writes: Sequence[Mapping[str, Any]], needs: Sequence[str]) -> tuple[list[Mapping[str, Any]], int]:
@@ -270,6 +272,24 @@ class Records:
 def stored(writes: Iterable[Mapping[str, Any]]) -> int:
     """How many of these may be stored."""
     return sum(one["outcome"] != "fail" for one in writes)
+
+
+def count_outcomes(writes: Iterable[Mapping[str, Any]]) -> tuple[int, int]:
+    """Return how many of these writes were confirmed, and how many have an unknown outcome.
+
+    A write that was never sent, or got a 4xx status, is neither. After a timeout or a 5xx status it may be stored.
+    """
+    outcomes = [write["outcome"] for write in writes]
+    return outcomes.count("ok"), outcomes.count("info")
+
+
+def not_deleted(writes: Iterable[Mapping[str, Any]], prefix: str) -> str:
+    """Return the first line of the error for writes whose records could not be deleted."""
+    confirmed, unknown = count_outcomes(writes)
+    if not confirmed:
+        return f"up to {unknown} records of unconfirmed writes could not be deleted; their names begin with {prefix}"
+    doubt = f". Whether {unknown} more writes are stored is unknown" if unknown else ""
+    return f"{confirmed} written records could not be deleted; their names begin with {prefix}{doubt}"
 
 
 def _sharing(undo: Sequence[Step]) -> list[Step]:

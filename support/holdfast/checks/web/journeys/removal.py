@@ -14,7 +14,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, event
 from holdfast.checks.web.journeys.customer import Session
 from holdfast.checks.web.journeys.exposure import exposed_until
 from holdfast.checks.web.journeys.keys import Keys, asks_by_id
-from holdfast.checks.web.journeys.records import Records, is_short_form, stored
+from holdfast.checks.web.journeys.records import Records, is_short_form, not_deleted
 from holdfast.observer.leftovers import Share
 
 
@@ -109,9 +109,8 @@ class Removal:
         except Unknown as error:
             if not records.trial and all(one.at > until for one in unseen):  # it has never been seen to work
                 return set()
-            count, prefix = stored(one.write for one in self.writes), records.customer.shared.prefix
-            told = f"{count} written records could not be deleted; their names begin with {prefix}"
-            raise Unknown(f"{told}\nTheir keys may name other records by now, and {error}") from error
+            headline = not_deleted((written.write for written in self.writes), records.customer.shared.prefix)
+            raise Unknown(f"{headline}\nTheir keys may name other records by now, and {error}") from error
         return set(left)
 
     def _unshown(self, some: Sequence[Written]) -> list[Written]:

@@ -13,7 +13,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks.web.journeys import fresh, proof, script
 from holdfast.checks.web.journeys.customer import Customer, Session, target_of, wrong_answer
 from holdfast.checks.web.journeys.once import perform
-from holdfast.checks.web.journeys.records import SHOWN_S, Records, leftover_of, stored
+from holdfast.checks.web.journeys.records import SHOWN_S, Records, count_outcomes, leftover_of, stored
 from holdfast.checks.web.journeys.removal import Removal, Written
 from holdfast.checks.web.journeys.script import Script
 from holdfast.observer.agent.journeys import SEQ, Done
@@ -193,7 +193,7 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
         return [*own, *(write for one in begun for write in one.sent(number))]
 
     def count(number: int) -> None:
-        shares[number].stays(stored(one.write for one in sent(number)))
+        shares[number].stays(*count_outcomes(written.write for written in sent(number) if not written.lost))
 
     def remove(number: int) -> None:
         for caveat in Removal(records[number], sent(number), shares[number]).run():
@@ -214,7 +214,8 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
         """An action that removes by {prefix} alone has removed them, too."""
         needs = script.used(undo := made.writes[number].undo)
         if begun and ("id" in needs or "prefix" not in needs) and (forgotten := begun[0].forgotten(number)):
-            shares[number].stays(shares[number].count()[1] + forgotten)
+            least, most = shares[number].count()
+            shares[number].stays(least, most - least + forgotten)
             if undo:
                 told = f"their names begin with {customer.shared.prefix}\n{_FORGOTTEN.capitalize()}."
                 raise Unknown(f"{forgotten} written records could not be deleted; {told}")

@@ -46,6 +46,7 @@ class WritingAction:
     read: Sequence[Step]
     undo: Sequence[Step]
     sign_in: Sequence[Step] = ()  # of its customer, if a later step of the script signs out
+    undone_by: str = ""  # the action that `undo` performs, as the profile names it
 
 
 @dataclass(slots=True)
@@ -77,11 +78,8 @@ class Script:
             writes.append(len(self.writes))
             kept = {name for one in sentences.within(self.actions, said.name) for name in one.keep}
             same = [(name, value) for name, value in values if name not in kept]  # else: of the record it was given
-            self.writes.append(
-                WritingAction(
-                    said.sentence, *(self._apart(one, same) for one in (action.confirmed_by, action.undone_by))
-                )
-            )
+            read, undo = self._apart(action.confirmed_by, same), self._apart(action.undone_by, same)
+            self.writes.append(WritingAction(said.sentence, read, undo, undone_by=action.undone_by))
         for sentence in action.steps:
             self._add(said_in(self.actions, sentence), values, writes)
         if not action.steps:

@@ -81,8 +81,35 @@ def test_what_a_run_that_ends_has_not_removed_is_named_with_its_number(lab, why)
     scenario.world.clean_ups.run(keep=why == "kept on purpose")
     (notice,) = notices(lab)
     assert "not removed by the run r7" in notice
-    assert f"about {len(left(lab)) - 1} records" in notice
+    assert f"{'up to' if why == 'answers lost' else 'about'} {len(left(lab)) - 1} records" in notice
     assert ("undone_by" in notice) is (why == "no undo")
+
+
+@pytest.mark.parametrize("status", [409, 503])
+def test_a_run_reports_what_it_leaves_and_counts_only_confirmed_writes_as_records(lab, monkeypatch, status):
+    reported = []
+    monkeypatch.setattr(left_data, "attach_left_record", lambda _, record: reported.append(record))
+    scenario = signed_in(lab, API)
+    scenario.repeats("Ann", "orders 1 ring")
+    scenario.served()
+    lab.shop.hook = lambda _: Told(status)
+    scenario.tried()
+    scenario.world.traffic.stop()
+    lab.shop.hook = lambda _: Told(503)
+    (error,) = scenario.ends()
+    (notice,) = leftovers.describe("x", reported)
+    stored = len(left(lab)) - 1
+    assert error.startswith(f"{stored} written records could not be deleted")
+    assert f"about {stored} records" in notice
+    assert ("more writes are stored is unknown" in notice) is (status == 503)
+    assert notices(lab) == [notice]
+
+
+def test_the_notice_names_undone_by_and_not_the_last_of_its_steps(lab):
+    actions = changed(API, ORDERS, undone_by="withdraws the order")
+    actions["withdraws the order"] = {"steps": ["sees the order", "cancels the order"]}
+    signed_in(lab, actions).does("Ann", "orders 1 ring")
+    assert 'as the action "withdraws the order" does' in notices(lab)[0]
 
 
 def test_a_write_that_was_refused_leaves_no_record(lab):
