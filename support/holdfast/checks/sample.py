@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
+from collections.abc import Callable
 from dataclasses import replace
 from math import ceil, inf
 
@@ -17,12 +18,14 @@ from holdfast.verdicts.attempts import unwatched
 _AUTOSCALED = 2  # multiple of the steady rate: more for a longer time would make an autoscaler add replicas
 
 
-def await_requests(world: World, taken: Taken, *, dense_count: bool) -> None:
+def await_requests(world: World, taken: Taken, *, dense_count: bool, unless: Callable[[], bool] | None = None) -> None:
     """Fills up the sample; after a fault as fast as the system takes it. Raises Unknown when it stays too small."""
     traffic, needed, journal = world.traffic, taken.needed, world.traffic.run.journal
 
     def count(_: Deadline) -> int:
         """Where there are groups, each must have made its share. An outage does not last longer for a slow phase."""
+        if unless and unless():  # the verdict needs no more requests
+            return needed
         made = (one for one in traffic.run.attempts() if dense_count or one.extra != "dense")
         # One that is open may still be answered with 429, and would then be none.
         ended = (one for one in made if one.start >= taken.since and one.outcome != "open")
