@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 Row = Mapping[str, Any]
+HOST_TIMEOUT_S = 2.0  # to connect to one host of a host list: the shortest connect_timeout that every libpq honours
 
 
 class QuestionFailed(Exception):
@@ -29,6 +30,12 @@ class Account:
 
     def __repr__(self) -> str:
         return f"Account({self.user}@{self.database})"  # never the password
+
+
+def host_list_timeout(host: str) -> float:
+    """Return the seconds that it takes at most to try every host of a comma-separated list; 0 for a single host."""
+    hosts = host.split(",")
+    return HOST_TIMEOUT_S * len(hosts) if len(hosts) > 1 else 0.0
 
 
 def place_of(host: str, port: int) -> tuple[str, int]:
@@ -73,7 +80,11 @@ class SqlClient:
         self._observer, self._account, self._port = observer, account, port
 
     def ask(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> list[Row]:
-        """The rows of the answer, each by column name. Raises QuestionFailed, within `within` seconds."""
+        """The rows of the answer, each by column name. Raises QuestionFailed, within `within` seconds.
+
+        A host list may take longer, so that a host that hangs leaves time for the others.
+        """
+        within = max(within, 2 * host_list_timeout(host))  # the observer allows half of it for connecting
         answer = self._observer.ask_sql(
             *place_of(host, self._port),
             self._account.user,

@@ -16,7 +16,11 @@ def wrong_ways(cluster: Cluster, namespace: str, entry: object, *, asleep: bool)
         return []
     services = {one["metadata"]["name"]: one["spec"] for one in cluster.list("services", namespace)}
     found = []
-    for way in (one for one in entry.ways if one.port):
+    endpoints: list[Way] = []
+    for way in entry.ways:
+        if way.port:
+            endpoints += way.hosts
+    for way in endpoints:
         host, _, service = way.name.rpartition(".")
         if service not in services:
             wrong = f"there is no Service {service}; {_other_name(service, services)}"

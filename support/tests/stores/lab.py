@@ -157,6 +157,8 @@ class NearObserver(Observer):
         return spec | {"services": [self._resolved(one) for one in spec.get("services", ())]}
 
     def _resolved(self, place: str) -> str:
+        if "," in place:
+            return ",".join(map(self._resolved, place.split(",")))
         service, ours, port = place.partition(f".{SPACE}")
         found = self._services.get(service, ADDRESSES[0])
         return place if not ours else with_port(found, int(port[1:])) if port else found

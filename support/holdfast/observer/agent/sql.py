@@ -8,7 +8,7 @@ import os
 import re
 import socket
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import psycopg
@@ -20,13 +20,20 @@ _CUT_GRACE_S = 1.0  # until a cut connection's task has noticed; it is woken by 
 # stay on a pooled connection, for the application to inherit.
 _POOLERS: set[tuple[str, int]] = set()
 _NO_OPTIONS = re.compile("unsupported startup parameter|RDS Proxy currently doesn.+t support .*option")
+# What libpq puts around each host's error. It would push the later hosts out of the journal's short message.
+_BOILERPLATE = re.compile(r"connection failed: |connection to server at .*? failed: | Is the server running .*?\?")
+# Errors after which libpq tries no further host of a list. It gives no SQLSTATE for a connection that fails.
+_ENDS_HOST_LIST = re.compile(
+    "authentication failed|no password supplied|pg_hba.conf|does not exist|permission denied for|not permitted to log"
+    "|too many (clients|connections)|connection slots|server closed the connection|certificate|does not support SSL"
+)
 
 
 @dataclass(frozen=True, slots=True)
 class Account:
     """Connection parameters."""
 
-    host: str
+    host: str  # or several with commas between them, of which the first that accepts writes is used
     port: int
     user: str
     password: str
@@ -38,6 +45,10 @@ class Account:
         """From a question or a plan. Raises KeyError."""
         user, password, database = (str(told[name]) for name in ("user", "password", "database"))
         return cls(str(told["host"]), int(told["port"]), user, password, database, told.get("tls"))
+
+    @property
+    def has_host_list(self) -> bool:
+        return "," in self.host
 
 
 class Late(Exception):
@@ -53,16 +64,45 @@ class Connection:
     @classmethod
     async def open(cls, account: Account, within: float, statement_s: float) -> Connection:
         """A new connection. Raises psycopg.Error, OSError or TimeoutError; nothing was sent to be applied then."""
+        if account.has_host_list:
+            return await cls._open_first_writable(account, within, statement_s)
+        return await cls._open_host(account, within, statement_s)
+
+    @classmethod
+    async def _open_first_writable(cls, account: Account, within: float, statement_s: float) -> Connection:
+        """Try the hosts in order, each for an equal share of the time, as libpq does for a read-write session.
+
+        psycopg's own loop differs: it resolves every name first, and goes on after a server has rejected the login.
+        """
+        hosts = account.host.split(",")
+        host_timeout = within / len(hosts)
+        failures = []
+        for host in hosts:
+            try:
+                return await cls._open_host(replace(account, host=host), host_timeout, statement_s, "read-write")
+            except (psycopg.OperationalError, OSError) as error:
+                message = _BOILERPLATE.sub("", " ".join(str(error).split()))
+                reason = message or f"no answer within {host_timeout:g} s"
+                failures.append(f"{host}: {reason}")
+                if _ENDS_HOST_LIST.search(reason):
+                    break
+        raise psycopg.OperationalError("; ".join(failures))
+
+    @classmethod
+    async def _open_host(
+        cls, account: Account, within: float, statement_s: float, session_attrs: str | None = None
+    ) -> Connection:
         place = (account.host, account.port)
+        options = f"-c statement_timeout={int(statement_s * 1000)}"  # in ms
         async with asyncio.timeout(within):  # libpq's own connect_timeout would make 2 s of anything shorter
             if place not in _POOLERS:
                 try:
-                    return cls(await _connect(account, f"-c statement_timeout={int(statement_s * 1000)}"))  # in ms
+                    return cls(await _connect(account, options, session_attrs))
                 except psycopg.OperationalError as error:
                     if not _NO_OPTIONS.search(str(error)):
                         raise
                     _POOLERS.add(place)
-            return cls(await _connect(account, None))
+            return cls(await _connect(account, None, session_attrs))
 
     async def ask(
         self, statement: str, params: Sequence[Any], within: float
@@ -99,7 +139,9 @@ class Connection:
         self._raw.pgconn.finish()
 
 
-async def _connect(account: Account, options: str | None) -> psycopg.AsyncConnection[tuple[Any, ...]]:
+async def _connect(
+    account: Account, options: str | None, session_attrs: str | None
+) -> psycopg.AsyncConnection[tuple[Any, ...]]:
     shown, trusted = file_of(account.tls or {}) or None, authority_file(account.tls or {}) or None
     return await psycopg.AsyncConnection.connect(
         host=account.host,
@@ -117,4 +159,5 @@ async def _connect(account: Account, options: str | None) -> psycopg.AsyncConnec
         client_encoding="utf8",  # from a database in SQL_ASCII, text would come as bytes
         application_name="holdfast-observer",
         options=options,
+        target_session_attrs=session_attrs,
     )

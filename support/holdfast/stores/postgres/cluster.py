@@ -10,23 +10,24 @@ from typing import Any, cast
 
 from hamcrest import not_
 
-from holdfast.base.waiting import Broken, Deadline, Unknown, eventually, steadily
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually, steadily
 from holdfast.clients.sql import QuestionFailed, Row
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
-from holdfast.findings.finding import Stops, as_findings
+from holdfast.findings.finding import Finding, Stops
 from holdfast.kube.workloads import mount_under
 from holdfast.profiles import model
+from holdfast.profiles.ways import Way
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.stores.access import Access, access_denied
-from holdfast.stores.postgres import authentication, durability, rules
+from holdfast.stores.postgres import authentication, auto_failover, durability, host_lists, rules
 from holdfast.stores.postgres.accounts import AnyPostgres
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.manager import MANAGERS, Manager
 from holdfast.stores.postgres.members import OWN_VIEW, REPLICATION, WHO, by_pod
 from holdfast.stores.postgres.section import PostgresSection
-from holdfast.stores.postgres.settings import PAUSED, is_synchronous
+from holdfast.stores.postgres.settings import MODE, PAUSED, is_synchronous
 from holdfast.stores.postgres.view import (
     ClusterView,
     Member,
@@ -42,6 +43,7 @@ from holdfast.stores.way_in import WayIn
 SERVER = Processes("server", 'server() { tree "$(root postgres)"; }')  # postmaster first: it starts no further child
 _HISTORY = 3  # changes of the primary that a diagnosis lists
 _RENEWAL_S = 0.05  # seconds between two looks at the lease
+_POLL_S = 0.5  # between two attempts to find the primary
 _SECONDS = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name = %s"
 _ASK_S = 3.0  # a member that is well answers in milliseconds; a frozen one must not hold up the view of the others
 
@@ -59,7 +61,7 @@ class Postgres(AnyPostgres, Store):
         super().__init__(system, name)
         beside = [self.entry.manager_port] if self.entry.manager_port else []
         self._access = Access(self, self.entry.port, "port", "", beside)
-        self._way = WayIn(self, self.entry.way_in)
+        self._way = WayIn(self, self.entry.primary_endpoint.name)
 
     @classmethod
     def processes_of(cls, entry: model.WorkloadSection) -> Sequence[Processes]:
@@ -85,9 +87,12 @@ class Postgres(AnyPostgres, Store):
     @property
     def leader_address(self) -> str:
         """The name under which clients reach the primary, with its port where that is another one than the members'."""
-        service, ports = next(iter(self.entry.services.items()))
-        port = "" if self.entry.port in ports else f":{min(ports)}"
-        return f"{service}.{self.system.namespace}{port}"
+        return self.address_of(self.entry.primary_endpoint)
+
+    def address_of(self, endpoint: Way) -> str:
+        """Return the endpoint as the observer resolves it, with its port if that differs from the members'."""
+        hosts = ",".join(f"{host.name}.{self.system.namespace}" for host in endpoint.hosts)
+        return hosts if endpoint.port == self.entry.port else f"{hosts}:{endpoint.port}"
 
     def silence(self, ip: str, within: float, port: int = 0) -> str:
         sql = self._sql_as(self._reader, port)
@@ -135,15 +140,28 @@ class Postgres(AnyPostgres, Store):
             lost = self.not_persistent([primary]) if counts else []
             return self._losses(primary, [], [rules.NO_VOLUME.found(one, "PG-111") for one in lost], replicated=False)
         view = self.view(deadline)
-        if view.leader is None or view.leader.follows is None:
-            early = as_findings(view.unsafe_durability, rules.EARLY_COMMIT, "PG-104")
-            if found := [*as_findings(asynchrony_in(view), rules.ASYNCHRONOUS, "PG-104"), *early]:
-                return [*found]
-            raise Unknown(f"the primary of {self.name} did not tell its settings: {view}")
+        while not view.knows_replication and len(view.behind) < 2 and not deadline.over:  # a failover may be ending
+            SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_S))
+            view = self.view(deadline)
+        if view.leader is None or not view.knows_replication:
+            reasons = "; ".join(disputes_in(view)) or view.replication_error
+            raise Unknown(f"no primary of {self.name} could be asked whether its replicas are synchronous: {reasons}")
         replicas = [member.pod for member in view.members if member.follows]
         by_setting = view.settings and not is_synchronous(view.settings) and not gaps_in(view, self.entry.least - 1)
+        if getattr(self.entry.failover, "name", "") == auto_failover.NAME:
+            by_setting = False  # it clears the setting while a standby catches up, and then restores it
         behind = [rules.ASYNCHRONOUS.found(one, "PG-104", passing=not by_setting) for one in asynchrony_in(view)]
         return self._losses(view.leader.pod, replicas, behind)
+
+    def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
+        """Return the findings. A write Service that selects replicas is listed although it hides the primary."""
+        try:
+            return super().findings(deadline, only)
+        except Unknown:
+            wrong_services = [finding for finding in self.declared if finding.rule is rules.WRITES_REACH_REPLICAS]
+            if only is not None or not wrong_services:
+                raise
+            return self.mended(wrong_services)
 
     def _on_no_volume(self, pod: Pod) -> bool:
         """Not even on an emptyDir: then a crash loses the data, too."""
@@ -180,14 +198,14 @@ class Postgres(AnyPostgres, Store):
 
     def sync_follower(self) -> str:
         """The synchronous replicas, comma-separated."""
-        return self._synchronous(lambda: self._replication(self.leader_record()[1]))
+        return self._synchronous(lambda: self._replication(self.leader_record()[1])[0])
 
     def view(self, deadline: Deadline) -> ClusterView:
         """All sources, each asked anew, none longer than a few seconds."""
         del deadline  # a member that was given only its last milliseconds would look silent
         named, behind, unanswered = self._leading()
         address = behind[0] if len(behind) == 1 else ""
-        replication = self._replication(address)
+        replication, replication_error = self._replication(address)
         return ClusterView(
             members=self._members(),
             record_leader=named,
@@ -199,6 +217,8 @@ class Postgres(AnyPostgres, Store):
             unsafe_durability=self._unsafe_durability(address) if self.entry.failover else (),
             behind=behind,
             unanswered=unanswered,
+            replication_error=replication_error,
+            mode_name=MODE if self.entry.manager == "patroni" else "synchronous replication",
         )
 
     def settings(self) -> Mapping[str, Any]:
@@ -263,17 +283,18 @@ class Postgres(AnyPostgres, Store):
     def _leading(self) -> tuple[str, list[str], str]:
         """The member in the leader record, the addresses to which writes go, and why a proxy did not tell them."""
         behind = self._way.look()
+        host_lists.require_write_endpoint(self, self._way.service, behind)
         addresses, unanswered = behind.addresses, ""
         if behind.proxied:
             try:
                 addresses = self.answering(self._way, self.leader_address)
             except QuestionFailed as error:
-                if not self._way.proven and (
-                    refused := authentication.of_proxy(self.name, self.entry.way_in, self.account, error)
-                ):
+                endpoint = self.entry.primary_endpoint
+                explain = authentication.turned_away if endpoint.is_host_list else authentication.of_proxy
+                if not self._way.proven and (refused := explain(self.name, endpoint.name, self.account, error)):
                     raise refused from error
                 self._way.demand_access(behind, error.error)
-                addresses, unanswered = [], f"no member answers through the Service {self._way.service}: {error.error}"
+                addresses, unanswered = [], f"no member answers {endpoint.title}: {error.error}"
         if self.keeps_record:
             return self.manager.leader(behind.endpoints), addresses, unanswered
         return next((pod.name for pod in self.pods() if [pod.ip] == addresses), ""), addresses, unanswered
@@ -321,15 +342,17 @@ class Postgres(AnyPostgres, Store):
         receiver, timeline = str(own["receiver"] or ""), int(own["timeline"] or 0)
         return Member(pod, label, bool(own["follows"]), receiver, names, timeline, unsaid)
 
-    def _replication(self, address: str) -> list[Row]:
+    def _replication(self, address: str) -> tuple[list[Row], str]:
+        """Return the primary's pg_stat_replication, and the error if it could not be read."""
         try:
             rows = self.sql.ask(address, REPLICATION, within=_ASK_S) if address else []
-        except QuestionFailed:
-            return []  # the view then shows a primary without replicas
+        except QuestionFailed as error:
+            return [], error.error
         if any(row["state"] is None for row in rows):
             seen = f"pg_stat_replication hides the state of the replicas from {self._reader.user}"
             raise access_denied(self.name, seen, authentication.filled(authentication.MONITOR, self._reader))
-        return by_pod(rows, [pod for pod in self.pods() if pod.ip != address]) if rows else []
+        replicas = [pod for pod in self.pods() if pod.ip != address] if rows else []
+        return by_pod(rows, replicas), ""
 
     def _unsafe_durability(self, address: str) -> list[str]:
         try:

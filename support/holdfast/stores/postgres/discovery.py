@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
+from holdfast.base.inferred import mark_inferred
 from holdfast.discovery.addresses import Address
 from holdfast.discovery.hints import hint, named_in, pattern
 from holdfast.discovery.namespace import Namespace
@@ -16,8 +17,9 @@ from holdfast.discovery.ways import Mentions, follows_a_label, listed, services_
 from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk, merged, nearest, port_of
 from holdfast.findings import rules as general
 from holdfast.findings.finding import Finding
+from holdfast.findings.guesses import MANIFESTS, as_guess
 from holdfast.kube import Json
-from holdfast.stores.postgres import changes, rules
+from holdfast.stores.postgres import auto_failover, changes, host_lists, rules
 from holdfast.stores.postgres.manager import MANAGERS
 
 _PORT = 5432
@@ -84,7 +86,10 @@ def _unclaimed(servers: Mapping[DeclaredWorkload, Json]) -> Iterator[Found]:
     """Workloads of one owner are one database, and a replica belongs to the primary that it names."""
     witnesses = [one for one, server in servers.items() if pattern("postgres.witnesses").search(one.text(server))]
     yield from (Found("", one.name, "a witness, which votes and keeps no data", {}, covers=[one]) for one in witnesses)
-    servers = {one: server for one, server in servers.items() if one not in witnesses}
+    monitors = [workload for workload, server in servers.items() if auto_failover.is_monitor(workload, server)]
+    for monitor in monitors:
+        yield Found("", monitor.name, auto_failover.MONITOR, {}, covers=[monitor])
+    servers = {workload: server for workload, server in servers.items() if workload not in (*witnesses, *monitors)}
     copies = [one for one, server in servers.items() if one.is_replica_only(server)]
     groups: dict[object, list[DeclaredWorkload]] = {}
     for one in (one for one in servers if one not in copies):
@@ -116,20 +121,28 @@ def _by_sql(one: DeclaredWorkload, server: Json, *, fixed: bool) -> Found:
         risks = [
             *one.risks(server, ENDANGERED),
             *_unsafe_at_start(one, server, "PG-104"),
-            *([] if pattern("postgres.synchronous").search(text) else [ASYNCHRONOUS]),
+            *([] if _seems_synchronous(manager, text) else [as_guess(ASYNCHRONOUS)]),
         ]
         risks += [] if one.services_for("leading") or alone else [to_replicas(entry)]
-        unseen = [f"how soon {manager} fails it over"]
+        unseen = [f"how soon {manager} fails it over", "whether a replica is synchronous"]
         return described(one, server, f"which {manager} fails over", entry | {"failover_by": manager}, risks, unseen)
-    risks = [*one.risks(server, _ALONE), *_unsafe_at_start(one, server, "PG-111"), _NO_FAILOVER]
+    no_failover = as_guess(_NO_FAILOVER, unless=one.size == 1 or fixed)
+    risks = [*one.risks(server, _ALONE), *_unsafe_at_start(one, server, "PG-111"), no_failover]
     if one.size == 1:
         return described(one, server, "without failover", entry, risks)
     if fixed:
         how = "synchronous" if pattern("postgres.synchronous").search(text) else "asynchronous"
         replicas = f"{one.size - 1} {how} replica{'s' * (one.size > 2)}"
-        return described(one, server, f"a primary with {replicas} and no failover", entry, risks)
+        shape = mark_inferred(f"a primary with {replicas} and no failover", MANIFESTS)
+        return described(one, server, shape, entry, risks)
     unseen = ["how its members replicate; if something fails it over, name it: `failover_by: <name>`"]
     return described(one, server, "without a failover manager that holdfast recognises", entry, risks, unseen)
+
+
+def _seems_synchronous(manager: str, manifest_text: str) -> bool:
+    if manager == auto_failover.NAME:
+        return auto_failover.seems_synchronous(manifest_text)
+    return bool(pattern("postgres.synchronous").search(manifest_text))
 
 
 def _unsafe_at_start(one: DeclaredWorkload, server: Json, endangered: str) -> Iterator[Finding]:
@@ -159,7 +172,30 @@ def _with_ways(found: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Fo
     found = replace(found, covers=[*found.covers, *dict.fromkeys(one.workload for one in proxies)])
     found = _through(found, writing) if writing else found
     ways = [*(one.address(port) for one in writing), *(one.partition(",")[0] for one in direct), *own]
+    if not ways and to_replicas(found.entry) in found.risks:
+        return _with_host_list(found, mentions)
     return with_ways(found, ways, next(iter(listed(found.entry.get("service"))), ""), mentions)
+
+
+def _with_host_list(found: Found, mentions: Mentions) -> Found:
+    """Draft a host list for a database whose primary no Service follows.
+
+    A Service that balances over all members stays a finding if an application names it, or if the manager has a role
+    label that the Service could select.
+    """
+    members = found.covers[0]
+    service = str(found.entry.get("service", "")).partition(":")[0]
+    is_meant_for_writes = "failover_by" not in found.entry or mentions.of([service], found)
+    host_list = host_lists.draft(members)
+    if not host_list or (service and is_meant_for_writes and not host_lists.is_headless(members, service)):
+        return found
+    return replace(
+        found,
+        entry={**found.entry, "writes_to": host_list},
+        ways=[host_list],
+        risks=[risk for risk in found.risks if risk != to_replicas(found.entry)],
+        comments={**found.comments, "writes_to": host_lists.DRAFT_COMMENT},
+    )
 
 
 def _through(found: Found, proxies: Sequence[Proxy]) -> Found:

@@ -9,7 +9,7 @@ _DURABLE = "Set `fsync = on` and `synchronous_commit = on`"
 
 ASYNCHRONOUS = Rule(
     "postgres-async-replicas",
-    "Make a replica synchronous: by its manager's `synchronous_mode` or `spec.postgresql.synchronous`, else by "
+    "Make a replica synchronous: in the settings of its failover manager, or, if that has none for it, by "
     "`synchronous_standby_names`. Run two replicas or more: with one, writes may stop whenever it is away.",
     Stops.PRIMARY,
     explains="PG-104, PG-108, PG-113",
@@ -25,7 +25,9 @@ UNLOGGED = Rule(
     Stops.PRIMARY,
 )
 WRITES_REACH_REPLICAS = Rule(
-    "postgres-writes-reach-replicas", "Name a Service that selects only the primary as the first `service`."
+    "postgres-writes-reach-replicas",
+    "Name a Service that selects only the primary as the first `service`. "
+    "If clients list several hosts instead, put that list into `writes_to`.",
 )
 UNBOUNDED_SLOT = Rule("postgres-unbounded-slot", "Set `max_slot_wal_keep_size` well below the size of the volume.")
 SLOW_REPLICA_DROP = Rule("postgres-slow-replica-drop", "Set `wal_sender_timeout` to 5 s.")

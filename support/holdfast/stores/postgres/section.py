@@ -13,7 +13,7 @@ from holdfast.profiles.section import Plugged, Section, with_keys
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.tls import ClientTls, switched
 from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKeyOrEmpty
-from holdfast.profiles.ways import WaysSection
+from holdfast.profiles.ways import Way, WaysSection
 from holdfast.profiles.workload import Operated
 from holdfast.stores.postgres.restore.section import Restore
 
@@ -91,11 +91,16 @@ else:
 
 
 class PostgresSection(_Managed):
-    """A PostgreSQL: the first `service`, also a pooler's, leads to the primary."""
+    """A PostgreSQL: the first `service`, also a pooler's, leads to the primary, unless `writes_to` lists hosts."""
 
     speaks = "sql"
+    accepts_host_lists = True
     outside_keys = ("account", "tls", "backup", "tables", "restore")
 
+    writes_to: str | list[str] = ""
+    """every endpoint through which applications write, each of which is measured: a Service, also a pooler's, as
+    `<name>` or `<name>:<port>`; <pod>.<Service>; or a host list such as `db-0.db,db-1.db`, for clients with
+    `target_session_attrs=read-write`; empty: the first `service`"""
     port: int = Field(5432, ge=0, le=65535)
     """the port of every member"""
     followers: NameOrEmpty = ""
@@ -124,6 +129,17 @@ class PostgresSection(_Managed):
         return next(iter(self.services), "")
 
     @property
+    def host_list(self) -> str:
+        """The first host list of `writes_to`; empty if there is none."""
+        endpoints = [self.writes_to] if isinstance(self.writes_to, str) else self.writes_to
+        return next((endpoint for endpoint in endpoints if "," in endpoint), "")
+
+    @property
+    def primary_endpoint(self) -> Way:
+        """The endpoint through which holdfast finds the primary, and creates and removes its table."""
+        return self.way(self.host_list or self.way_in)
+
+    @property
     def manager(self) -> str:
         """The key of its failover manager; empty when it has none."""
         return next((key for key in MANAGERS if getattr(self, key)), "")
@@ -150,13 +166,17 @@ class PostgresSection(_Managed):
         if not self.has_pods:
             return {}
         usual = self.failover.write_service(self.name) if self.failover else self.name
-        writes = super().services or {usual: frozenset({self.port})}
+        writes = super().services
+        if not writes and not self.host_list:
+            writes = {usual: frozenset({self.port})}
         return {**writes, **({self.followers: frozenset({self.port})} if self.followers else {})}
 
     def labels_behind(self, service: str) -> Mapping[str, str]:
         """Replicas stand behind `followers`, the primary behind every other Service."""
         if self.failover is None:
             return {}
+        if self.host_list and service != self.followers and self.way(service) not in self.ways:
+            return {}  # it may only give the members their DNS names
         label, primary, replica = self.failover.roles
         return {label: replica if service == self.followers else primary} if label else {}
 

@@ -9,7 +9,7 @@ from typing import Any
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import Row
 from holdfast.scenario.workloads import Pod
-from holdfast.stores.postgres.settings import MODE, MODE_CALLED
+from holdfast.stores.postgres.settings import MODE, MODE_CALLED, is_synchronous
 
 _MEGABYTE = 1_000_000  # bytes of lag that the promise allows
 _ROLES = {True: "replica", False: "primary", None: "without role"}  # by whether it is in recovery
@@ -47,6 +47,13 @@ class ClusterView:
     unsafe_durability: Sequence[str] = ()  # settings by which a write is confirmed before a second member has it
     behind: Sequence[str] = ()  # every address behind the Service for writes
     unanswered: str = ""  # why a pooler or proxy on that way did not tell where it leads
+    replication_error: str = ""  # why pg_stat_replication could not be read
+    mode_name: str = MODE  # what messages call the manager's switch for synchronous replication
+
+    @property
+    def knows_replication(self) -> bool:
+        """Whether `replication` is a primary's answer. Otherwise an empty list says nothing about the replicas."""
+        return self.leader is not None and self.leader.follows is False and not self.replication_error
 
     @property
     def leader(self) -> Member | None:
@@ -130,6 +137,8 @@ def gaps_in(view: ClusterView, followers: int) -> list[str]:
         return []
     others = [member for member in view.members if member is not leader]
     found = [] if len(others) == followers else [f"{len(others)} replicas instead of {followers}"]
+    if view.replication_error:
+        return [*found, f"{leader.name} did not list its replicas: {view.replication_error}"]
     streams = {str(row["name"]): row for row in view.replication}
     for member in others:
         row = streams.get(member.name)
@@ -143,18 +152,30 @@ def gaps_in(view: ClusterView, followers: int) -> list[str]:
 
 
 def asynchrony_in(view: ClusterView) -> list[str]:
-    """Why no replica is known to have each write before it is confirmed."""
+    """Why no replica is known to have each write before it is confirmed. Empty if no primary could be asked."""
+    if not view.knows_replication:
+        return []
     synchronous = synchronous_in(view.replication)
     if not synchronous:
-        names = view.settings.get("synchronous_standby_names")
-        value = "not set" if view.settings.get(MODE) is None else str(view.settings[MODE]).lower()
-        mode = f"{view.settings.get(MODE_CALLED, MODE)} is {value}"
-        setting = mode if names is None else f"synchronous_standby_names is {names!r}"
+        setting = _describe_synchronous_setting(view)
+        if not view.replication and is_synchronous(view.settings):
+            return [f"no synchronous replica is connected ({setting})"]
         return [f"replicas are asynchronous: no synchronous replica ({setting})"]
     if sorted(filter(None, view.sync_follower.split(","))) != synchronous:
         named, says = view.sync_follower or "no member", ", ".join(synchronous)
         return [f"the record names {named} as synchronous, the leader {says}"]
     return []
+
+
+def _describe_synchronous_setting(view: ClusterView) -> str:
+    """Return the setting that decides on synchronous replication, under the name that this manager gives it."""
+    if not view.settings:
+        return "according to pg_stat_replication"
+    standby_names = view.settings.get("synchronous_standby_names")
+    if standby_names is not None:
+        return f"synchronous_standby_names is {standby_names!r}"
+    value = "not set" if view.settings.get(MODE) is None else str(view.settings[MODE]).lower()
+    return f"{view.settings.get(MODE_CALLED, view.mode_name)} is {value}"
 
 
 def synchronous_in(replication: Sequence[Row]) -> list[str]:

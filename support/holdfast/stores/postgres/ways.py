@@ -15,17 +15,40 @@ _FOLLOWS = "/*NO LOAD BALANCE*/ SELECT pg_is_in_recovery() AS follows, random() 
 
 def address_of(database: Postgres, way: Way) -> str:
     """As the observer resolves it, with its port where that is another one than the members'."""
-    return f"{way.name}.{database.system.namespace}{'' if way.port == database.entry.port else f':{way.port}'}"
+    return database.address_of(way)
 
 
 def wrong_with(database: Postgres) -> list[str]:
-    """Also of the first `service`. Raises AccessDenied if a way keeps the suite out, or leads to another server."""
+    """Also of the primary endpoint. Raises AccessDenied if a way keeps the suite out, or leads to another server."""
     entry = database.entry
-    every = dict.fromkeys((entry.way(entry.way_in), *entry.ways))
+    every = dict.fromkeys((entry.primary_endpoint, *entry.ways))
     return list(filter(None, (_wrong_with(database, way) for way in every)))
 
 
+def _check_host_list(database: Postgres, host_list: Way) -> str:
+    """Return what is wrong with the list. Every host must be a member, since a failover may send writes to any."""
+    problems = []
+    for host in host_list.hosts:
+        endpoint = WayIn(database, host.name, host.word)
+        endpoint.demand_no_neighbour()
+        try:
+            database.answering(endpoint, address_of(database, host))
+        except QuestionFailed as error:
+            if refused := authentication.turned_away(database.name, host.name, database.account, error):
+                raise refused from error
+            problems.append(f"the host {host.name} of `writes_to` does not answer: {error.error}")
+    if problems:
+        return "; ".join(problems)
+    try:
+        database.own_sql.value(address_of(database, host_list), _FOLLOWS, within=_ASK_S)
+    except QuestionFailed as error:
+        return f"no member accepts writes {host_list.title}: {error.error}; list every member in `writes_to`"
+    return ""
+
+
 def _wrong_with(database: Postgres, way: Way) -> str:
+    if way.is_host_list:
+        return _check_host_list(database, way)
     way_in = WayIn(database, way.name, way.word)
     way_in.demand_no_neighbour()
     behind, address = way_in.look(), address_of(database, way)
