@@ -72,6 +72,8 @@ class DirectProbe(LedgerProbe):
 
     async def _unreachable(self) -> str:
         """Why no TCP connection can be made. Those that wait here cost the server nothing, however many they are."""
+        if self._account.has_host_list:
+            return ""  # only a login shows which host accepts writes
         try:
             async with asyncio.timeout(self._connect_s):
                 _, line = await asyncio.open_connection(self.names.address(self._account.host), self._account.port)

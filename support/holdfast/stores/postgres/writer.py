@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import QuestionFailed, place_of
+from holdfast.clients.sql import QuestionFailed, host_list_timeout, place_of
 from holdfast.kube.quantities import amount
 from holdfast.observer.plan import ProbePlan, Spec
 from holdfast.profiles.ways import Way
@@ -15,7 +15,7 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.safety import demand_room
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger
 from holdfast.scenario.workloads import Pod
-from holdfast.stores.postgres import ways
+from holdfast.stores.postgres import host_lists, ways
 from holdfast.stores.postgres.accounts import SLOW_RATE
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
 from holdfast.stores.store import LOOK_S
@@ -66,12 +66,14 @@ def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: 
     account = database.login(database.account)
     address, port = place_of(host, database.port)
     where = (address, account.user, account.password, account.database, ledger)
-    return DirectProbe(name, rate, *where, table=database.table, port=port, tls=account.tls)
+    probe = DirectProbe(name, rate, *where, table=database.table, port=port, tls=account.tls)
+    return replace(probe, connect_s=host_list_timeout(address) or probe.connect_s)
 
 
 def write(system: Installation) -> Traffic:
     """Starts a writer on each way in, which opens a new connection for each row."""
     database, ledger = postgres_of(system), new_ledger(system)
+    host_lists.report_assumed_timeout(database.entry)
     database.demand_access()
     ways.wrong_with(database)  # which raises if a way is shut or foreign; the writers measure all else
     demand_room(database)
