@@ -6,7 +6,7 @@ from holdfast.base.inferred import mark_inferred
 from holdfast.findings.finding import Finding
 
 MANIFESTS = "the manifests"
-_SOURCE_FACT = "inferred_from"
+_UNMARKED_TEXT = "guess"  # key in the facts of a finding
 
 
 def as_guess(finding: Finding, *, unless: bool = False) -> Finding:
@@ -15,9 +15,17 @@ def as_guess(finding: Finding, *, unless: bool = False) -> Finding:
         return finding
     marked = type(finding)(mark_inferred(finding, MANIFESTS))
     vars(marked).update(vars(finding))
-    return marked.of(**{_SOURCE_FACT: MANIFESTS})
+    return marked.of(**{_UNMARKED_TEXT: str(finding)})
+
+
+def as_confirmed(guess: Finding) -> Finding:
+    """Return a guess without its mark, for when a running server has confirmed it."""
+    confirmed = type(guess)(guess.facts[_UNMARKED_TEXT])
+    vars(confirmed).update(vars(guess))
+    confirmed.facts = {name: value for name, value in guess.facts.items() if name != _UNMARKED_TEXT}
+    return confirmed
 
 
 def is_guess(finding: Finding) -> bool:
     """Return whether the finding was marked by `as_guess`."""
-    return _SOURCE_FACT in finding.facts
+    return _UNMARKED_TEXT in finding.facts

@@ -172,7 +172,10 @@ def test_several_members_with_nobody_above_them() -> None:
     assert "which an operator fails over" in discover(api.cluster(), NS, "").found[0].what
     for name in ("orders-db", "orders-db-repl"):
         del api.get("services", name, NS)["spec"]["selector"]["role"]
-    assert risks(api) == ["nothing fails it over: writes stop until its primary is back (PG-102, PG-103) [no-failover]"]
+    assert risks(api) == [
+        "nothing fails it over: writes stop until its primary is back "
+        "(inferred from the manifests, not measured) (PG-102, PG-103) [no-failover]"
+    ]
 
 
 def test_every_promise_that_is_named_is_in_the_catalogue() -> None:

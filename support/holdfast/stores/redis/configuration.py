@@ -10,6 +10,7 @@ from typing import Any
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.findings.finding import Finding
+from holdfast.findings.guesses import as_guess
 from holdfast.kube import Json
 from holdfast.stores.redis import rules, start
 
@@ -105,22 +106,24 @@ class Configuration:
         return bool(self._exact is not None or whole)
 
     def risks(self, endangered: str) -> Iterator[Finding]:
+        was_read = bool(self.stated("appendonly", "no"))
         if self.appends == "no" and re.search(r"""\bsave(\s+(""|'')| {2}| $)""", self._text, re.MULTILINE):
             seen = "nothing is kept on disk: a server comes back empty, and its replicas follow it"
-            yield rules.NO_AOF.found(seen, endangered)
+            yield as_guess(rules.NO_AOF.found(seen, endangered), unless=was_read)
         elif self.appends == "no":
             seen = "there is no append-only file: a crash loses every write since the last snapshot"
-            yield rules.NO_AOF.found(seen, endangered)
+            yield as_guess(rules.NO_AOF.found(seen, endangered), unless=was_read)
         policy, most = self.said(rf"maxmemory-policy{_SPACE}([\w-]+)"), self.said(rf"maxmemory{_SPACE}([^\s\"']+)")
-        if policy.startswith(("allkeys", "volatile")) and most not in ("", "0"):
-            yield rules.EVICTS.found("values are thrown away when the memory is full", "RD-107")
+        for risk in eviction_risks(policy, most):
+            yield as_guess(risk, unless=(policy, most) == (self.stated("maxmemory-policy"), self.stated("maxmemory")))
 
     def split_risks(self) -> Iterator[Finding]:
         """Of a server that something fails over."""
         unset = self._seems_whole and not re.search("min-(replicas|slaves)-to-write", self._text)
         least = self.stated("min-replicas-to-write") or ("0" if unset else "")
         if seen := writes_alone(least, self.stated("min-replicas-max-lag")):
-            yield rules.WRITES_ALONE.found(seen, CUT_OFF)
+            was_read = not unset or self._exact is not None
+            yield as_guess(rules.WRITES_ALONE.found(seen, CUT_OFF), unless=was_read)
 
     @property
     def master(self) -> str:
@@ -135,8 +138,12 @@ class Configuration:
     @property
     def silent_ms(self) -> int:
         """How long a Sentinel bears a silent master; 0 when that cannot be seen."""
-        said = self.said(r"down-after-milliseconds \S+ (\d+)|DOWN_AFTER(?:_MS|_MILLISECONDS)?=(\d+)")
-        return int(said or (_USUAL_SILENCE_MS if re.search(r"sentinel monitor", self._text) else 0))
+        return self.stated_down_after_ms or (_USUAL_SILENCE_MS if "sentinel monitor" in self._text else 0)
+
+    @property
+    def stated_down_after_ms(self) -> int:
+        """The down-after-milliseconds that the manifests give as a number; 0 if they give none."""
+        return int(self.said(r"down-after-milliseconds \S+ (\d+)|DOWN_AFTER(?:_MS|_MILLISECONDS)?=(\d+)") or 0)
 
     @property
     def is_open(self) -> bool:
@@ -189,6 +196,13 @@ class Configuration:
         certificate, key = map(self._sources.file, files)
         wanted = self.said(rf"tls-auth-clients{_SPACE}(yes|no)|TLS_AUTH_CLIENTS=(yes|no)") != "no"
         return {"certificate": certificate, "key": key} if certificate and key and wanted else True
+
+
+def eviction_risks(policy: str, maxmemory: str) -> list[Finding]:
+    """Return a finding if these settings let Redis evict keys."""
+    if policy.startswith(("allkeys", "volatile")) and maxmemory not in ("", "0"):
+        return [rules.EVICTS.found("values are thrown away when the memory is full", "RD-107")]
+    return []
 
 
 def writes_alone(least: str, lag: str, *, bounded: bool = True) -> str:

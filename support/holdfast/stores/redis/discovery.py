@@ -15,6 +15,7 @@ from holdfast.discovery.ways import Mentions, follows_a_label, listed, services_
 from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk, merged, nearest, port_of
 from holdfast.findings import rules as general
 from holdfast.findings.finding import Finding
+from holdfast.findings.guesses import as_guess
 from holdfast.kube import Json
 from holdfast.stores.redis import changes, rules
 from holdfast.stores.redis.configuration import Configuration
@@ -137,8 +138,8 @@ def _unwatched(one: DeclaredWorkload, server: Json) -> Found:
     if one.others:
         return _found(one, server, what, {}, [_NO_FAILOVER])
     if told.replicates and (domain := one.body["spec"].get("serviceName")):
-        return _found(one, server, what, {"writes_to": f"{one.name}-0.{domain}"}, [_NO_FAILOVER])
-    found = _found(one, server, f"{_servers(one)}, which no Sentinel watches", {}, [_NO_FAILOVER])
+        return _found(one, server, what, {"writes_to": f"{one.name}-0.{domain}"}, [as_guess(_NO_FAILOVER)])
+    found = _found(one, server, f"{_servers(one)}, which no Sentinel watches", {}, [as_guess(_NO_FAILOVER)])
     return replace(found, unseen=[*found.unseen, "whether its servers replicate, and if so which is the master"])
 
 
@@ -151,12 +152,11 @@ def _watched(one: DeclaredWorkload, server: Json, sentinel: DeclaredWorkload, wa
     watching |= {"quorum": quorum} if quorum else {}
     watching |= told.login()
     risks = list(_quorum_risks(sentinel, quorum))
-    if silent_ms >= _TAKEOVER_S * 1000:
-        seen = f"a silent master is missed after {silent_ms // 1000} s only (down-after-milliseconds)"
-        risks.append(general.SLOW_FAILOVER.found(seen, "RD-102, RD-103"))
+    for risk in slow_detection_risks(silent_ms / 1000):
+        risks.append(as_guess(risk, unless=bool(told.stated_down_after_ms)))
     where = "in the same pods" if sentinel is one else f"of {sentinel.name}"
     what = f"{_servers(one)}, which {sentinel.size} Sentinel{'s' * (sentinel.size > 1)} {where} watch"
-    what += f"; they miss a silent master after {silent_ms / 1000:g} s" if silent_ms else ""
+    what += f"; they miss a silent master after {silent_ms / 1000:g} s" if told.stated_down_after_ms else ""
     found = _found(one, server, what, {"sentinel": watching}, risks)
     unseen = [
         *([] if master else ["the name of the master: the only one that the Sentinels watch is taken"]),
@@ -171,6 +171,14 @@ def _watched(one: DeclaredWorkload, server: Json, sentinel: DeclaredWorkload, wa
     )
     found = replace(found, changes={**found.changes, **changes.of_sentinels(sentinel, watcher, _SENTINEL_PORT)})
     return replace(found, unseen=[*found.unseen, *unseen], comments=comments, covers=[one, sentinel], shut_out=closed)
+
+
+def slow_detection_risks(down_after_s: float) -> list[Finding]:
+    """Return a finding if the Sentinels notice a silent master too late for the promised failover."""
+    if down_after_s < _TAKEOVER_S:
+        return []
+    seen = f"a silent master is missed after {int(down_after_s)} s only (down-after-milliseconds)"
+    return [general.SLOW_FAILOVER.found(seen, "RD-102, RD-103")]
 
 
 def _with_ways(found: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Found:
