@@ -16,6 +16,7 @@ from holdfast.faults import means
 from holdfast.faults.drain import NodeDrained, why_no_drain
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube import ApiError
+from holdfast.kube.admission import is_deferred_eviction
 from holdfast.profiles.stores import member_of
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
@@ -47,8 +48,13 @@ class Drain:
         """The system's pods that are still on the node."""
         return [name for home, name in self.fault.staying if self.fault.is_own((home, name))]
 
+    def blocked(self) -> set[str]:
+        """Return the pods whose eviction was refused. An operator may take minutes to act on a deferred one."""
+        refused = self.fault.refused.copy()
+        return {name for (_, name), error in refused.items() if not is_deferred_eviction(error)}
+
     def obstacles(self) -> list[str]:
-        """Why they are. Raises Unknown when an eviction fails for another reason than a PodDisruptionBudget."""
+        """Why pods stay. Raises Unknown when an eviction fails and is neither blocked by a budget nor deferred."""
         found = []
         for name in self.own():
             error = self.fault.refused.get((self.fault.namespace, name))
@@ -57,6 +63,8 @@ class Drain:
             elif _BUDGET in error.causes or _BUDGET in error.message:
                 why = error.causes.get(_BUDGET, error.message)
                 found.append(f"a PodDisruptionBudget blocks maintenance: {name} may not be evicted ({why})")
+            elif is_deferred_eviction(error):
+                found.append(f"{name} has not been moved since a webhook deferred its eviction ({error.message})")
             else:
                 raise Unknown(f"the eviction of {name} fails: {error}")
         return found
@@ -143,7 +151,7 @@ def _empty(incident: Incident, node: str) -> Incident:
         if fault.vanished:
             return []
         waited = SYSTEM_CLOCK.now() - drain.at
-        stuck = {name for _, name in fault.refused.copy()} if waited > _REFUSED_S else set()
+        stuck = drain.blocked() if waited > _REFUSED_S else set()
         return [name for name in drain.own() if name not in stuck] if waited < _EMPTY_S else []
 
     still: ComplaintMatcher[list[str]] = without_complaints("no pod on its way", list)

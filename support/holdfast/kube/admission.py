@@ -18,6 +18,7 @@ _POLICY = re.compile(
 )
 _SIZES = re.compile(r"failed quota: |(usage|ratio) per (Container|Pod) is ")  # not a quota that is used up
 _LATER = 429  # from a webhook that delays an eviction, as a disruption budget does
+_DRAIN_CLEANER = "will be rolled by the Strimzi Cluster Operator"  # it responds with 500
 _LONGEST = 1200  # characters
 
 
@@ -31,6 +32,21 @@ def denial(told: ApiError | str, *, sizes: bool = True) -> str:
         return ""
     words = " ".join((told.message if isinstance(told, ApiError) else told).split())
     return words[:_LONGEST] if _POLICY.search(words) or (sizes and _SIZES.search(words)) else ""
+
+
+def is_deferred_eviction(error: ApiError) -> bool:
+    """Whether a webhook has denied an eviction only for now, or so that an operator can move the pod itself."""
+    return bool(_POLICY.search(error.message)) and (error.status == _LATER or _DRAIN_CLEANER in error.message)
+
+
+@contextlib.contextmanager
+def ignoring_deferral() -> Iterator[None]:
+    """Ignore a deferred eviction in the dry run of a drain, which repeats its requests until the pod has gone."""
+    try:
+        yield
+    except ApiError as error:
+        if not is_deferred_eviction(error):
+            raise
 
 
 def is_unanswered(words: str) -> bool:
