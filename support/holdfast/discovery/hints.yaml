@@ -4,6 +4,10 @@
 any:
   # Programs that may be named after a store or listen on its port, but are not one.
   helpers: exporter|bouncer|pgpool|pgcat|odyssey|proxy|predixy|admin|backup|backrest|insight|commander|postgrest
+  # Words in the kind or API group of a store's custom resource, beside the keys of the installed stores.
+  store_operators: [mariadb, maxscale, innodb, percona, strimzi, valkey, dragonfly, stackgres, kubedb]
+  # Images that manage a store, with or without an operator.
+  store_tools: percona-orchestrator|.*cruise-control|drain-cleaner
   # Commands of a pod that has the image of a store only for its client programs.
   clients: \b(sleep\s+(inf|\d{4})|tail\s+-f\s+/dev/null)
   # Labels that a controller sets at run time, and their values.

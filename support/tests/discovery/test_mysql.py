@@ -106,7 +106,7 @@ def test_percona_xtradb_behind_haproxy(tmp_path: Path) -> None:
     ]
     found = Trial(documents, tmp_path)
     assert (_entry(found)["galera"], _entry(found)["writes_to"]) == (True, "db-haproxy")
-    assert _entry(found)["recovered_by"] == "Percona's operator"
+    assert "recovered_by" not in _entry(found)
     assert [one.name for one in found.seen.found] == ["db-pxc"]
 
 

@@ -55,8 +55,26 @@ class _Nodes:
         named = re.findall(r"([\w-]+)://[^,]*:(\d+)", self.told.get("listeners", ""))
         private, between = self.told.get("controller.listener.names", ""), self.told.get("inter.broker.listener.name")
         public = [(name, int(port)) for name, port in named if name not in private.split(",")]
-        public.sort(key=lambda one: (not self.workload.leading_to(one[1]), one[0] == between, one[1] != _PORT))
-        return public[0] if public else ("PLAINTEXT", port_of(self.server, _PORT))
+
+        def rank(listener: tuple[str, int]) -> tuple[bool, ...]:
+            name, port = listener
+            # Strimzi's replication listener advertises the pods, too, but admits no applications.
+            reserved = name == between and _STRIMZI in self.workload.labels
+            unreachable = not self.workload.leading_to(port)
+            return reserved, unreachable, not self._advertises_pods(name), name == between, port != _PORT
+
+        return min(public, key=rank, default=("PLAINTEXT", port_of(self.server, _PORT)))
+
+    def _advertises_pods(self, listener: str) -> bool:
+        """Whether the listener advertises the pods' names or addresses. True if the manifests leave that open."""
+        hosts = dict(re.findall(r"([\w-]+)://([^,:]*)", self.told.get("advertised.listeners", "")))
+        host = hosts.get(listener, "")
+        if not host or re.search(r"\.svc(\.|$)", host):
+            return True
+        if "$" in host or "placeholder" in host:  # filled in when the pod starts
+            return not re.search("(?i)node_?(port|ip|name)|host_?ip|external", host)
+        domain = host.split(".")[1:2]
+        return not domain or any([service["metadata"]["name"]] == domain for service in self.workload.services)
 
     def login(self, listener: str) -> tuple[dict[str, Any], list[str]]:
         """The profile's keys for this listener, and what is missing of them."""

@@ -29,6 +29,7 @@ from holdfast.plugin.discovery import (
 )
 from holdfast.plugin.discovery import rules as general
 from holdfast.stores.mysql import rules
+from holdfast.stores.mysql.operators import recovery_switch
 
 _PORT, _GALERA_PORT = 3306, 4567
 _SERVERS = re.compile(r"^(mysql(-server)?|mariadb(-galera)?|percona(-server|-xtradb-cluster)?)\s")
@@ -40,7 +41,9 @@ _BY_SHAPE = {
     "failover_by": PromisesAtRisk(spare="", readiness="DB-102", budget="DB-109", machines="DB-103", volume="DB-104"),
     "": PromisesAtRisk(spare="", readiness="DB-110", budget="", machines="", volume="DB-110"),
 }
-_RECOVERS = {"MariaDB": "mariadb-operator", "PerconaXtraDBCluster": "Percona's operator"}  # by the kind of its owner
+_GROUP_REPLICATION = re.compile(
+    r"(?im)^[^#\n]*group[_-]replication[_-]group[_-]name\s*=|^CLUSTER_TYPE=group-replication$"
+)
 _NO_FAILOVER = general.NO_FAILOVER.found("nothing fails it over: writes stop until its primary is back", "DB-102")
 _NO_ACCOUNT = {"secret": "holdfast-mysql/password"}
 _MAKE_ACCOUNT = "an account other than root, which holdfast refuses: make one and its Secret, as stores.md says"
@@ -64,8 +67,56 @@ def databases(around: Namespace, workloads: Sequence[DeclaredWorkload]) -> Itera
     proxies = [one for one in others if groups and _PROXIES.search(program_of(one.containers[0]))]
     for first, group in groups.items():
         before = [one for one in proxies if nearest(one, list(groups)) is first and one.kinship(first)]
-        yield _found(merged(group), servers[first], before, mentions)
+        orchestrators = [workload for workload in others if _is_orchestrator_of(workload, first)]
+        found = _found(merged(group), servers[first], before, mentions, orchestrated=bool(orchestrators))
+        yield _with_recovery(found, first)
+        for workload in orchestrators:
+            if nearest(workload, list(groups)) is first:
+                what = f"the Orchestrator of {first.name}, which holdfast never stops"
+                yield Found("", workload.name, what, {}, covers=[workload])
     yield from stores_outside(around, others, "mysql", _outside)
+
+
+def _is_orchestrator_of(workload: DeclaredWorkload, database: DeclaredWorkload) -> bool:
+    """Whether it is the database's failover manager. Applications are called "orchestrator", too."""
+    container = workload.containers[0]
+    if "orchestrator" not in program_of(container):
+        return False
+    if workload.owner:
+        return workload.owner == database.owner
+    return bool(re.search("MySQLTopology|ORC_TOPOLOGY", workload.text(container)) and workload.kinship(database))
+
+
+def _with_recovery(found: Found, database: DeclaredWorkload) -> Found:
+    """Add `recovered_by` to a Galera cluster whose operator is set to recover it."""
+    if "galera" not in found.entry:
+        return found
+    switch = recovery_switch(database.around.cluster, database.around.name, database.body)
+    if switch is None:
+        return found
+    if switch.enabled:
+        return replace(found, entry={**found.entry, "recovered_by": switch.recovered_by})
+    return replace(found, comments={**found.comments, "galera": switch.problem})
+
+
+def _failover_manager(database: DeclaredWorkload, server: Json, *, orchestrated: bool) -> str:
+    """Return what promotes a replica, or an empty string. Services come last, since operators make them optional."""
+    owner_kind = database.owner.partition("/")[0]
+    by_oracle = owner_kind == "InnoDBCluster" or "mysql.oracle.com/cluster" in database.labels
+    if by_oracle or _GROUP_REPLICATION.search(database.text(server)):
+        return "Group Replication"
+    if owner_kind == "MariaDB" or "MARIADB_REPL_ENABLED" in database.settings(server):
+        return "mariadb-operator"
+    if orchestrated:
+        return "Orchestrator"
+    if owner_kind == "PerconaServerMySQL":  # asynchronous replication, with Orchestrator switched off
+        return ""
+    if owner_kind and not database.others:  # assuming a fixed primary would disable the guard against lost writes
+        return "an operator"
+    for service in database.services_for("leading"):
+        if not service["spec"]["selector"].items() <= database.labels.items():
+            return "an operator"
+    return "an operator" if follows_a_label(database) else ""
 
 
 def _outside(found: Found, told: Address) -> Found:
@@ -78,30 +129,24 @@ def _outside(found: Found, told: Address) -> Found:
     return replace(found, entry=entry, unseen=[*found.unseen, *lacking], comments=_comments(entry))
 
 
-def _shape(one: DeclaredWorkload, server: Json) -> tuple[dict[str, Any], str]:
+def _shape(one: DeclaredWorkload, server: Json, *, orchestrated: bool) -> tuple[dict[str, Any], str]:
     """The key that says what takes over, if anything does, and the same in words."""
     name = "MariaDB" if "maria" in program_of(server) else "MySQL"
     if one.size == 1:
         return {}, f"a single {name}, without failover"
     if _GALERA_PORT in (its["containerPort"] for its in server.get("ports", [])) or _GALERA.search(one.text(server)):
-        recovery = {"recovered_by": by} if (by := _RECOVERS.get(one.owner.partition("/")[0])) else {}
-        return {"galera": True, **recovery}, f"a {name} of {one.size} members under Galera"
-    moved = [its for its in one.services_for("leading") if not its["spec"]["selector"].items() <= one.labels.items()]
-    if "mysql.oracle.com/cluster" in one.labels:
-        manager = "Group Replication"
-    elif "MARIADB_REPL_ENABLED" in one.settings(server):
-        manager = "mariadb-operator"
-    elif moved or follows_a_label(one):
-        manager = "an operator"
-    elif one.others:
+        return {"galera": True}, f"a {name} of {one.size} members under Galera"
+    if manager := _failover_manager(one, server, orchestrated=orchestrated):
+        return {"failover_by": manager}, f"a {name} of {one.size} members, which {manager} fails over"
+    if one.others:
         return {}, f"a {name} primary with {one.size - 1} replica{'s' * (one.size > 2)} and no failover"
-    else:
-        return {}, f"a {name} of {one.size} members, of which the first is taken for the primary"
-    return {"failover_by": manager}, f"a {name} of {one.size} members, which {manager} fails over"
+    return {}, f"a {name} of {one.size} members, of which the first is taken for the primary"
 
 
-def _found(one: DeclaredWorkload, server: Json, proxies: Sequence[DeclaredWorkload], mentions: Mentions) -> Found:
-    (shape, what), port = _shape(one, server), port_of(server, _PORT)
+def _found(
+    one: DeclaredWorkload, server: Json, proxies: Sequence[DeclaredWorkload], mentions: Mentions, *, orchestrated: bool
+) -> Found:
+    (shape, what), port = _shape(one, server, orchestrated=orchestrated), port_of(server, _PORT)
     ways = [*(way for proxy in proxies for way in _through(proxy)), *_direct(one, port, shape)]
     if not ways:
         return Found("", one.name, f"{what}, to which no Service leads for writes", {}, covers=[one, *proxies])
@@ -169,7 +214,7 @@ def _unsafe(one: DeclaredWorkload, server: Json, shape: Mapping[str, Any], lost:
             if _last(text, re.escape(option)) in ("true", "yes", "on", "1"):
                 seen = f"{effect}: its manifests set {option}"
                 yield rules.SPLIT_BRAIN.found(seen, "DB-108, DB-104")
-    if shape.get("failover_by") == "mariadb-operator":
+    if shape.get("failover_by") == "mariadb-operator" and "MARIADB_REPL_ENABLED" in settings:
         timeout_ms = settings.get("MARIADB_REPL_SEMI_SYNC_MASTER_TIMEOUT", "10000")  # the server's default
         if settings.get("MARIADB_REPL_SEMI_SYNC_ENABLED") != "true":
             yield rules.ASYNCHRONOUS.found("writes are confirmed before a replica has them: no semiSyncEnabled", lost)

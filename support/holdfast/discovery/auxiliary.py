@@ -1,0 +1,78 @@
+"""Recognises operators and the workloads that they run beside a store, which must not be drafted as websites.
+
+A website's scenarios kill its pods and roll broken images out to it. A failover manager must be spared that.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from holdfast.discovery.hints import hint, pattern
+from holdfast.discovery.kinds import KINDS
+from holdfast.discovery.workload import DeclaredWorkload, Found, program_of
+from holdfast.kube.routes import balancer_of
+
+_OPERATOR_NAME = re.compile(r"(^|[- ])(operator|controller-manager)( |$)")
+_ADD_BY_HAND = "if customers use it, add it to the profile yourself"
+
+
+def auxiliary_workloads(programs: Sequence[DeclaredWorkload], stores: Sequence[Found]) -> dict[DeclaredWorkload, Found]:
+    """Return those of the programs that serve a store or are an operator, each with its description."""
+    store_owners: dict[str, list[DeclaredWorkload]] = {}
+    for store in stores:
+        for workload in store.covers:
+            store_owners.setdefault(_owner_or_self(workload), []).append(workload)
+    exposed = _exposed(programs)
+    # An application's operator may own its database, too. A route to one of its other workloads gives it away.
+    application_owners = {_owner_or_self(program) for program in exposed}
+
+    found: dict[DeclaredWorkload, Found] = {}
+    for program in programs:
+        owner = _owner_or_self(program)
+        siblings = store_owners.get(owner, [])
+        if _has_store_operator(program, siblings) or (siblings and owner not in application_owners):
+            role = f"an auxiliary workload of the {owner.replace('/', ' ')}"
+        elif pattern("any.store_tools").fullmatch(_image(program)):
+            role = "a tool that manages a store"
+        elif program not in exposed and _is_operator(program):
+            role = "an operator"
+        elif program not in exposed and _image(program).endswith(("-exporter", "_exporter")) and program.services:
+            role = "a metrics exporter"
+        else:
+            continue
+        found[program] = Found("", program.name, f"{role}, so not tested; {_ADD_BY_HAND}", {}, covers=[program])
+    return found
+
+
+def _owner_or_self(workload: DeclaredWorkload) -> str:
+    """Return <Kind>/<name> of its owner. A custom resource that owns pods directly is its own owner."""
+    return workload.owner or f"{workload.kind}/{workload.name}"
+
+
+def _exposed(programs: Sequence[DeclaredWorkload]) -> set[DeclaredWorkload]:
+    """Return the programs to which a route or a load balancer leads."""
+    routed = {route.service for route in programs[0].around.routes} if programs else set()
+    exposed = set()
+    for program in programs:
+        if any(service["metadata"]["name"] in routed or balancer_of(service) for service in program.services):
+            exposed.add(program)
+    return exposed
+
+
+def _has_store_operator(program: DeclaredWorkload, siblings: Sequence[DeclaredWorkload]) -> bool:
+    """Whether the type of its owner is named after a known store, or after the image of a store that it owns."""
+    owner = (program.body["metadata"].get("ownerReferences") or [{"kind": program.kind}])[0]
+    owner_type = f"{owner['kind']} {owner.get('apiVersion', '')}".lower()
+    words = [*KINDS, *hint("any.store_operators"), *map(_image, siblings)]
+    return any(word and word in owner_type for word in words)
+
+
+def _is_operator(program: DeclaredWorkload) -> bool:
+    names = f"{program.name} {_image(program)} {program.labels.get('control-plane', '')}"
+    has_api_access = program.template.get("serviceAccountName", "default") != "default"
+    return has_api_access and bool(_OPERATOR_NAME.search(names))
+
+
+def _image(workload: DeclaredWorkload) -> str:
+    return program_of(workload.containers[0]).partition(" ")[0]
