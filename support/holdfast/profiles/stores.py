@@ -58,6 +58,8 @@ class StoreSection(Server):
     has_leader: ClassVar[bool] = True  # false where every member takes writes; true also for a leader per partition
     # Whether the kind is written for all general features of its noun. One that is not gains no fault by an upgrade.
     all_promises: ClassVar[bool] = False
+    # Whether its members have been shown to form their cluster again after all were killed. If not: `recovered_by`.
+    recovers_from_outage: ClassVar[bool] = False
     companion_keys: ClassVar[Mapping[str, str]] = {}  # key of a nested Server -> what follows the store's name for it
     # Its own keys that hold outside the cluster, too. None: this kind cannot be outside.
     outside_keys: ClassVar[Collection[str] | None] = None
@@ -68,6 +70,9 @@ class StoreSection(Server):
     """with `external`: the command that makes its provider fail it over, as a list of arguments that no shell sees"""
     back_within_s: float = Field(120, gt=0, le=600)
     """with `fail_over`: the seconds for which writes may stop in that failover, at most 600"""
+    recovered_by: str = ""
+    """what brings it back without a person after it has lost all members or its quorum, such as an operator; allows
+    those faults where automatic recovery has not been shown"""
 
     @field_validator("fail_over", mode="before")
     @classmethod
@@ -137,6 +142,11 @@ class StoreSection(Server):
     def replication(self) -> bool:
         """Whether it can be asked which member leads."""
         return self.copies or bool(self.failover)
+
+    @property
+    def unproven_recovery(self) -> str:
+        """What in this entry has not been shown to recover from a total outage. Empty if all of it has."""
+        return "" if self.recovers_from_outage else "this kind of store"
 
     @property
     def failover(self) -> object:

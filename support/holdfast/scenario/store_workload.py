@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import Protocol, cast
+from typing import ClassVar, Protocol, cast
 
 from holdfast.base.english import the
 from holdfast.base.waiting import Unknown
@@ -18,6 +18,8 @@ class StoreWorkload(Workload):
     """The workload of a store, as `installation.database` and `installation.cache` give it to a step."""
 
     entry: StoreSection
+    # Pod finalizers that are never removed once the quorum is lost, so that no opt-in allows such a deletion.
+    deadlocking_finalizers: ClassVar[Sequence[str]] = ()
 
     def leading_pod(self) -> Pod:
         """The primary. Raises Unknown when there is none."""
@@ -27,7 +29,11 @@ class StoreWorkload(Workload):
         """Raises Refusal when these members would not end after an eviction or deletion, which cannot be taken back."""
 
     def demand_restartable(self) -> None:
-        """Raises Skipped when it might not start again by itself after all its pods were deleted. No consent helps."""
+        """Raise Skipped if it would stay down after losing all members or its quorum. No opt-in overrides this."""
+
+    def why_bootstrap_is_needed(self) -> str:
+        """Return why its servers cannot regain a lost quorum by themselves, or an empty string if they can."""
+        return ""
 
     def demand_switchable(self) -> None:
         """Raises Skipped when its servers show that a switchover cannot be asked for. It only reads."""

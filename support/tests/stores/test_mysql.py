@@ -36,7 +36,6 @@ def test_the_shape_decides_the_scenarios(keys: dict[str, Any], leader: bool, fai
     [
         ({"galera": True, "failover_by": "an operator"}, "only one of galera, failover_by"),
         ({"failover_by": "an operator", "replicas": 1}, "needs a replica"),
-        ({"recovered_by": "an operator"}, "is for a Galera cluster"),
         ({"service": ""}, "name the Service"),
         ({"account": {"secret": "db/password", "database": "my shop"}}, "account.database"),
     ],

@@ -131,6 +131,7 @@ def test_the_primary_of_a_group_is_recognised(lab: Servers) -> None:
     until(lambda: not wrong_with(lab.store(**grouped)), "both are online")
     with pytest.raises(AccessDenied, match="Set `failover_by: Group Replication`"):
         lab.store().try_out()
+    assert "bootstraps the group" in lab.store(failover_by="an operator").why_bootstrap_is_needed()
     world = lab.scenario(**grouped)
     store: Any = world.installation.database
     traffic = store.write()

@@ -181,7 +181,7 @@ def _lines(plan: _Plan, primaries: Mapping[str, str], dry: DryRuns | None, *, fu
         primaries = dict.fromkeys(system.profile.stores, primaries[system.subject])
     targets = Targets(system, primaries, full=full)
     places = NodeTargets(plan.world, targets)
-    plan.mechanisms = Mechanisms(system, dry)
+    plan.mechanisms = Mechanisms(system, dry, installation_for(World(plan.world.suite, "check", "")))
     rows_of = partial(_rows, targets, places, plan.mechanisms)
     # Two entries may share their pods, as a sidecar does.
     rows = {key: dict.fromkeys(row for hit in key[1] for row in rows_of(hit)) for key in plan.promises}

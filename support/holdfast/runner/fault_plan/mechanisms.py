@@ -23,8 +23,8 @@ from holdfast.profiles import model
 from holdfast.profiles.stores import Server
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.fault_plan.admission import Admission
-from holdfast.runner.fault_plan.hindrances import DELETING
-from holdfast.scenario.hits import Hit, Whom
+from holdfast.runner.fault_plan.outages import predict_skip
+from holdfast.scenario.hits import Hit
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.store_workload import StoreWorkload
 from holdfast.scenario.workloads import Pod, Workload
@@ -44,8 +44,10 @@ _ASKED = (means.CRASH, means.KILL, means.FREEZE, means.STOP_ONE)  # the mechanis
 class Mechanisms:
     """Asks one ready pod of each workload, and each question once."""
 
-    def __init__(self, system: Installation, dry: DryRuns | None = None) -> None:
+    def __init__(self, system: Installation, dry: DryRuns | None = None, platform: Installation | None = None) -> None:
+        """`platform` has every entry of the profile, where `system` has only the store that is being tested."""
         self._system = system
+        self._platform = platform or system
         self._known: dict[tuple[Means, str], str] = {}
         self._consents: dict[Consent, bool] = {}
         self._admission = Admission(system, dry)
@@ -54,7 +56,7 @@ class Mechanisms:
 
     def of(self, hit: Hit, name: str) -> str:
         """For one of the hit's workloads."""
-        if hit.whom is Whom.ALL and hit.means in DELETING and self._declines(hit, name):
+        if self._might_not_recover(hit, name):
             return f"{_SKIPPED}it might not start again"
         if hit.means is means.SWITCHOVER and not hit.only and self._declines(hit, name):
             return f"{_SKIPPED}it cannot be asked"
@@ -65,12 +67,26 @@ class Mechanisms:
             self.denied.setdefault(hit, str(why))
             return f"{_SKIPPED}not admitted"
 
+    def _might_not_recover(self, hit: Hit, name: str) -> bool:
+        """Whether a run would skip the hit because a store might need a person afterwards."""
+        try:
+            skip = predict_skip(self._system, self._platform, hit, name)
+        except _TROUBLE:  # a run finds it out
+            return False
+        if skip is None:
+            return False
+        if skip.only_on_nodes:
+            nodes = " or ".join(skip.only_on_nodes)
+            self.doubts[f"A fault of the node {nodes} would be skipped, because {skip.reason}."] = None
+            return False
+        self.denied.setdefault(hit, skip.reason)
+        return True
+
     def _declines(self, hit: Hit, name: str) -> bool:
-        """Whether the store itself would have the run skip its switchover or its outage."""
+        """Whether the store itself would have the run skip its switchover."""
         try:
             if name in self._system.profile.stores:
-                store = self._system.the(StoreWorkload, name)
-                (store.demand_switchable if hit.means is means.SWITCHOVER else store.demand_restartable)()
+                self._system.the(StoreWorkload, name).demand_switchable()
         except Skipped as why:
             self.denied.setdefault(hit, str(why))
             return True

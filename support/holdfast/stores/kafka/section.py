@@ -21,6 +21,7 @@ class ControllersSection(Server):
 class KafkaSection(StoreSection):
     """The brokers of a Kafka in KRaft mode, which may be its controllers, too."""
 
+    recovers_from_outage = True
     noun, by_pod, spread = "queue", True, False
     speaks, all_promises = "tcp", True
     companion_keys = {"controllers": "controller"}

@@ -67,6 +67,7 @@ class ArbiterSection(Server):
 class MongoSection(StoreSection):
     """A MongoDB: one server, or the members of one replica set. Hidden and delayed members count among `replicas`."""
 
+    recovers_from_outage = True
     speaks, by_pod = "tcp", True
     all_promises: ClassVar[bool] = True
     companion_keys = {"arbiter": "arbiter"}

@@ -36,9 +36,6 @@ class MysqlSection(WaysSection):
     """demands TLS, with a client certificate if one is named; without it TLS is used where the server offers it"""
     galera: bool = False
     """whether it is a Galera cluster, such as Percona XtraDB Cluster, in which every member takes writes"""
-    recovered_by: str = ""
-    """with `galera`: what founds the cluster again after all members have crashed, such as an operator; without it
-    they are never all stopped"""
     failover_by: str = ""
     """what promotes a replica and points the Service at it: an operator's name, or `Group Replication`"""
 
@@ -48,8 +45,6 @@ class MysqlSection(WaysSection):
     def _has_one_shape(self) -> Self:
         if self.galera and self.failover_by:
             raise ValueError("a Galera cluster has no primary to replace: name only one of galera, failover_by")
-        if self.recovered_by and not self.galera:
-            raise ValueError("recovered_by is for a Galera cluster: set galera, or leave it out")
         if self.failover_by and self.least < 2:
             raise ValueError("failover_by needs a replica to promote: say how many members there are (replicas)")
         if self.has_pods and not self.ways:
@@ -59,6 +54,11 @@ class MysqlSection(WaysSection):
     @property
     def has_leader(self) -> bool:  # type: ignore[override]
         return not (self.galera and self.least > 1)
+
+    @property
+    def unproven_recovery(self) -> str:
+        """A fixed primary just restarts. What a failover manager does then is not known."""
+        return f"failover by {self.failover_by}" if self.failover_by else ""
 
     @property
     def failover(self) -> object:

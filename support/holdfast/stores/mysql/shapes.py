@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 
 from holdfast.plugin.store import Deadline, Leadership, Pod, Skipped, Store, Unknown, World, access_denied
 from holdfast.stores.mysql import rules
 from holdfast.stores.mysql.member import Member
+from holdfast.stores.mysql.operators import recovery_switch
 from holdfast.stores.mysql.pods import InPods, View
 
 _SPLIT = "the cluster has split"
@@ -16,6 +18,8 @@ _BEHIND_S = 5  # seconds that a replica may lag while writes go on
 class Replicated(InPods, Store):
     """One primary: alone, with replicas, or elected by Group Replication."""
 
+    # Oracle's operator removes it only while the group is online, and reboots the group only when every pod responds.
+    deadlocking_finalizers = ("mysql.oracle.com/membership",)
     _fixed = True  # whether a member with a source is a replica even while its threads are stopped
 
     def demand_shape(self, view: View) -> None:
@@ -36,6 +40,14 @@ class Replicated(InPods, Store):
         if view.members and not view.missing and all(one.replicates for one in view.members):
             seen = "every member replicates from another server, so a write of holdfast could break that"
             raise access_denied(self.name, seen, "Name the workload of the primary in the profile, too.")
+
+    def why_bootstrap_is_needed(self) -> str:
+        """Ask the servers only where the profile leaves it open and the loss of one member costs the quorum."""
+        in_group = "group replication" in self.entry.failover_by.lower()
+        if not in_group and self.entry.least <= 2:
+            with suppress(Unknown):  # `profile check` may have no observer
+                in_group = any(member.in_group for member in self.view().members)
+        return "Group Replication then stays offline until somebody bootstraps the group" if in_group else ""
 
     def _primaries(self, view: View) -> list[Member]:
         free = (one for one in view.members if not (one.replicates or (self._fixed and one.channels)))
@@ -108,12 +120,22 @@ class Galera(InPods):
             seen = f"{standby} replicates from another server, so a write of holdfast could break that"
             raise access_denied(self.name, seen, "Test the cluster that it replicates from.")
 
+    def why_bootstrap_is_needed(self) -> str:
+        return "Galera may then wait for a person to choose the member that starts first"
+
     def demand_restartable(self) -> None:
-        if not self.entry.recovered_by:
-            raise Skipped(
-                "after a crash of all members Galera may wait for a person to choose the one that begins, and the "
-                "profile names nothing that does so (`recovered_by`)"
-            )
+        """Raise Skipped if the profile relies on an operator whose automatic recovery is off."""
+        recovered_by = self.entry.recovered_by
+        if not recovered_by:
+            return
+        for workload in self.system.parts.objects(self.name):
+            switch = recovery_switch(self.system.cluster, self.system.namespace, workload)
+            if switch is None or not recovered_by.startswith(switch.operator):
+                continue
+            # Earlier releases drafted the operator's bare name without reading the switch.
+            never_checked = switch.enabled is None and recovered_by == switch.operator
+            if switch.enabled is False or never_checked:
+                raise Skipped(switch.problem)
 
     def writing(self, view: View) -> list[Member]:
         """All of them: where the cluster has split, each side has the suite's table."""

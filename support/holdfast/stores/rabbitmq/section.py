@@ -10,6 +10,7 @@ from holdfast.plugin.store import ClientTls, Credential, SecretKeyOrEmpty, WaysS
 class RabbitMqSection(WaysSection):
     """A RabbitMQ with its management plugin. Messages go to a queue of holdfast's own that is set like the team's."""
 
+    recovers_from_outage = True
     noun, speaks, all_promises = "queue", "tcp", True
 
     port: int = Field(5672, ge=1, le=65535)

@@ -85,6 +85,13 @@ class RedisSection(WaysSection):
         return self
 
     @property
+    def unproven_recovery(self) -> str:
+        """Sentinel has recovered in the set-ups and a published chart, Cluster mode only through a start script."""
+        if self.cluster:
+            return "Redis Cluster, whose members must find each other at new addresses"
+        return f"failover by {self.failover_by}" if self.failover_by else ""
+
+    @property
     def failover(self) -> object:
         return self.sentinel or self.failover_by or (self.cluster and self.least > max(self.cluster.shards, 1))
 

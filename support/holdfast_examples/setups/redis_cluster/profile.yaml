@@ -2,5 +2,5 @@
 promises: [redis]
 cluster: {namespace: shards}
 redis:
-  sessions: {statefulset: cache, replicas: 6, password: cache/password, cluster: true}
+  sessions: {statefulset: cache, replicas: 6, password: cache/password, cluster: true, recovered_by: its start script}
 allow: {cordon: "Only tests run on these nodes."}

@@ -8,4 +8,5 @@ postgres:
     service: haproxy
     account: {secret: orders-db/password, user: postgres, database: postgres}
     failover_by: repmgr
+    recovered_by: its start script, member.sh
 allow: {cordon: "Only tests run on these nodes."}

@@ -45,6 +45,7 @@ class EtcdSection(StoreSection):
     """An etcd cluster."""
 
     by_pod = True
+    recovers_from_outage = True
 
     port: int = Field(2379, ge=1, le=65535)
     """the client port of every member"""

@@ -31,6 +31,8 @@ _PUBLISHES = re.compile(r"FOR\s+ALL\s+TABLES|TABLES\s+IN\s+SCHEMA", re.IGNORECAS
 class CloudNativePGSection(ManagerSection):
     """An operator that makes the members itself, without a workload, and fails them over."""
 
+    recovers_from_outage = True
+
     cluster: Name
     """the name of its object of the kind Cluster"""
 

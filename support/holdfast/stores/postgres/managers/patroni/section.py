@@ -10,6 +10,8 @@ from holdfast.stores.postgres.section import ManagerSection
 class PatroniSection(ManagerSection):
     """Patroni, which runs beside each member."""
 
+    recovers_from_outage = True
+
     scope: str = Field("", pattern=r"^(\w[\w.-]*)?$")
     """the name of the cluster in Patroni's own records; empty: that of the StatefulSet"""
     port: int = Field(8008, ge=0, le=65535)
