@@ -19,6 +19,7 @@ from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.blame import with_changes
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.outage_recovery import require_recovery
 from holdfast.scenario.store_workload import StoreWorkload
 from holdfast.scenario.workloads import Parts, Pod, Workload
 from holdfast.scenario.world import World
@@ -118,8 +119,8 @@ def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], spared: str)
             continue
         store, cleared = _store(world, name), (world.things.find(Cleared) or Cleared()).stops
         everybody = 0 < len(struck) == len(pods)
-        if everybody and fault.kind in _DELETING and isinstance(store, StoreWorkload):
-            store.demand_restartable()
+        if isinstance(store, StoreWorkload):
+            require_recovery(store, fault.kind, struck)
         for stop in _exposure(fault, parts, name, entry, everybody=everybody):
             found = [] if (entry.name, stop) in cleared else stopping(world, store, stop)
             if found and (stop is Stops.FAULTS or everybody or vital or store.has_primary_among(struck)):

@@ -44,6 +44,7 @@ class ManagerSection(Section):
     """What a profile says of a failover manager."""
 
     hands_over: ClassVar[bool] = True  # whether holdfast can ask it for a switchover
+    recovers_from_outage: ClassVar[bool] = False  # whether it has been shown to, after all members were killed
 
     @property
     def roles(self) -> tuple[str, str, str]:
@@ -143,6 +144,13 @@ class PostgresSection(_Managed):
     def manager(self) -> str:
         """The key of its failover manager; empty when it has none."""
         return next((key for key in MANAGERS if getattr(self, key)), "")
+
+    @property
+    def unproven_recovery(self) -> str:
+        """A fixed primary just restarts. Otherwise it depends on the failover manager."""
+        if self.failover is None or self.failover.recovers_from_outage:
+            return ""
+        return f"failover by {getattr(self.failover, 'name', self.manager)}"
 
     @property
     def failover(self) -> ManagerSection | None:

@@ -31,6 +31,7 @@ from holdfast.plugin.store import (
     PartitionedStore,
     Pod,
     ReadPlace,
+    Skipped,
     Stops,
     StoredRow,
     StoreProbe,
@@ -48,6 +49,7 @@ from holdfast.plugin.store import (
     without_complaints,
 )
 from holdfast.stores.rabbitmq import members, rules
+from holdfast.stores.rabbitmq.discovery import IN_ORDER
 from holdfast.stores.rabbitmq.queues import LIFE_S, MOST_PER_S, POLICY, PREFIX, Queue, policy_of, unfit
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 from holdfast.stores.rabbitmq.servers import PLAIN, Servers, Silent
@@ -176,6 +178,16 @@ class RabbitMq(PartitionedStore):
         folders += [variables.get(f"RABBITMQ_MNESIA_{which}") for which in ("DIR", "BASE")]
         folders += [one for one in _USUAL_FOLDERS if f"{one}/".startswith(mounts)]
         return [one for one in folders if one][:1]
+
+    def demand_restartable(self) -> None:
+        """Raise Skipped where `allow.data_loss` would let an outage pass although its pods could not start again."""
+        if self.entry.recovered_by or not self.system.profile.allow.data_loss:
+            return
+        if all(body["spec"].get("podManagementPolicy") == "Parallel" for body in self.system.parts.objects(self.name)):
+            return
+        for finding in self.findings(Deadline(LOOK_S), Stops.OUTAGE):
+            if finding.rule is IN_ORDER:
+                raise Skipped(f"{finding}; set `podManagementPolicy: Parallel`, or `recovered_by` in the profile")
 
     def demand_evictable(self, pods: Sequence[Pod]) -> None:
         """The operator's preStop hook waits for a week while a replicated queue needs the server."""
