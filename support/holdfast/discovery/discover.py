@@ -14,6 +14,7 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.discovery import web
+from holdfast.discovery.auxiliary import auxiliary_workloads
 from holdfast.discovery.changes import mended
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.kinds import KINDS
@@ -122,6 +123,9 @@ def described(around: Namespace, everything: Sequence[DeclaredWorkload]) -> list
     foreign = {one: _other_store(one) for one in rest if (one.kind, one.name) not in taken}
     stores += [("store", Found("", one.name, what, {}, covers=[one])) for one, what in foreign.items() if what]
     programs = [one for one, what in foreign.items() if not what]
+    auxiliary = auxiliary_workloads(programs, [store for _, store in stores])
+    stores += [("auxiliary", description) for description in auxiliary.values()]
+    programs = [program for program in programs if program not in auxiliary]
     sites = [("program", one) for one in web.websites(around, programs)]
     found: dict[str, Found] = {}
     for word, one in (*sites, *stores):

@@ -26,7 +26,7 @@ def tried(tmp_path: Path) -> Try:
 
 
 def _entry(trial: Trial, *keys: str) -> list[object]:
-    (found,) = trial.seen.found
+    (found,) = (entry for entry in trial.seen.found if entry.section)
     return [found.entry.get(key) for key in keys]
 
 
@@ -163,7 +163,8 @@ def test_strimzis_pools_are_one_kafka_and_connect_is_none(tried: Try) -> None:
         9095,
     ]
     assert _entry(trial, "controllers", "tls") == [{"owner": "StrimziPodSet/ev-c", "replicas": 3}, None]
-    assert (trial.seen.not_understood, _risks(trial)) == (["ev-connect"], {})
+    assert (trial.seen.not_understood, _risks(trial)) == ([], {})
+    assert "ev-connect: an auxiliary workload" in trial.told
 
 
 def test_a_change_belongs_in_strimzis_kafka(tried: Try) -> None:

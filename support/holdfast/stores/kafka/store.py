@@ -296,4 +296,5 @@ def _is_own(topic: str) -> bool:
 
 
 def _is_teams(topic: str) -> bool:
-    return not (topic.startswith("__") or _is_own(topic))
+    """Whether it holds the team's data. Cruise Control's topics hold metrics, and Strimzi chooses their settings."""
+    return not (topic.startswith(("__", "strimzi.cruisecontrol.")) or _is_own(topic))
