@@ -21,7 +21,7 @@ from holdfast.faults.node_agent.program.uncordon import cordoning, lifting
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.faults.stop import Stopped
 from holdfast.kube import ApiError, Cluster, Json, NotFound
-from holdfast.kube.admission import only_denials
+from holdfast.kube.admission import ignoring_deferral, only_denials
 from holdfast.kube.errors import Conflict
 from holdfast.kube.lookups import find
 from holdfast.kube.rbac import Permission, lacking, may_do_anything
@@ -139,7 +139,7 @@ class NodeDrained:
         with only_denials():
             dry.patch("nodes", self.machine, cordoning(dry.get("nodes", self.machine), self._job.name))
         for name in self.pods:
-            with only_denials():
+            with only_denials(), ignoring_deferral():
                 dry.evict(name, self.namespace)
 
     def job(self) -> Json:

@@ -10,12 +10,14 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Refusal, Skipped
+from holdfast.checks.maintenance import Drain
 from holdfast.faults import drain
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.guards import Guards
 from holdfast.faults.node_agent.program.uncordon import ADDED, KEEP_NODE, MARK
 from holdfast.faults.proof import FaultFailed
+from holdfast.kube import ApiError
 from holdfast.profiles.differences import Allow
 from support.tests.fakes.faults_fakes import machine, ready_pod
 from support.tests.fakes.jobs_fake import BUDGET, WithJobs, plan_of
@@ -244,3 +246,21 @@ def test_without_an_armed_job_there_is_no_drain(cluster: Any) -> None:
     with pytest.raises(Skipped, match="nothing could be armed to lift the cordon: its Job cannot patch"):
         armed(cluster)
     assert cluster.list("jobs") == []
+
+
+def test_a_drain_waits_for_the_operator_that_strimzis_drain_cleaner_calls(cluster: Any) -> None:
+    denied = 'admission webhook "strimzi-drain-cleaner.strimzi.io" denied the request: '
+    cluster.refusing["db-0"] = ApiError(500, "", denied + "The pod will be rolled by the Strimzi Cluster Operator")
+    fault = begun(cluster, pods=["db-0"])
+    fault.rehearse(cluster)
+    progress = Drain(fault, 0.0)
+    assert progress.blocked() == set()
+    assert "a webhook deferred its eviction" in progress.obstacles()[0]
+    cluster.delete("pods", "db-0", "shop")
+    await_end_of_asking()
+    assert progress.obstacles() == []
+
+    place(cluster, "shop", "db-0", "StatefulSet")
+    cluster.refusing["db-0"] = ApiError(500, "", denied + "evictions are forbidden")
+    with pytest.raises(ApiError, match="forbidden"):
+        fault.rehearse(cluster)
