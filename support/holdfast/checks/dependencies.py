@@ -15,19 +15,21 @@ from holdfast.checks import served
 from holdfast.checks.web.visitors import Visitors
 from holdfast.faults import means
 from holdfast.kube import ApiError
+from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import NO_PODS
 from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector, unexplained_restarts
 from holdfast.scenario.hits import Hit, Whom
 from holdfast.scenario.incident import Incident, Judged, incident_of
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import OUTSIDE, Traffic
+from holdfast.scenario.traffic_guard import guard_of
 from holdfast.scenario.world import World
 from holdfast.stores import failover, failures, provider
 from holdfast.stores.base import any_store_of
 from holdfast.stores.provider import ProviderFailover
 from holdfast.verdicts.downtime import Moment, downtime
 
-_SHOW_IT_WORKS = 10  # writes to the store before the crash
+_SHOW_IT_WORKS = 10  # writes in a row that show that the store is back
 _LINES = 500  # of the log of each pod, which hold several tracebacks
 _READ_ONLY = re.compile(r"read[- ]only (?:transaction|replica|option)|ReadOnlySqlTransaction|\bREADONLY\b")
 
@@ -93,11 +95,11 @@ def fail_over(world: World, name: str, noun: str) -> None:
 
 def _write_beside(world: World, noun: str, event: str = "crashed") -> None:
     injector(world)  # nothing is written where nothing may be broken
-    writer = any_store_of(world.installation, noun).begin_writing()
+    store = any_store_of(world.installation, noun)
+    with limit_writers(light=True):
+        writer = store.begin_writing()
     world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))
-    writer.run.wait_confirmed(_SHOW_IT_WORKS, writer.leading, world.suite.limits.warm_up)
-    if traffic := world.find_traffic():
-        traffic.companions.append(writer.run)
+    guard_of(world).add_companion(writer, f'the store "{store.name}"')
     world.things.put(Dependency(noun, writer, event))
 
 

@@ -86,6 +86,14 @@ class Armed(Protocol):
 
 
 @runtime_checkable
+class LeavesTraces(Protocol):
+    """A fault whose preparation cannot be taken back."""
+
+    def traces(self) -> list[str]:
+        """Return a sentence for each thing that the preparation has left in the cluster."""
+
+
+@runtime_checkable
 class Disarmed(Protocol):
     """A fault whose revert takes time, and whose preparation the janitor needs for as long as the intent exists."""
 

@@ -6,6 +6,14 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Literal, Protocol
 
+from holdfast.observer.agent.ledger_ids import KEY_LIFE_S
+from holdfast.observer.writer_limits import WriterLimits, current_limits
+
+LONGEST_S = 900.0  # a run ends by itself then, also when the suite has died; the longest watch takes ten minutes
+# Slow traffic outlasts the `seconds` of its plan while the suite reads its journal, up to these times.
+_LONGEST_SLOW_S = 12 * 3600.0
+_LONGEST_SLOW_WRITES_S = KEY_LIFE_S - 600.0  # a store's writes must be read back before they expire
+
 Spec = dict[str, Any]
 Spares = Literal["never", "until_fault", "always"]
 
@@ -133,9 +141,19 @@ class ProbePlan:
     unguarded: Sequence[str] = ()
     most: int = 0  # attempts of all probes, after which the run ends as interrupted; 0: any number
     spares: Spares = "never"  # when strain slows down a run that does not yield
+    slow_start: bool | None = None  # by default, a run that yields and a store's writers ramp up
+    limits: WriterLimits = field(default_factory=current_limits)
 
     def body(self, run: str) -> Spec:
-        probes = [probe.spec() for probe in self.probes]
+        probes = [self.limits.apply_to(probe.spec()) for probe in self.probes]
+        writes_to_store = all("." in probe["kind"] for probe in probes)  # the kind is then the name of a module
+        pacing: Spec = {
+            "slow_start": self.yields or writes_to_store if self.slow_start is None else self.slow_start,
+            "connections": self.limits.connections,
+        }
+        if self.seconds >= LONGEST_S:  # a shorter plan is meant to end at its deadline
+            is_read_back = writes_to_store and not self.limits.light
+            pacing["longest_s"] = _LONGEST_SLOW_WRITES_S if is_read_back else _LONGEST_SLOW_S
         how = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded), "most": self.most}
         what = {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}
-        return {**what, **how, "spares": self.spares}
+        return {**what, **how, **pacing, "spares": self.spares}

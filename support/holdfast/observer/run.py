@@ -150,12 +150,29 @@ class ProbeRun:
     def wait_confirmed(
         self, count: int, probe: str, within: float, since: float = float("-inf"), unless: Callable[[], bool] = bool
     ) -> int:
-        """Waits until so many attempts are confirmed, or `unless` holds; Unknown after `within` seconds."""
+        """Wait until so many attempts are confirmed, or `unless` holds. Raise Unknown after `within` seconds.
+
+        Slow traffic gets that time again and again, as long as each period brings new confirmations.
+        """
         reason = f"{count} confirmed {probe} attempts are needed for a verdict"
         enough: ComplaintMatcher[int] = without_complaints(
             f"at least {count}", lambda seen: [] if seen >= count or unless() else [f"was {seen}"]
         )
-        return int(self._wait(lambda: self.confirmed(probe, since), enough, within, reason))
+        confirmed = 0
+        while True:
+            try:
+                return int(self._wait(lambda: self.confirmed(probe, since), enough, within, reason))
+            except Unknown:
+                previous, confirmed = confirmed, sum(attempt.ok for attempt in self._journal.attempts(probe))
+                if confirmed == previous or not (self._journal.is_slow or self._journal.is_ramping):
+                    raise
+
+    def wait_ramped(self, within: float, unless: Callable[[], bool] = bool) -> None:
+        """Wait until the ramp has ended, or `unless` holds. Raise Unknown after `within` seconds without a success."""
+        while self.read().is_ramping and not unless():
+            self.wait_confirmed(
+                self.confirmed() + 1, "", within, unless=lambda: not self._journal.is_ramping or unless()
+            )
 
     def wait_end(self, within: float) -> Journal:
         """Waits until the run is over and everything has been read; Unknown when it is not within `within` seconds."""

@@ -12,7 +12,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults import history
-from holdfast.faults.base import DeniedMidway, Fault, FaultRunner, Injection, Marker
+from holdfast.faults.base import DeniedMidway, Fault, FaultRunner, Injection, LeavesTraces, Marker
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.intents import ByItself
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
@@ -109,6 +109,7 @@ class Injector:
             self.struck = struck_before or midway
             if not midway:
                 self.injected.pop()
+                _mention_traces(error, fault)
             raise
         noted.over = inf if fault.seconds else SYSTEM_CLOCK.now()
         self.open.append(injection)
@@ -178,6 +179,15 @@ class Injector:
 
     def _told(self, reason: str) -> str:
         return f"{reason} ({self.system.always})" if self.system.always else reason
+
+
+def _mention_traces(error: Refusal | Skipped, fault: Fault) -> None:
+    """Add to the message of a refused fault what its preparation has left behind."""
+    for trace in fault.traces() if isinstance(fault, LeavesTraces) else ():
+        note = f"\nNote:      {trace}"
+        error.args = (f"{error}{note}",)
+        if isinstance(error, Refusal):
+            error.remedy += note
 
 
 def _needs_ending(injection: Injection) -> bool:

@@ -29,7 +29,8 @@ def lowered_rate(attempts: Sequence[Attempt], planned: float) -> str:
     slots = [one.slot for one in attempts if one.ok and not one.extra]
     if not (slots and (slot := median_low(slots))):
         return ""
-    return f"holdfast asked about {1 / slot:.0f} times a second, not {planned:g}, since the target strained or refused."
+    rate = round(1 / slot, 0 if slot <= 1 else 2)
+    return f"holdfast asked about {rate:g} times a second, not {planned:.3g}, since the target strained or refused."
 
 
 def answers_of(who: str, when: str, attempts: Sequence[Attempt]) -> Answers:

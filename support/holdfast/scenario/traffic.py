@@ -9,10 +9,11 @@ from dataclasses import dataclass, field, replace
 from math import inf, nextafter
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Deadline, Unknown, briskly, eventually
+from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
 from holdfast.kube import ApiError
-from holdfast.observer.agent.pace import SLOWEST
-from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
+from holdfast.observer.plan import LONGEST_S as LONGEST_S
+from holdfast.observer.run import ObserverError, ProbeRun
+from holdfast.scenario import slow_traffic
 from holdfast.scenario.promised_return import PromisedReturn, doubts
 from holdfast.scenario.response_times import NORMAL as NORMAL
 from holdfast.scenario.response_times import answers_of as answers_of
@@ -20,7 +21,6 @@ from holdfast.scenario.workloads import Target, Workload
 from holdfast.verdicts.attempts import Attempt, Journal, Row, newest_row
 from holdfast.verdicts.downtime import HOLD_S
 from holdfast.verdicts.ledger import StoredRow
-from holdfast.verdicts.own_load import REMEDY
 from holdfast.verdicts.verdict import NEEDED
 
 # holdfast's own probes, and the system's probe that addresses each pod in turn.
@@ -34,7 +34,6 @@ _TITLES = {DIRECT: "writes to the leader", MINORITY: "writes on its node", CACHE
 Told = Mapping[str, Sequence[tuple[float, float]]]  # probe -> the times whose outage a step has published
 
 IN_RELEASE = 3000  # requests, as most catalogues promise: a slower pace takes longer
-LONGEST_S = 900.0  # a run ends by itself then, also when the suite has died; the longest watch takes ten minutes
 _FAILING_S = 5  # different seconds with a failure, after which a warm-up waits no longer for a row of successes
 _REACHED_S = 60.0  # seconds until the agent on a partitioned node can be reached again
 _STOP_S = 30.0  # seconds until attempts under way have ended: the longest deadline is 12 s
@@ -77,6 +76,7 @@ class Traffic:
     sending_s: float = 0.0  # seconds that a steady request takes to send, as on a slow line
     target: str = "the system"  # what it loads, such as 'the website "blog"'
     companions: list[ProbeRun] = field(default_factory=list)  # runs of other traffic that its verdict needs
+    companion_targets: dict[str, str] = field(default_factory=dict)  # by probe: the store that it writes to
     faulted: bool = False  # whether a fault has begun under it, so that attempts may fail on purpose
     invalid: bool = False  # whether its measurement says nothing, so that no downtime is published
     promised: PromisedReturn | None = None  # while `settle` waits for the verdict about it
@@ -181,6 +181,9 @@ class Traffic:
         self.hurry()
         try:
             self.run.wait_confirmed(self.needed, self.leading, within, unless=self._keeps_failing)
+            if self.run.journal.is_ramping:
+                self.run.wait_ramped(within, unless=self._keeps_failing)
+            self.needed_in_effect = slow_traffic.requests_needed_in_window(self.run.journal, self.needed_in_effect)
             self._await_row(lambda: max(self._steady(), self.needed * self._keeps_failing()), within)
         except Unknown as few:
             raise Unknown("; ".join([str(few), *self.rate_limit()])) from few
@@ -209,12 +212,7 @@ class Traffic:
 
     def rate_limit(self) -> list[str]:
         """What a rate limit or strain has done to the measurement, with the remedy; empty when there was none."""
-        if not (count := len(self.run.journal.throttled)):
-            slowed = f"holdfast slowed down, since requests to {self.target} were late or failed: {REMEDY}"
-            return [slowed] if self.run.journal.slow_phases else []
-        rate = sum(self.run.journal.rates.values())
-        remedy = "set most_per_second in the profile to what it allows" if rate > SLOWEST else "raise that limit"
-        return [f"the website answered {count} requests with 429: {remedy}, or exempt the observer's pods from it"]
+        return slow_traffic.describe_slowdown(self.run.journal, self.target)
 
     def settle(self, since: float, within: float, spent: Callable[[], bool] = bool) -> None:
         """Waits until as many attempts as a verdict needs were confirmed after the last one that was not.
@@ -242,11 +240,8 @@ class Traffic:
 
     def _await_row(self, look: Callable[[], int], within: float) -> None:
         """Waits until enough are confirmed one after the other; says nothing when they are not."""
-        enough: ComplaintMatcher[int] = without_complaints(
-            f"{self.needed} confirmed in a row", lambda seen: [] if seen >= self.needed else [f"{seen} so far"]
-        )
-        with contextlib.suppress(AssertionError):
-            eventually(lambda _: look(), enough, within, "Confirmed", retrying=(ObserverError,), pause=briskly(LOOK_S))
+        progress = slow_traffic.StreakProgress(self.run.journal, (self.leading, *self.beside))
+        slow_traffic.await_streak(look, self.needed, within, progress.is_growing)
 
     def _steady(self) -> int:
         """Confirmed in a row before the fault; failures during the warm-up say nothing of the fault."""

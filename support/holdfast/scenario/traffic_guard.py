@@ -13,10 +13,13 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.stops import overload_note
 from holdfast.base.waiting import Unknown
 from holdfast.faults.base import Marker
+from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.observer.run import ObserverError, ProbeRun
+from holdfast.report.caveats import attach_caveat
 from holdfast.report.folders import results_dir
 from holdfast.report.redaction import redact
 from holdfast.scenario.response_times import attach_response_times
+from holdfast.scenario.slow_traffic import describe_low_rate
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Braked
@@ -24,7 +27,7 @@ from holdfast.verdicts.attempts import Attempt, Braked
 _FEW = 3  # confirmed attempts that show that traffic without a warm-up works
 _TRIED_S = 60.0  # after the brake, until attempts under way and the single ones that follow have ended
 _SILENT_S, _SLOWER = 2.0, 2  # without an answer for so long, beyond this multiple of the slowest one, the target hangs
-_SHOWN, _LETTERS = 3, 120  # different errors; characters of the one in the first line
+_SHOWN = 3  # different errors
 _LOWER = "Lower most_per_second in the profile, or give it more capacity"
 
 
@@ -47,12 +50,29 @@ class TrafficGuard:
     def watch(self, traffic: Traffic) -> None:
         """For traffic that has just begun. Raises Refusal if an earlier scenario has overloaded its target."""
         self.traffic = traffic
-        if (note := self._note(traffic)).exists():
+        if (note := self._note(traffic.target)).exists():
             traffic.stop()
             sentence = f"Not tried: {traffic.target} failed under holdfast's own traffic earlier in this run."
             raise TrafficFails(sentence, f"{_LOWER}.", note.read_text(encoding="utf-8"), our_doing=True)
-        if not self.struck:
-            self.arm()
+        for run in self._runs:  # releasing the brake also ends the ramp: during a fault, traffic is open-loop
+            run.brake(armed=not self.struck)
+
+    def add_companion(self, writer: Traffic, target: str) -> None:
+        """Guard a store's writer beside the scenario's traffic, and wait until it works. Raise Refusal or Unknown."""
+        run, traffic = writer.run, self.world.find_traffic()
+        if traffic:
+            traffic.companions.append(run)
+            traffic.companion_targets |= dict.fromkeys((writer.leading, *writer.beside), target)
+        self.arm()
+        try:
+            run.wait_confirmed(
+                _FEW, writer.leading, self.world.suite.limits.warm_up, unless=lambda: bool(run.journal.braked)
+            )
+        except Unknown as error:
+            raise Unknown(f"holdfast's own writes to {target} were not confirmed. {error}") from error
+        self._demand_unbraked()
+        if not self._guarded:  # nothing else will tell the writer that a fault begins
+            run.brake(armed=False)
 
     def arm(self) -> None:
         """Has the observer end the traffic when most of it fails or hangs, until the next mark."""
@@ -83,6 +103,10 @@ class TrafficGuard:
         if traffic is None:
             return [_Passed(self), *markers]
         self.arm()
+        failures = traffic.failures
+        for run in self._runs:
+            if run.read().is_ramping:
+                run.wait_ramped(self.world.suite.limits.warm_up, unless=lambda: bool(failures()))
         self._read()
         self._demand_well()
         return [*markers, _LastCheck(self)]
@@ -145,6 +169,8 @@ class TrafficGuard:
         if (traffic := self._guarded) is None:
             return
         if failed := traffic.failures():
+            blamed = _target_of(traffic, failed[-1].probe)
+            failed = [attempt for attempt in failed if _target_of(traffic, attempt.probe) == blamed]
             errors = Counter(map(_error_of, failed)).most_common(_SHOWN)
             seen = "; ".join(f"{count} x {text}" for text, count in errors)
             raise self._fails_already(traffic, failed[-1].probe, errors[0][0], seen)
@@ -168,13 +194,15 @@ class TrafficGuard:
 
     def _explained(self, traffic: Traffic, run: ProbeRun, braked: Braked) -> TrafficFails:
         """The traffic counts as the cause only if the target served when it began, or again when it had ended."""
+        if exhausted_setting(braked.error):
+            return self._fails_already(traffic, braked.probe, braked.error, braked.error)
         seen = f"{braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
         if not (braked.well_at_first or (braked.recovered and braked.ever_served)):
             return self._fails_already(traffic, braked.probe, braked.error, seen)
         before = Counter(int(one.start) for one in run.journal.attempts() if one.start < braked.at)
         rate = max(*before.values(), sum(run.journal.rates.values()))
         seen = f"up to {rate:.0f} attempts a second, ended after {braked.at - run.journal.begin:.0f} s; {seen}"
-        target, stopped = traffic.target, f"so that was stopped and {self._nothing}"
+        target, stopped = _target_of(traffic, braked.probe), f"so that was stopped and {self._nothing}"
         if braked.recovered:
             sentence, remedy = f"holdfast's own traffic overloaded {target}, {stopped}.", f"{_LOWER}."
             seen += "; single attempts succeeded afterwards"
@@ -183,7 +211,7 @@ class TrafficGuard:
             remedy = f"{_LOWER}; if it fails without that traffic too, mend that first."
             seen += "; single attempts still failed afterwards"
         with contextlib.suppress(OSError):  # the result says it all the same
-            (note := self._note(traffic)).parent.mkdir(parents=True, exist_ok=True)
+            (note := self._note(target)).parent.mkdir(parents=True, exist_ok=True)
             note.write_text(redact(seen), encoding="utf-8")
         traffic.invalid = True
         return TrafficFails(sentence, remedy, seen, our_doing=True)
@@ -192,18 +220,23 @@ class TrafficGuard:
         traffic.invalid = True
         with contextlib.suppress(ObserverError, Unknown):  # the clean-up waits for the attempts under way
             traffic.run.stop(0.0)
-        told = " ".join(error.split())[:_LETTERS]
-        sentence = f"Requests to {traffic.target} failed before the fault ({told}), so {self._nothing}."
+        error, target = " ".join(error.split()), _target_of(traffic, probe)
+        requests = "holdfast's own writes" if probe in traffic.companion_targets else "Requests"
+        sentence = f"{requests} to {target} failed before the fault ({error}), so {self._nothing}."
         remedy = "Mend that, then run it again; if it comes of the load, lower most_per_second in the profile."
+        if setting := exhausted_setting(error):
+            remedy = (
+                f"The server has no free connection. Raise {setting}, or shrink the applications' connection pools."
+            )
         return TrafficFails(sentence, remedy, f"{traffic.all_titles.get(probe, probe)}: {seen}")
 
     @property
     def _nothing(self) -> str:
         return "nothing more was broken" if self.struck else "nothing was broken"
 
-    def _note(self, traffic: Traffic) -> Path:
+    def _note(self, target: str) -> Path:
         suite = self.world.suite
-        return overload_note(results_dir(), f"{suite.run} {suite.profile.cluster.namespace} {traffic.target}")
+        return overload_note(results_dir(), f"{suite.run} {suite.profile.cluster.namespace} {target}")
 
 
 @dataclass(slots=True)
@@ -249,9 +282,16 @@ def begin(world: World, traffic: Traffic) -> None:
 
 def _stop(traffic: Traffic) -> None:
     journal = traffic.stop_all()
+    if journal.marks and (note := describe_low_rate(journal, traffic.leading, traffic.target)):
+        attach_caveat(note)
     for name in (traffic.leading, *traffic.beside):
         attempts = [traffic.in_the_end(one) for one in journal.attempts(name)]
         attach_response_times(journal.of(attempts), name, traffic.all_titles.get(name, name))
+
+
+def _target_of(traffic: Traffic, probe: str) -> str:
+    """Return the component that a probe sends its requests to."""
+    return traffic.companion_targets.get(probe, traffic.target)
 
 
 def _error_of(attempt: Attempt) -> str:
@@ -265,5 +305,7 @@ def _silence(attempts: Sequence[Attempt]) -> float:
     served = [one for one in attempts if one.ok]
     if not served:
         return 0.0
-    silent = attempts[-1].start - max(one.end for one in served)
+    last_response = max(attempt.end for attempt in served)
+    unanswered = [attempt.start for attempt in attempts if attempt.start > last_response]
+    silent = unanswered[-1] - unanswered[0] if unanswered else 0.0
     return silent if silent > _SILENT_S + _SLOWER * max(one.seconds for one in served) else 0.0

@@ -10,6 +10,7 @@ from itertools import pairwise
 from math import inf
 from typing import Any, Literal
 
+from holdfast.observer.agent.pace import SLOWEST
 from holdfast.observer.agent.result import Consumed
 
 Outcome = Literal["ok", "fail", "info", "uncopied", "open"]
@@ -115,6 +116,9 @@ class Journal:
         self.unguarded: Sequence[str] = ()  # see ProbePlan
         self.braked: Braked | None = None
         self.read_marks: set[str] = set()  # those among the lines: whatever had ended before them has been read
+        self.slow_start = False
+        self.safe_concurrency = 0  # requests that the target serves in parallel; 0 unless the ramp lowered the rate
+        self._ramped: dict[str, float] = {}  # the rate of each probe whose ramp has ended
         self._last = 0.0
         self._attempts: dict[tuple[str, int], Attempt] = {}
 
@@ -130,6 +134,9 @@ class Journal:
             self.begin, self.rates = told["at"], told["rates"]
             self._planned = self._lowest = self.rates
             self.unguarded = told.get("unguarded", ())
+            self.slow_start = told.get("slow_start", False)
+        elif event == "ramped":
+            self._end_ramp(**told)
         elif event == "mark":
             self.marks[told["name"]] = told["at"]
             self.read_marks.add(told["name"])
@@ -159,6 +166,30 @@ class Journal:
             if "consumed" in told:
                 told["consumed"] = [Consumed(*fields) for fields in told["consumed"]]
             self._attempts[key] = replace(self._attempts[key], **told)
+
+    def _end_ramp(self, rates: dict[str, float], planned_rates: dict[str, float], concurrency: int) -> None:
+        """Take the ramp's rates as the plan. The pauses during the ramp were intended, so they count as slots."""
+        self.rates = rates
+        self._ramped |= planned_rates
+        self._planned = self._planned | planned_rates
+        self._lowest = self._lowest | {probe: rates[probe] for probe in planned_rates}
+        self.safe_concurrency = concurrency or self.safe_concurrency
+        for probe, rate in planned_rates.items():
+            attempts = self.attempts(probe)
+            for attempt in attempts:
+                attempt.slot = self._last - attempt.start + len(attempts) / rate
+
+    @property
+    def is_ramping(self) -> bool:
+        """Whether the traffic is still finding its rate."""
+        if self.ended or self.braked:
+            return False
+        return self.slow_start and self._ramped.keys() != self.rates.keys()
+
+    @property
+    def is_slow(self) -> bool:
+        """Whether the ramp or the profile keeps the rate so low that a sample takes longer than the usual timeouts."""
+        return bool(self.safe_concurrency) or (self.slow_start and min(self.planned_rates.values()) < SLOWEST)
 
     def _paced(
         self,

@@ -24,6 +24,9 @@ def closed_loop(unless: Callable[[], object] = bool) -> AbstractContextManager[o
     begun: defaultdict[object, set[asyncio.Task[Any]]] = defaultdict(set)  # by the task that paces them
 
     class ClosedLoop(runs.Run):
+        def __init__(self, name: str, plan: Any, journal: Any) -> None:
+            super().__init__(name, {**plan, "slow_start": False}, journal)  # the ramp would measure this host
+
         def _begin(self, *given: Any, **named: Any) -> asyncio.Task[Any]:
             own = begun[asyncio.current_task()]
             own.add(attempt := super()._begin(*given, **named))

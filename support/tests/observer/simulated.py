@@ -66,11 +66,13 @@ class _Probe:
     extra = attempt
 
 
-def simulate(target, seconds, rate=50.0, most=0.0, *, keep_rate=None, agents=((PAGE,),), spares=None):
+def simulate(
+    target, seconds, rate=50.0, most=0.0, *, keep_rate=None, agents=((PAGE,),), spares=None, fault=FAULT, **more
+):
     """The journal of a run with a fault at FAULT.
 
     `target`: from the time of a request to its latency and result. `agents`: the probes of each. `keep_rate`: when.
-    `spares`: in place of `yields`.
+    `spares`: in place of `yields`. `more`: further keys of the plan.
     """
     random.seed(1)
     selector, journal = _Jumping(), Journal()
@@ -80,12 +82,12 @@ def simulate(target, seconds, rate=50.0, most=0.0, *, keep_rate=None, agents=((P
     async def execute(probes, delay):
         await asyncio.sleep(delay)
         how = {"spares": spares} if spares else {"yields": True}
-        plan = {"probes": [{"name": name} for name in probes], "deadline_s": seconds - delay, **how}
+        plan = {"probes": [{"name": name} for name in probes], "deadline_s": seconds - delay, **how, **more}
         run = runs.Run("simulated", plan, _Lines(journal, probes))
         run.brake(armed=True)
         run.allow(most, dense=False)
-        loop.call_at(FAULT, run.mark, "fault")
-        loop.call_at(FAULT, lambda: run.allow(most, dense=True))
+        loop.call_at(fault, run.mark, "fault")
+        loop.call_at(fault, lambda: run.allow(most, dense=True))
         if keep_rate is not None:
             loop.call_at(keep_rate, run.keep_rate)
         await run.execute()

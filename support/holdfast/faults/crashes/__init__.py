@@ -53,6 +53,9 @@ class ProcessesKilled(ExecFault):
     def arm(self, cluster: Cluster, image: str) -> None:
         self._kill.arm(cluster, image)
 
+    def traces(self) -> list[str]:
+        return self._kill.traces()
+
     def inject(self, cluster: Cluster) -> None:
         self._kill.fire(cluster)
 
@@ -112,6 +115,9 @@ class PodsKilled(NothingToRevert):
 
     def arm(self, cluster: Cluster, image: str) -> None:
         _at_once(lambda kill: kill.arm(cluster, image), self._kills)
+
+    def traces(self) -> list[str]:
+        return [trace for kill in self._kills for trace in kill.traces()]
 
     def inject(self, cluster: Cluster) -> None:
         """In parallel: otherwise the first pod would be back before the last is gone."""

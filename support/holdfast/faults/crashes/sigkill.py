@@ -43,6 +43,15 @@ class Sigkill:
             self._agent = ephemeral.attach(cluster, self.place, image, why)
         self._pod = cluster.get("pods", self.place.pod, self.place.namespace)
 
+    def traces(self) -> list[str]:
+        """Describe the ephemeral container that `arm` has added, if any."""
+        if self._agent is None:
+            return []
+        return [
+            f"To prepare the crash, holdfast had added the idle ephemeral container {self._agent.name} to "
+            f"{self.place.pod}. It exits by itself, but Kubernetes lists it until the pod is replaced."
+        ]
+
     def fire(self, cluster: Cluster) -> None:
         """Returns when the processes have ended, or the exec has broken off. Raises FaultFailed when they live on."""
         self.mechanism = "an ephemeral container" if self._agent else "kill(1) in the container"

@@ -7,11 +7,16 @@ rate, too.
 
 from __future__ import annotations
 
+import random
 from collections import defaultdict
 from math import ceil, inf
 from statistics import median
 
-SLOWEST = 5.0  # attempts per second; at fewer, 3000 requests outlast a run
+from .ramp import PEAK_SHARE, STEADY_SHARE, Ramp
+
+SLOWEST = 5.0  # attempts per second to which HTTP 429 lowers the rate; slower traffic gets more time
+UNEVEN = 0.75  # of an even pause, by which an uneven one is longer or shorter at most
+FEWEST_CONNECTIONS_FOR_EXTRAS = 10  # extra writes keep several connections open
 _STAGE_S, _STAGE_ANSWERS = 0.25, 5  # of both, before the factor changes again
 _FOR_A_MEDIAN = 3  # answers
 _STRAIN, _NOISE_S = 2.0, 0.003  # a median latency of more than twice the best one, plus this, is strain
@@ -25,6 +30,11 @@ _HANGING_S = 0.012  # between dense attempts while others hang: the end of that 
 Series = tuple[str, bool]  # probe, and whether its extra attempts: they may be cheaper than the steady ones
 
 
+def pause_at(rate: float, spread: float) -> float:
+    """Return the seconds until the next attempt at this rate, varied at random by up to the share `spread`."""
+    return (1 + random.uniform(-spread, spread)) / rate  # noqa: S311
+
+
 class Pace:
     """The factor of one run. `usual`: the attempts per second of all its probes together."""
 
@@ -32,8 +42,10 @@ class Pace:
         self._usual = usual
         self.dense = False  # whether the factor is held, however many attempts a fault makes fail
         self.cap = inf  # set by `Backoff`
+        self.concurrency = inf  # requests that the target serves in parallel, if the ramp has met its limit
+        self._requested = 0.0  # attempts per second, by the last call of `allow`
         self._factor = self._proven = self._most = 1.0
-        self._ceiling = inf  # set by an error under extra attempts, for the rest of the run
+        self._ceiling = inf  # set by the ramp or by an error under extra attempts, for the rest of the run
         self._allowed = inf  # set by a 429
         self._raise_at, self._raise_s, self._raised = inf, _UNTHROTTLED_S, False
         self._since = -inf  # attempts that were planned earlier met another factor
@@ -53,12 +65,24 @@ class Pace:
     @property
     def extra(self) -> float:
         """The factor of the extra attempts; 0: there are none."""
+        if self.dense and self.concurrency < inf:  # a slow target has nothing to spare during a fault
+            return 0.0
         return max(0.0, min(self._factor, self._ceiling, self._allowed, self.cap) - 1)
 
     def allow(self, most: float, now: float, *, dense: bool) -> None:
         """Goes up to `most` attempts per second, from the best pace so far. `dense`: never beyond that."""
+        self._requested = most
         self._most, self.dense = max(1.0, most / self._usual), dense
         self._change(self._proven, now)
+
+    def start_after(self, ramp: Ramp, now: float) -> None:
+        """Start from the rate that the ramp has found, and stay within the capacity that it has measured."""
+        self._proven, self._ceiling = 1.0, inf  # no extra attempt has been made yet
+        if ramp.factor < 1:
+            self._usual *= ramp.factor
+            self._allowed /= ramp.factor
+            self._ceiling, self.concurrency = PEAK_SHARE / STEADY_SHARE, ramp.concurrency
+        self.allow(self._requested, now, dense=self.dense)
 
     def has_room(self, probe: str, rate: float, in_flight: int, quiet: float) -> bool:
         """Whether a probe with this planned rate may begin an extra attempt, `quiet` seconds after its last one."""

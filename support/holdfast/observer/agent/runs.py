@@ -4,29 +4,26 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-import random
-import re
 import time
 from collections.abc import Mapping, Sequence
 from math import inf
 from pathlib import Path
 from typing import Any
 
+from . import plans
 from .backoff import Backoff
 from .brake import TICK_S, Brake
+from .connection_errors import exhausted_setting
 from .journal import JournalFile, has_ended, read_lines
-from .pace import Pace
+from .pace import FEWEST_CONNECTIONS_FOR_EXTRAS, SLOWEST, UNEVEN, Pace, pause_at
 from .private import FULL, PrivateFacts
 from .probe_process import probe_or_subprocess
 from .probes import Probe
 from .result import Result
 
-_NAME = re.compile(r"^[a-z0-9-]{1,60}$")  # of runs, ledgers and probes: part of file names and of stored notes
-_LONGEST_RUN_S = 1800.0  # seconds; a forgotten run must not load the system for a night
 _KEPT_RUNS_S = 6 * 3600.0  # seconds that the lines of an old run are kept
 _KEPT_BYTES = 200 * 2**20  # of old runs; the volume must also hold the new ones, of up to 100 MiB each
 _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run counts as ended
-_UNEVEN = 0.75  # of an even pause, by which an uneven one is longer or shorter at most
 _IDLE_S = 0.05  # seconds between two looks whether extra attempts are due
 _TOO_MANY = 429
 SPENT = "the journey was done as often as `most_journeys` in the profile allows: raise that for so long a scenario"
@@ -52,20 +49,25 @@ class Run:
         self.left: Sequence[Mapping[str, Any]] = plan.get("left", ())  # questions that remove its traces
         self._probes: Sequence[Probe] = [probe_or_subprocess(spec) for spec in plan["probes"]]
         self._seconds = float(plan["deadline_s"])
-        self._spread = _UNEVEN if plan.get("uneven") else 0.0
+        self._spread = UNEVEN if plan.get("uneven") else 0.0
         self._yields = bool(plan.get("yields"))
         self._allowed: float = plan.get("most") or inf  # further attempts; below 0 once one was left out
-        _check(self._probes, self._seconds)
-        self._pace = Pace(sum(probe.rate for probe in self._probes))
+        plans.validate(self._probes, self._seconds)
+        self._planned = {probe.name: probe.rate for probe in self._probes}
+        self._pace = Pace(sum(self._planned.values()))
+        self._slow_start = bool(plan.get("slow_start"))
+        self._ramp = plans.ramp_for(plan, self._planned)
+        self._connections: float = plan.get("connections") or inf
+        self._ends_at, self._latest_end = inf, now() + float(plan.get("longest_s", 0.0))
         self._numbers = {probe.name: itertools.count() for probe in self._probes}
         self._stop = asyncio.Event()
         self._unguarded = list(plan.get("unguarded", ()))
-        waits = {spec["name"]: _waits(spec) for spec in plan["probes"]}
-        self._brake = Brake(waits, self._unguarded)
-        self._backoff = Backoff(sum(probe.rate for probe in self._probes), waits)
+        self._waits = plans.polling_seconds(plan)
+        self._brake = Brake(self._waits, self._unguarded)
+        self._backoff = Backoff(sum(self._planned.values()), self._waits)
         self._spares = "always" if self._yields else plan.get("spares", "never")
         self._backs_off = self._spares != "never"
-        self._armed = self._braked = False
+        self._armed = self._braked = self._faulted = False
         self._trouble = ""  # of the observer itself, such as an answer that it could not read
         self._attempts: set[asyncio.Task[bool]] = set()
 
@@ -74,7 +76,8 @@ class Run:
 
         It releases the brake: whatever fails from now on may be a fault's doing.
         """
-        at, self._armed = now(), False
+        at = now()
+        self.brake(armed=False)
         self._backoff.faulted()
         if self._spares == "until_fault":
             self.keep_rate()
@@ -89,12 +92,20 @@ class Run:
     def keep_rate(self) -> None:
         """Returns to the planned rate; from now on only HTTP 429 lowers it."""
         self._backs_off = False
+        self._ramp.finish()
         self._backoff.release()
         self._adapt()
 
     def brake(self, *, armed: bool) -> None:
         """While armed, the run ends by itself when most of its steady attempts fail or hang."""
-        self._armed = armed
+        self._armed, self._faulted = armed, not armed
+        if not armed:
+            self._ramp.finish()
+
+    def renew(self) -> None:
+        """Postpone the deadline of slow traffic, because its client is still reading the journal."""
+        if now() < self._ends_at and (self._ramp.factor < 1 or min(self._planned.values()) < SLOWEST):
+            self._ends_at = max(self._ends_at, min(now() + self._seconds, self._latest_end))
 
     def stop(self) -> None:
         """No further attempts; those under way end by themselves."""
@@ -121,23 +132,47 @@ class Run:
             self._end(f"a probe could not be prepared: {error}")
             return
         begin = now()
-        told = {"rates": self._rates(), "unguarded": self._unguarded}
-        self._journal.write("begin", at=begin, deadline=begin + self._seconds, **told)
-        spacing = [1 / probe.rate / len(self._probes) * place for place, probe in enumerate(self._probes)]
-        pacers = [self._steady(probe, begin + first) for probe, first in zip(self._probes, spacing, strict=True)]
-        stopper = asyncio.get_running_loop().call_later(self._seconds, self._stop.set)
+        self._ends_at = begin + self._seconds
+        details = {"rates": self._rates(), "unguarded": self._unguarded, "slow_start": self._slow_start}
+        self._journal.write("begin", at=begin, deadline=self._ends_at, **details)
         try:
-            braked, *_ = await asyncio.gather(self._watch(), *pacers, *map(self._extra, self._probes))
+            braked, _ = await asyncio.gather(self._watch(), self._send_traffic(begin))
             if self._attempts:
                 await asyncio.wait(self._attempts, timeout=max(probe.within for probe in self._probes) + _GRACE_S)
             if braked:
                 self._journal.write("tried", recovered=await self._recovers(braked))
-            reason = "its attempts failed before any fault" if braked else SPENT if self._allowed < 0 else "over"
+            reason = "its attempts failed before any fault" if self._braked else SPENT if self._allowed < 0 else "over"
             self._end(self._trouble or reason)
         finally:
-            stopper.cancel()
             self._end("broken off")
-            asyncio.get_running_loop().call_later(_LONGEST_RUN_S, self.private.forget)  # the suite may have died
+            asyncio.get_running_loop().call_later(plans.LONGEST_RUN_S, self.private.forget)  # the suite may have died
+
+    async def _send_traffic(self, start: float) -> None:
+        if self._slow_start:
+            start = await self._ramp_up()
+        pacers = []
+        for place, probe in enumerate(self._probes):
+            pacers.append(self._steady(probe, start + place / self._planned[probe.name] / len(self._probes)))
+            if self._connections >= FEWEST_CONNECTIONS_FOR_EXTRAS:
+                pacers.append(self._extra(probe))
+        await asyncio.gather(*pacers)
+
+    async def _ramp_up(self) -> float:
+        """Run the ramp, adopt the rate that it finds, and return the time at which the next attempt is due."""
+        ramp = self._ramp
+        due = await ramp.climb(self._send_batch, self._goes_on_at, now, lambda: sum(self._rates().values()))
+        self._planned = {name: rate * ramp.factor for name, rate in self._planned.items()}
+        self._pace.start_after(ramp, now())
+        if ramp.factor < 1:
+            self._backoff = Backoff(sum(self._planned.values()), self._waits)
+        if self.running:
+            concurrency = ramp.concurrency if ramp.factor < 1 else 0
+            self._journal.write("ramped", rates=self._rates(), planned_rates=self._planned, concurrency=concurrency)
+        return due
+
+    async def _send_batch(self, name: str, size: int, planned: float) -> bool:
+        probe = next(probe for probe in self._probes if probe.name == name)
+        return all(await asyncio.gather(*(self._begin(probe, planned, extra=False) for _ in range(size))))
 
     async def _watch(self) -> Probe | None:
         """Until the run is stopped; the probe for whose sake the brake has done that."""
@@ -152,7 +187,7 @@ class Run:
     def _adapt(self) -> None:
         pace, backoff = self._pace, self._backoff
         changed = pace.tick(now())
-        if self._backs_off:
+        if self._backs_off and self._ramp.is_finished:
             changed |= backoff.tick(now(), pace.steady + pace.extra, testing=not self._armed)
         changed, pace.cap = changed or pace.cap != backoff.cap, backoff.cap
         if changed and self.running:
@@ -175,13 +210,16 @@ class Run:
             self.abandon(0.0)
 
     def _rates(self) -> dict[str, float]:
-        return {probe.name: probe.rate * self._pace.steady for probe in self._probes}
+        return {name: rate * self._pace.steady for name, rate in self._planned.items()}
 
     async def _steady(self, probe: Probe, planned: float) -> None:
-        """Starts attempts at the probe's rate, or unevenly about it, whatever the attempts before are doing."""
+        """Starts attempts at the probe's rate, or unevenly about it, as long as a connection is free for them."""
+        in_flight = set[asyncio.Task[bool]]()
         while await self._goes_on_at(planned):
-            self._begin(probe, planned, extra=False)
-            planned += _pause(probe.rate * self._pace.steady, self._spread)
+            if len(in_flight) + 1 <= max(1, self._connections / len(self._probes)):
+                in_flight.add(task := self._begin(probe, planned, extra=False))
+                task.add_done_callback(in_flight.discard)
+            planned += pause_at(self._planned[probe.name] * self._pace.steady, self._spread)
 
     async def _extra(self, probe: Probe) -> None:
         """Starts attempts between the steady ones; one that is overdue, or one too many in flight, is left out.
@@ -192,18 +230,20 @@ class Run:
         planned, last, under_way = now(), now(), set[asyncio.Task[bool]]()
         while await self._goes_on_at(planned):
             await asyncio.sleep(0)  # it may be overdue all the time, and must let the attempts run
-            rate = probe.rate * self._pace.extra
+            rate = self._planned[probe.name] * self._pace.extra if len(self._attempts) <= self._pace.concurrency else 0
             quiet = 0.0 if self._armed else planned - last  # only an outage is worth more attempts that hang
-            if rate and self._pace.has_room(probe.name, probe.rate, len(under_way), quiet):
+            if rate and self._pace.has_room(probe.name, self._planned[probe.name], len(under_way), quiet):
                 last = planned
                 under_way.add(task := self._begin(probe, planned, extra=True))
                 task.add_done_callback(under_way.discard)
-            planned = max(now(), planned + (_pause(rate, _UNEVEN) if rate else _IDLE_S))
+            planned = max(now(), planned + (pause_at(rate, UNEVEN) if rate else _IDLE_S))
 
     async def _goes_on_at(self, moment: float) -> bool:
         """Waits for that moment; False when the run is stopped first."""
-        while (pause := moment - now()) > 0 and not (self._stop.is_set() or self._braked):
+        while (pause := min(moment, self._ends_at) - now()) > 0 and not (self._stop.is_set() or self._braked):
             await asyncio.sleep(min(pause, _IDLE_S))
+        if now() >= self._ends_at:
+            self.stop()
         return not (self._stop.is_set() or self._braked)
 
     def _begin(self, probe: Probe, planned: float, *, extra: bool) -> asyncio.Task[bool]:
@@ -254,13 +294,18 @@ class Run:
             self._pace.served((probe.name, extra), planned, now())
         else:
             self._pace.failed((probe.name, extra), planned, now())
+            if self._slow_start and not (self._faulted or self._braked) and exhausted_setting(result.error):
+                self._braked = True  # at the first such error, because the application needs the connections
+                counts = {"failed": 1, "of": 1, "well_at_first": False, "ever_served": False}
+                self._journal.write("braked", at=now(), probe=probe.name, error=line["error"], **counts)
         return served
 
     def _slowed(self, probe: Probe) -> dict[str, Any]:
         """See Attempt.slot and Attempt.weight."""
         if (steady := self._pace.steady) == 1:
             return {}
-        return {"slot": 1 / (probe.rate * steady), "weight": self._backoff.usual_factor(self._pace.unslowed) / steady}
+        slot = 1 / (self._planned[probe.name] * steady)
+        return {"slot": slot, "weight": self._backoff.usual_factor(self._pace.unslowed) / steady}
 
 
 class Runs:
@@ -323,9 +368,11 @@ class Runs:
 
     def lines(self, name: str, start: int) -> bytes:
         """Lines of a run from byte `start` on. Raises FileNotFoundError."""
-        ended = self._live.get(name)
-        if ended and not ended.running:
-            ended.settle()
+        run = self._live.get(name)
+        if run and run.running:
+            run.renew()
+        elif run:
+            run.settle()
         return read_lines(self._path(name), start)
 
     def close(self) -> None:
@@ -339,7 +386,7 @@ class Runs:
         return sum(run.running for run in self._live.values())
 
     def _path(self, name: str) -> Path:
-        if not _NAME.match(name):
+        if not plans.NAME.match(name):
             raise ValueError(f"{name!r} is no name for a run: small letters, digits and hyphens only")
         return self._folder / f"{name}.ndjson"
 
@@ -350,20 +397,3 @@ class Runs:
             if (run is None or not run.running) and (room < 0 or time.time() - path.stat().st_mtime > _KEPT_RUNS_S):
                 path.unlink()
                 self._live.pop(path.stem, None)
-
-
-def _check(probes: Sequence[Probe], seconds: float) -> None:
-    names = [probe.name for probe in probes]
-    if not names or len(set(names)) != len(names) or not all(_NAME.match(name) for name in names):
-        raise ValueError(f"the probes need names of their own in small letters, digits and hyphens: {names}")
-    if not 0 < seconds <= _LONGEST_RUN_S:
-        raise ValueError(f"a run may last {_LONGEST_RUN_S:g} s, not {seconds:g} s")
-
-
-def _waits(spec: Mapping[str, Any]) -> float:
-    """Seconds for which the actions of a journey may ask again."""
-    return float(sum(step.get("wait_s", 0) for step in spec.get("steps", ())))
-
-
-def _pause(rate: float, spread: float) -> float:
-    return (1 + random.uniform(-spread, spread)) / rate  # noqa: S311

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from abc import abstractmethod
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import cached_property
 
 from holdfast.clients.sql import Account, SqlClient
 from holdfast.profiles import model
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.base import BaseStore
+from holdfast.stores.connections import ConnectionLimit
 from holdfast.stores.credentials import name_at, password_of, tls_of
+from holdfast.stores.postgres.connections import read_limits
 from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.postgres.table import OwnTable, table_in
 
@@ -39,6 +41,10 @@ class AnyPostgres(BaseStore):
     @abstractmethod
     def demand_access(self) -> None:
         """Raises AccessDenied if it keeps the suite out."""
+
+    def connection_limits(self) -> Sequence[ConnectionLimit]:
+        """Return the limits of the primary, and of the writers' role and database."""
+        return read_limits(self.own_sql, self.leader_address)
 
     @property
     def port(self) -> int:

@@ -19,6 +19,7 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.access import all_obstacles, together
+from holdfast.stores.connections import ConnectionLimit
 from holdfast.stores.redis import (
     authentication,
     discovery,
@@ -31,7 +32,9 @@ from holdfast.stores.redis import (
     sentinels,
     writer,
 )
+from holdfast.stores.redis.answering import facts_of
 from holdfast.stores.redis.cluster import SERVER, Redis, Sentinels
+from holdfast.stores.redis.connections import limits_from_info
 from holdfast.stores.redis.keys import unused_name
 from holdfast.stores.redis.outside import OutsideRedis
 from holdfast.stores.redis.section import RedisSection, SentinelSection
@@ -51,6 +54,13 @@ class RedisStore(Redis):
 
     def split_risks(self) -> Sequence[str]:
         return persistence.split_risks(self)
+
+    def connection_limits(self) -> Sequence[ConnectionLimit]:
+        limits: list[ConnectionLimit] = []
+        for pod in self.holders():
+            if pod.ready:
+                limits += limits_from_info(pod.name, facts_of(self.ask_server(pod, ["INFO"])[0]))
+        return limits
 
     def room(self) -> Sequence[str]:
         """In its memory, too."""

@@ -14,10 +14,12 @@ from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, new_ledger
 from holdfast.stores.access import access_denied, together
+from holdfast.stores.connections import ConnectionLimit
 from holdfast.stores.outside import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.stores.redis import authentication, keys, memory, rules, writer
 from holdfast.stores.redis.answering import Answering, facts_of
 from holdfast.stores.redis.cluster import redis_of
+from holdfast.stores.redis.connections import limits_from_info
 from holdfast.stores.redis.section import RedisSection
 from holdfast.verdicts.ledger import StoredRow
 
@@ -114,6 +116,9 @@ class OutsideRedis(OutsideStore, Answering):
         """Raises Unknown where INFO hides it."""
         facts = self._of_primary("evicted_keys", "used_memory", "maxmemory", "maxmemory_policy")
         return memory.of_facts(str(self.address), facts)
+
+    def connection_limits(self) -> Sequence[ConnectionLimit]:
+        return limits_from_info(str(self.address), self._info())
 
     def room(self) -> Sequence[str]:
         """Also without consent to test data: a website's journeys write there, too."""

@@ -16,7 +16,7 @@ from holdfast.checks.web import endurance
 from holdfast.checks.workloads import replacement, rollout
 from holdfast.faults.pods import PodDeleted
 from holdfast.faults.releases import Released
-from holdfast.observer.agent import runs
+from holdfast.observer.agent import ramp, runs
 from holdfast.observer.observer import Observer
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
@@ -104,6 +104,7 @@ def site(tmp_path, monkeypatch):
     monkeypatch.setattr(runs, "_AFTER_BAD_S", 0.1)
     monkeypatch.setattr(runs, "_AFTER_GOOD_S", 0.0)
     monkeypatch.setattr(runs, "_TRIED_S", 0.5)
+    monkeypatch.setattr(ramp, "PEAK_SHARE", float("inf"))  # the ramp allows the planned rate, on a host of any speed
     with ExitStack() as stack:
         made = Site(tmp_path, lambda handler: stack.enter_context(served(handler, None)))
         yield made

@@ -14,6 +14,7 @@ from holdfast.base import interrupts
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.journeys import script
 from holdfast.checks.web.journeys.destination import site_for
+from holdfast.checks.web.journeys.readiness import await_website
 from holdfast.checks.web.journeys.script import Names, Script, Step
 from holdfast.checks.web.journeys.signing_in import Claim, credentials
 from holdfast.observer.agent.failure import NetworkFailure
@@ -102,6 +103,8 @@ class Customer:
 
         self.traffic = traffic
         self.system.clean_up("tell whether customers were signed out", tell)
+        # Clean-ups run in reverse order, so this comes after the end of the traffic and before the removal.
+        self.system.clean_up("wait until the website is ready", lambda: await_website(self.system))
 
     def signed_out(self) -> list[Attempt]:
         """The sign-ins of its traffic that followed a refusal, as far as the journal has been read."""
@@ -184,6 +187,8 @@ class Customer:
 
         After Ctrl-C a request has only a short time, and the first one that hangs ends it.
         """
+        if self.traffic and self.traffic.run.journal.safe_concurrency:
+            at_once = min(at_once, self.traffic.run.journal.safe_concurrency)
         each_s, found, hung = script.seconds(told["steps"]) + _PATIENCE_S, dict[int, Done](), list[Done]()
         size, most = _BATCH, max(_BATCH, _LARGEST_BATCH // len(repr(sessions[-1:])) if look else 0)
         while left := [place for place in range(len(sessions)) if place not in found][:size]:

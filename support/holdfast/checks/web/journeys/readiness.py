@@ -1,0 +1,37 @@
+"""Waits for a website to be ready before the records of a journey are removed through it."""
+
+from __future__ import annotations
+
+import contextlib
+
+from holdfast.base import interrupts
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Broken, eventually
+from holdfast.kube import ApiError
+from holdfast.scenario.fault_injection import comeback_of
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.world import World
+
+_ROUTED_S = 2.0  # until the proxies send requests to a pod that has become ready
+
+
+def await_website(system: Installation) -> None:
+    """Wait until each workload of the website has a ready pod, unless the run is being interrupted.
+
+    A timeout raises nothing: the removal is tried anyway, and reports the records that it leaves.
+    """
+    world = system.left_data.world
+    ready: ComplaintMatcher[list[str]] = without_complaints("a ready pod of each workload", list)
+    with contextlib.suppress(ApiError, Broken):
+        if isinstance(world, World) and _awaited_workloads(system):
+            within = comeback_of(world).patience(world.suite.limits.rejoin)
+            eventually(
+                lambda _: _awaited_workloads(system), ready, within, "The website is not ready", lasting=_ROUTED_S
+            )
+
+
+def _awaited_workloads(system: Installation) -> list[str]:
+    if interrupts.is_stopping():
+        return []
+    parts = system.parts
+    return [name for name in system.profile.site.workloads if parts.pods(name) and not parts.ready_pods(name)]

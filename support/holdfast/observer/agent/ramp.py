@@ -1,0 +1,113 @@
+"""The slow start of a run: finds the rate that the target can take, beginning with one request at a time.
+
+The ramp sends a batch of requests and waits for all responses before it sends the next, so no backlog can build up.
+The time that a batch takes shows the target's capacity. The batch size doubles until the planned rate fits into that
+capacity, or until larger batches only queue or fail. In the second case the run continues at a lower rate.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping
+from math import inf
+from statistics import median
+
+PEAK_SHARE = 0.7  # of the measured capacity: the most that holdfast uses
+STEADY_SHARE = 0.4  # of a slow target's capacity, so that the traffic still fits when one of two pods is lost
+_ROUNDS = 3  # their median counts, so one cold cache or one stall decides nothing
+_LEAST_GAIN = 1.25  # factor by which a doubled batch must raise the throughput
+_CONFIRM_S = 2.0  # for which a batch size must bring no gain before the target counts as saturated
+_TOLERATED_FAILURES = 1  # failed rounds at one batch size
+_LARGEST_BATCH = 64
+
+# Sends a batch, given the probe's name, the batch size and the planned start. Returns whether all of it succeeded.
+SendBatch = Callable[[str, int, float], Awaitable[bool]]
+
+
+class Ramp:
+    """Measures the load of a plan: the share of the target's capacity that the planned rates would use."""
+
+    def __init__(self, rates: Mapping[str, float], sending_s: Mapping[str, float], most_at_once: float = inf) -> None:
+        """Take the planned rate of each probe, and the seconds for which it delays each request on purpose."""
+        self.concurrency = 1  # the largest batch that the target has served in parallel
+        self._rates = rates
+        self._sending_s = sending_s
+        self._largest_batch = min(_LARGEST_BATCH, most_at_once)
+        self._finished = asyncio.Event()
+        self._load = inf
+        self._batch_size = 1
+        self._loads: list[float] = []
+        self._failures = 0
+        self._stage_start = -inf
+
+    @property
+    def factor(self) -> float:
+        """The factor of the planned rates at which the steady traffic runs after the ramp."""
+        if self._load <= PEAK_SHARE or self._load == inf:
+            return 1.0
+        return STEADY_SHARE / self._load
+
+    @property
+    def is_finished(self) -> bool:
+        """Whether the traffic is open-loop by now."""
+        return self._finished.is_set()
+
+    def finish(self) -> None:
+        """End the ramp with what it has measured so far. A fault must be measured by open-loop traffic."""
+        self._finished.set()
+
+    async def climb(
+        self,
+        send: SendBatch,
+        wait_until: Callable[[float], Awaitable[bool]],
+        now: Callable[[], float],
+        allowed_rate: Callable[[], float],
+    ) -> float:
+        """Send batches until the rate is known, and return the time at which the next request is due.
+
+        `wait_until` returns False once the run is stopped. On average, the batches stay below `allowed_rate`.
+        """
+        due = now()
+        while not self._finished.is_set():
+            load, succeeded = 0.0, True
+            for name, rate in self._rates.items():
+                if not await wait_until(due) or self._finished.is_set():
+                    return due
+                started = now()
+                succeeded &= await self._unless_finished(send(name, self._batch_size, due))
+                load += rate * max(0.0, now() - started - self._sending_s[name]) / self._batch_size
+                due = max(now(), due + self._batch_size / allowed_rate())
+            if succeeded:
+                self._record_round(load, now())
+            else:
+                self._record_failure()
+        return due
+
+    async def _unless_finished(self, batch: Awaitable[bool]) -> bool:
+        """Wait for a batch, but no longer than the ramp lasts: a fault may make the batch hang."""
+        responses = asyncio.ensure_future(batch)
+        finished = asyncio.ensure_future(self._finished.wait())
+        await asyncio.wait([responses, finished], return_when=asyncio.FIRST_COMPLETED)
+        finished.cancel()
+        return responses.done() and responses.result()
+
+    def _record_failure(self) -> None:
+        """Stop growing after repeated failures. If single requests fail, the traffic stays at one at a time."""
+        self._failures += 1
+        if self._batch_size > 1 and self._failures > _TOLERATED_FAILURES:
+            self.finish()
+
+    def _record_round(self, load: float, now: float) -> None:
+        self._loads.append(load)
+        if len(self._loads) < _ROUNDS:
+            return
+        typical = median(self._loads[-_ROUNDS:])
+        if typical <= PEAK_SHARE or typical * _LEAST_GAIN <= self._load:
+            self._load, self.concurrency = typical, self._batch_size
+            if typical <= PEAK_SHARE or 2 * self._batch_size > self._largest_batch:
+                self.finish()
+            else:
+                self._batch_size *= 2
+                self._loads, self._failures, self._stage_start = [], 0, now
+        elif now - self._stage_start >= _CONFIRM_S:
+            self.finish()

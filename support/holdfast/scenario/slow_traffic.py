@@ -1,0 +1,89 @@
+"""Adapts the waits of a scenario to slow traffic, which needs more time for the same number of requests."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import briskly, eventually
+from holdfast.observer.agent.pace import SLOWEST
+from holdfast.observer.run import LOOK_S, ObserverError
+from holdfast.verdicts.attempts import Journal, newest_row
+from holdfast.verdicts.own_load import REMEDY
+
+_SHORTEST_WINDOW_S = 2.0  # a fault counts as in effect for at least this long
+_FEWEST_IN_WINDOW = 2
+_EXTENSION_S = 30.0  # holds several requests at the lowest rate that a profile may set
+_LONGEST_STREAK = 1000  # no verdict needs more successes in a row
+
+
+def await_streak(count: Callable[[], int], needed: int, within: float, extend: Callable[[], bool]) -> None:
+    """Wait until `count` reaches `needed`. After `within` seconds, go on only while `extend` returns True.
+
+    A timeout raises nothing, because the verdict explains it better.
+    """
+    enough: ComplaintMatcher[int] = without_complaints(
+        f"{needed} confirmed in a row", lambda seen: [] if seen >= needed else [f"{seen} so far"]
+    )
+    while True:
+        try:
+            eventually(lambda _: count(), enough, within, "Confirmed", retrying=(ObserverError,), pause=briskly(LOOK_S))
+        except AssertionError:
+            if not extend():
+                return
+            within = _EXTENSION_S
+        else:
+            return
+
+
+class StreakProgress:
+    """Follows the latest streak of successes of slow traffic, to decide whether waiting longer can complete it."""
+
+    def __init__(self, journal: Journal, probes: Sequence[str]) -> None:
+        self._journal = journal
+        self._probes = probes
+        self._first_length = 0
+        self._last_length = 0
+
+    def is_growing(self) -> bool:
+        """Return whether the traffic is slow, and its streak has grown since the last call."""
+        if not self._journal.is_slow or self._journal.ended:
+            return False
+        length = min(newest_row(self._journal.attempts(probe)).confirmed for probe in self._probes)
+        previous, self._last_length = self._last_length, length
+        self._first_length = self._first_length or length
+        return previous < length <= self._first_length + _LONGEST_STREAK
+
+
+def requests_needed_in_window(journal: Journal, usual: int) -> int:
+    """Return how many requests must fall into the time in which a fault is in effect.
+
+    A longer run does not lengthen that time, so slow traffic must only have kept its rate during it.
+    """
+    if not journal.is_slow:
+        return usual
+    at_this_rate = int(_SHORTEST_WINDOW_S * sum(journal.planned_rates.values()))
+    return min(usual, max(_FEWEST_IN_WINDOW, at_this_rate))
+
+
+def describe_slowdown(journal: Journal, target: str) -> list[str]:
+    """Describe how a rate limit or an overload has slowed the traffic, with the remedy. Empty if neither has."""
+    if count := len(journal.throttled):
+        rate = sum(journal.rates.values())
+        remedy = "set most_per_second in the profile to what it allows" if rate > SLOWEST else "raise that limit"
+        return [f"the website answered {count} requests with 429: {remedy}, or exempt the observer's pods from it"]
+    if journal.slow_phases:
+        return [f"holdfast slowed down, since requests to {target} were late or failed: {REMEDY}"]
+    return []
+
+
+def describe_low_rate(journal: Journal, probe: str, target: str) -> str:
+    """Return the report's note on a rate that the ramp or the profile has made low, or an empty string."""
+    rate = journal.planned_rates.get(probe)
+    if not rate or not (journal.safe_concurrency or rate < 1):
+        return ""
+    reason = ", because it had no capacity for more" if journal.safe_concurrency else ""
+    return (
+        f"holdfast's steady traffic to {target} ran at {rate:.2g} a second{reason}. "
+        f"An outage shorter than {1 / rate:.2g} s may have been missed."
+    )
