@@ -97,8 +97,12 @@ def _since_taken(world: World, taken: Taken, percent: float, *, dense_count: boo
     if deletion:
         await_full_number(world, deletion.part)
     over = fault_window.await_end(world) if taken.by_fault and not rollout.is_stuck(world) else inf
-    sample.await_requests(world, taken, dense_count=dense_count)
-    rollback = fault_window.roll_back(world)
+    if traffic.run.journal.is_slow:  # its sample may take longer than a release may last
+        rollback = fault_window.roll_back(world)
+        sample.await_requests(world, taken, dense_count=dense_count)
+    else:
+        sample.await_requests(world, taken, dense_count=dense_count)
+        rollback = fault_window.roll_back(world)
     if taken.by_fault:
         sample.enlarge(world, taken, percent)
     journal = traffic.stop()

@@ -47,6 +47,7 @@ from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.stores.access import Access, access_denied, all_obstacles
 from holdfast.stores.base import BaseStore, ReadPlace
+from holdfast.stores.connections import ConnectionLimit
 from holdfast.stores.credentials import name_at, password_of, tls_of
 from holdfast.stores.failover import Failover
 from holdfast.stores.led import Leadership
@@ -78,6 +79,7 @@ __all__ = [
     "Change",
     "Checker",
     "ClientTls",
+    "ConnectionLimit",
     "Converged",
     "Credential",
     "Deadline",

@@ -182,8 +182,8 @@ class Profile(_Stores):
     """how many scenarios may run at the same time: harmless ones, or those of profiles that share nothing"""
     shares_nothing: bool | None = None
     """whether its faults may overlap with those of other profiles that say so; unset: if it has only stores"""
-    most_per_second: int = Field(default=300, ge=5)
-    """the most requests or writes a second of one stream of traffic, at least 5; a low one makes scenarios long"""
+    most_per_second: float = Field(default=300, ge=0.1)
+    """the most requests or writes a second of one stream of traffic, at least 0.1; a low one makes scenarios long"""
     most_journeys: int = Field(default=12000, ge=600)
     """how often one scenario may do a journey that writes, at least 600; beyond that its result is not known"""
     own: dict[str, Any] = {}

@@ -22,6 +22,7 @@ from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
 from holdfast.observer.plan import ProbePlan, ProbeSpec
+from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
 from holdfast.scenario.fault_injection import comeback_of
 from holdfast.scenario.incident import Incident, WorkloadIncident
@@ -32,6 +33,7 @@ from holdfast.scenario.traffic import LONGEST_S, Traffic
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores import disks
+from holdfast.stores.connections import FEW_CONNECTIONS, ConnectionLimit, connection_findings, connections_for_writers
 from holdfast.verdicts.checkers import EXACTLY_ONCE, Converged
 from holdfast.verdicts.history import Checker
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
@@ -142,7 +144,12 @@ class BaseStore(StoreWorkload, ABC):
     def begin_writing(self) -> Traffic:
         """`write`, where there is room for that. Raises Refusal."""
         demand_room(self)
-        return self.write()
+        with limit_writers(connections=connections_for_writers(self.name, self.connection_limits)):
+            return self.write()
+
+    def connection_limits(self) -> Sequence[ConnectionLimit]:
+        """Return the connection limits that its servers report. The writers stay well below them."""
+        return ()
 
     def write_beside(self, traffic: Traffic, pod: Pod, /) -> str:
         """Adds a writer that keeps its connections to this member, as by `start_beside`. Returns its name."""
@@ -170,7 +177,7 @@ class BaseStore(StoreWorkload, ABC):
     def start_reader(self, traffic: Traffic, probe: ProbeSpec) -> str:
         """Starts this consumer in a run of its own, whose rate does not rise with that of the writers."""
         traffic.consumers = [*traffic.consumers, probe.name]
-        traffic.others.append(self.system.observer.start(ProbePlan([probe], LONGEST_S)))
+        traffic.others.append(self.system.observer.start(ProbePlan([probe], LONGEST_S, slow_start=False)))
         return probe.name
 
     @property
@@ -195,6 +202,7 @@ class BaseStore(StoreWorkload, ABC):
             rules.SPLIT_BRAIN: self.split_risks,
             rules.NO_VOLUME: lambda: map(Final, self.outage_risks()),
             rules.DISK_LOW: self._room_at_first,
+            FEW_CONNECTIONS: lambda: connection_findings(self.connection_limits),
             rules.OTHER: self.other_risks,
         }
         live = [

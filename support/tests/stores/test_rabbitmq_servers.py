@@ -261,3 +261,14 @@ def test_a_restart_loses_the_transient_messages_of_a_classic_queue(brokers, send
     (ledger,) = read.verdicts
     assert len(ledger.lost) == ledger.confirmed - len(confirmed_since(traffic, killed)) >= 20
     assert codes(store.why_lost(read.verdicts)) == ["rabbitmq-transient-messages"]
+
+
+def test_the_connection_limit_of_the_virtual_host_is_read(brokers, opened):
+    store = opened()
+    path = f"vhost-limits/{store._servers.vhost}/max-connections"
+    assert store.connection_limits() == []
+    brokers.call("PUT", path, value=7)
+    try:
+        until(lambda: [limit.free for limit in store.connection_limits()] == [7], "the limit is seen")
+    finally:
+        brokers.call("DELETE", path)

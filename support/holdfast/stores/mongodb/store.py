@@ -11,6 +11,7 @@ from holdfast.plugin.store import (
     DIRECT,
     LONGEST_S,
     MINORITY,
+    ConnectionLimit,
     Deadline,
     Installation,
     Leadership,
@@ -141,6 +142,16 @@ class MongoDB(Store):
 
     def data_folders(self, pod: Pod) -> list[str]:
         return [self.members.settings(pod)[1].get("storage", {}).get("dbPath", "/data/db")]
+
+    def connection_limits(self) -> Sequence[ConnectionLimit]:
+        """Return the limit of each member that lets the account run `serverStatus`."""
+        pods, limits = self.ready_pods(), []
+        for pod, answer in zip(pods, self.members.ask_all(pods, {"serverStatus": 1}), strict=True):
+            (status,) = answer.get("replies") or [{}]
+            if counts := status.get("connections"):
+                limit = counts["current"] + counts["available"]
+                limits.append(ConnectionLimit(pod.name, "net.maxIncomingConnections", limit, counts["current"] - 1))
+        return limits
 
     def write(self) -> Traffic:
         """Into a collection that is made for this ledger. A replica set is reached by the names that it gives out."""

@@ -9,6 +9,7 @@ from typing import Any
 from holdfast.plugin.store import (
     AccessDenied,
     BaseStore,
+    ConnectionLimit,
     Finding,
     Unknown,
     access_denied,
@@ -95,6 +96,13 @@ class Client:
         answers = dict(zip(hosts, self.ask("members", "", 3 * ASK_S, hosts=[*hosts.values()])["members"], strict=True))
         failed = {name: Failed(name, one) for name, one in answers.items() if "error" in one}
         return [Member(name, **one) for name, one in answers.items() if name not in failed], failed
+
+    def connection_limit(self, server: str, host: str) -> ConnectionLimit:
+        """Read `max_connections` and its use, which needs no privilege. Raise Failed."""
+        (setting,) = self.rows(host, "SELECT @@max_connections AS most")
+        status = self.rows(host, "SHOW GLOBAL STATUS LIKE 'Threads_connected'")
+        used = int(status[0]["Value"]) - 1 if status else 0
+        return ConnectionLimit(server, "max_connections", int(setting["most"]), used)
 
     def refusal(self, who: str, failed: Failed) -> AccessDenied | None:
         """If the server is well, and turns the suite away."""

@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from holdfast.plugin.store import (
     DIRECT,
     LONGEST_S,
+    ConnectionLimit,
     Deadline,
     Identity,
     Installation,
@@ -43,6 +44,9 @@ class OutsideMysql(OutsideStore):
         except Failed as failed:
             raise self.client.refusal(str(self.address), failed) or NoAnswer(failed.error) from failed
         return Identity(who["server"], who["primary"])
+
+    def connection_limits(self) -> list[ConnectionLimit]:
+        return [self.client.connection_limit(str(self.address), self.address.host)]
 
     def _primary(self) -> Member:
         """Raises Unknown when the address leads to none, and AccessDenied for an account such as root."""

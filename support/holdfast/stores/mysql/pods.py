@@ -12,6 +12,7 @@ from holdfast.plugin.store import (
     MINORITY,
     Access,
     BaseStore,
+    ConnectionLimit,
     Deadline,
     Installation,
     LedgerVerdict,
@@ -170,6 +171,9 @@ class InPods(BaseStore):
             return [f"{pod.name} lacks the last row" for pod in self.holders() if not self._table.has_mark(pod.ip)]
 
         await_none(behind, within, reason, remedy)
+
+    def connection_limits(self) -> Sequence[ConnectionLimit]:
+        return [self.client.connection_limit(pod.name, pod.ip) for pod in self.ready_pods()]
 
     def _writing_hosts(self) -> list[str]:
         view = self.view()

@@ -20,6 +20,7 @@ from holdfast.plugin.store import (
     AtLeastOnce,
     Broken,
     Checker,
+    ConnectionLimit,
     Deadline,
     Failover,
     Finding,
@@ -147,6 +148,15 @@ class RabbitMq(PartitionedStore):
             return ()
         seen = f"is {handling}, so both sides of a partition go on" if handling else f"cannot be read in {pod.name}"
         return [rules.PARTITIONS.found(f"cluster_partition_handling {seen}", "QU-105")]
+
+    def connection_limits(self) -> Sequence[ConnectionLimit]:
+        """Return the limit of the virtual host, if it has one."""
+        pod, vhost = self._servers.answering(), self._servers.vhost
+        for entry in self._servers.get(pod, f"vhost-limits/{vhost}")[0] or ():
+            if (limit := entry["value"].get("max-connections", -1)) >= 0:
+                used = len(self._servers.get(pod, f"vhosts/{vhost}/connections?columns=name")[0] or ())
+                return [ConnectionLimit(f'the virtual host "{self.entry.vhost}"', "max-connections", limit, used)]
+        return []
 
     def room(self) -> Sequence[str]:
         """Where holdfast's messages could set off an alarm, which blocks every sender of the cluster."""
