@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from holdfast.discovery.emptying import guarded, wants_volume
-from holdfast.discovery.keepers import at_source, is_known
+from holdfast.discovery.installation_kind import kind_of, meant_for
+from holdfast.discovery.keepers import at_source, is_known, new_claim_warning
 from holdfast.discovery.lifecycle import GRACE_S
 from holdfast.discovery.workload import DeclaredWorkload, Found
 from holdfast.findings import rules
@@ -19,8 +20,10 @@ from holdfast.findings.finding import Change, Finding, Rule, Stops
 from holdfast.findings.values import as_yaml
 from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout
+from holdfast.profiles.workload import WorkloadSection
 
 _PAUSE_S = 5  # until proxies have dropped a pod's endpoint
+_HEALTH_PAGE = "health_page_of_profile"  # a key of `Found.entry`
 _QUICK = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold": 2}  # notices a hang within 6 of the 10 s
 _PATIENT = {"periodSeconds": 5, "timeoutSeconds": 5, "failureThreshold": 4, "terminationGracePeriodSeconds": 10}
 
@@ -31,6 +34,7 @@ class _Case:
     container: Json
     finding: Finding
     stateless: bool
+    health_page: Json | None = None
 
     @property
     def title(self) -> str:
@@ -44,23 +48,37 @@ class _Case:
         """Without a command."""
         return at_source(self.one, self.finding.rule, text) or Change(text)
 
-    def patched(self, text: str, spec: Json) -> Change:
+    def by_command(self, recipe: str, text: str, command: str, manifest: Json, body: Json | None = None) -> Change:
+        """Offer the command, or the same change at its source if Helm or an operator keeps the object."""
+        kept = at_source(self.one, self.finding.rule, text, manifest, body, recipe=recipe)
+        return kept or Change(text, command, recipe=recipe)
+
+    def patched(self, recipe: str, text: str, spec: Json) -> Change:
         body, one = {"spec": spec}, self.one
         command = patch(one.around.name, target_of(one), body)
         if "template" in spec and (gap := gap_in_rollout(one.body)):
             command, text = as_yaml(body), f"{text} Choose the time for it: its rollout stops every pod first ({gap})."
         elif "template" in spec:
             command, text = all_of(command, rolled_out(one)), text + stays_behind(one)
-        return at_source(one, self.finding.rule, text, body) or Change(text, command)
+        return self.by_command(recipe, text, command, body)
 
-    def in_container(self, text: str, fields: Json, **pod: object) -> Change:
+    def in_container(self, recipe: str, text: str, fields: Json, **pod: object) -> Change:
         containers = [{"name": self.container["name"], **fields}]
-        return self.patched(text, {"template": {"spec": {**pod, "containers": containers}}})
+        return self.patched(recipe, text, {"template": {"spec": {**pod, "containers": containers}}})
 
 
 def mended(found: Found | None, findings: Iterable[Finding]) -> list[Finding]:
     """Findings of what was found, each with its changes as far as they are known."""
-    return [one.changed_by(_changes(found, one) or one.changes) if found else one for one in findings]
+    return [one.changed_by(_changes(found, one)) if found else one for one in findings]
+
+
+def with_health_page(found: Found, entry: WorkloadSection) -> Found:
+    """Let the fixes of an application's readiness probe use the health page that its profile names."""
+    port = entry.health_port or entry.port
+    if found.section != "workloads" or not entry.health or not port or "?" in entry.health:  # a query may hold a key
+        return found
+    found = replace(found, entry={**found.entry, _HEALTH_PAGE: {"path": entry.health, "port": port}})
+    return replace(found, risks=mended(found, found.findings))
 
 
 def target_of(one: DeclaredWorkload) -> str:
@@ -84,12 +102,14 @@ def stays_behind(one: DeclaredWorkload) -> str:
 def in_profile(title: str, line: str) -> Change:
     """What follows a change of replicas."""
     text = f"Then put this into the profile's entry for {title}, unless that has `at_least`."
-    return Change(f"{text} Else the next run is refused: an entry without it means 1.", line)
+    return Change(f"{text} Else the next run is refused: an entry without it means 1.", line, recipe="profile-entry")
 
 
 def _changes(found: Found, finding: Finding) -> Sequence[Change]:
     changes = _unguarded(found, finding)
-    return guarded(found.covers[0], found.data, finding.rule, changes) if found.covers else changes
+    if found.covers:
+        changes = guarded(found.covers[0], found.data, finding.rule, changes)
+    return [meant_for(kind_of(found), change) for change in changes or finding.changes]
 
 
 def _unguarded(found: Found, finding: Finding) -> Sequence[Change]:
@@ -99,11 +119,13 @@ def _unguarded(found: Found, finding: Finding) -> Sequence[Change]:
     if not (one := next(named, next(iter(found.covers), None))):
         return ()
     own = (its for its in one.containers if its["name"] == found.entry.get("container"))
-    case = _Case(one, next(own, one.containers[0]), finding, found.section == "workloads")
+    case = _Case(
+        one, next(own, one.containers[0]), finding, found.section == "workloads", found.entry.get(_HEALTH_PAGE)
+    )
     if finding.rule in _OF_ANY or (case.stateless and finding.rule in _OF_STATELESS):
         return [{**_OF_ANY, **_OF_STATELESS}[finding.rule](case)]
     if wants_volume(finding.rule):
-        return [case.told(rules.ON_VOLUME)]
+        return [case.told(rules.ON_VOLUME + new_claim_warning(one))]
     in_manifests = is_known(one, finding.rule) or finding.rule.stops is Stops.OUTAGE or finding.rule in _OF_STATELESS
     return [case.told(finding.rule.fix)] if in_manifests else ()
 
@@ -120,8 +142,10 @@ def _second_replica(case: _Case) -> Change:
         if {"kind": one.kind, "name": one.name}.items() <= body["spec"]["scaleTargetRef"].items():
             least = {"spec": {"minReplicas": 2} | ({"maxReplicas": 2} if body["spec"]["maxReplicas"] < 2 else {})}
             command = patch(one.around.name, f"hpa/{body['metadata']['name']}", least)
-            agreed = Change(f"If the profile names the `autoscaler` of {case.title}, put this there:", "min: 2")
-            change = at_source(one, case.finding.rule, text, least, body) or Change(text, command)
+            note = f"If the profile names the `autoscaler` of {case.title}, put this there:"
+            agreed = Change(note, "min: 2", recipe="profile-entry")
+            text += f" Its HorizontalPodAutoscaler {body['metadata']['name']} decides that, by `minReplicas`."
+            change = case.by_command("autoscaler-minimum", text, command, least, body)
             return replace(change, after=(*budget, agreed))
     return case.told(text) if one.kind == "DaemonSet" else replace(_scaled(case, text, 2), after=after)
 
@@ -134,8 +158,9 @@ def _lacks_budget(case: _Case) -> bool:
 
 def _scaled(case: _Case, text: str, replicas: int) -> Change:
     one = case.one
+    recipe = "scale-proxy" if case.finding.rule is rules.SINGLE_PROXY else "scale-up"
     command = all_of(kubectl(one.around.name, "scale", target_of(one), f"--replicas={replicas}"), rolled_out(one))
-    return at_source(one, case.finding.rule, text, {"spec": {"replicas": replicas}}) or Change(text, command)
+    return case.by_command(recipe, text, command, {"spec": {"replicas": replicas}})
 
 
 def _complete(case: _Case) -> Change:
@@ -157,11 +182,13 @@ def _readiness(case: _Case) -> Change:
     probe, name = case.container.get("readinessProbe", {}), case.container["name"]
     text = f"Let the readiness probe of the container {name} ask for a page every 2 s, and fail after 2 tries."
     if probe and "tcpSocket" not in probe:
-        return case.in_container(text, {"readinessProbe": _QUICK})
-    if not (page := _page(case.container)):
+        return case.in_container("readiness-times", text, {"readinessProbe": _QUICK})
+    if not (page := _page(case.container) or case.health_page):
         return case.told(f"{text} Give it `httpGet` with a page that the container serves.")
     return case.in_container(
-        text, {"readinessProbe": {**({"tcpSocket": None} if probe else {}), "httpGet": page, **_QUICK}}
+        "readiness-page",
+        text,
+        {"readinessProbe": {**({"tcpSocket": None} if probe else {}), "httpGet": page, **_QUICK}},
     )
 
 
@@ -181,20 +208,20 @@ def _liveness(case: _Case) -> Change:
         else probe.get("periodSeconds", 10) * probe.get("failureThreshold", 3) - 15
     )
     delay = {"initialDelaySeconds": probe.get("initialDelaySeconds", 0) + lost} if lost > 0 else {}
-    return case.in_container(text, {"livenessProbe": {**_PATIENT, **delay}})
+    return case.in_container("liveness-times", text, {"livenessProbe": {**_PATIENT, **delay}})
 
 
 def _pause(case: _Case) -> Change:
     grace = max(GRACE_S, case.one.template.get("terminationGracePeriodSeconds", GRACE_S) + _PAUSE_S)
     if "preStop" in (case.container.get("lifecycle") or {}):
         spec = {"template": {"spec": {"terminationGracePeriodSeconds": grace}}}
-        return case.patched(f"Give the pods of {case.title} {grace} s to shut down.", spec)
+        return case.patched("grace-period", f"Give the pods of {case.title} {grace} s to shut down.", spec)
     text = (
         f"Let the container {case.container['name']} serve on for {_PAUSE_S} s when its pod is told to stop, "
-        "until no request is sent to it any more (`sleep` needs Kubernetes 1.30)."
+        "until no request is sent to it any more (a `preStop` hook with `sleep` needs Kubernetes 1.30)."
     )
     hook = {"lifecycle": {"preStop": {"sleep": {"seconds": _PAUSE_S}}}}
-    return case.in_container(text, hook, terminationGracePeriodSeconds=grace)
+    return case.in_container("prestop-pause", text, hook, terminationGracePeriodSeconds=grace)
 
 
 def _rolling(case: _Case) -> Change:
@@ -203,7 +230,7 @@ def _rolling(case: _Case) -> Change:
         return case.told(case.finding.rule.fix + shared)
     text = f"Let {case.title} start a new pod before it stops an old one. Two versions then run side by side."
     strategy = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}
-    return case.patched(text, {"strategy": strategy})
+    return case.patched("rolling-update", text, {"strategy": strategy})
 
 
 def _spread(case: _Case) -> Change:
@@ -229,7 +256,10 @@ def _spread(case: _Case) -> Change:
         "matchLabelKeys": ["pod-template-hash"],
         "labelSelector": one.body["spec"]["selector"],
     }
-    return case.patched(text, {"template": {"spec": {"topologySpreadConstraints": [constraint]}}})
+    text += f" Use `topologySpreadConstraints` on `{key}`."
+    return case.patched(
+        f"spread-over-{over}s", text, {"template": {"spec": {"topologySpreadConstraints": [constraint]}}}
+    )
 
 
 def _new_budget(case: _Case) -> Change:
@@ -240,7 +270,7 @@ def _new_budget(case: _Case) -> Change:
     taken = one.name in one.around.index("poddisruptionbudgets").by_name
     labels = ",".join(f"{key}={value}" for key, value in selector["matchLabels"].items())
     words = ("create", "poddisruptionbudget", one.name + "-pods" * taken, f"--selector={labels}", "--max-unavailable=1")
-    return Change(f"{text} Keep it with its manifests.", kubectl(one.around.name, *words))
+    return Change(f"{text} Keep it with its manifests.", kubectl(one.around.name, *words), recipe="new-budget")
 
 
 def _budget(case: _Case) -> Change:
@@ -250,7 +280,7 @@ def _budget(case: _Case) -> Change:
     text = f"Let the PodDisruptionBudget {name} allow one eviction at a time."
     spec = {"spec": {"maxUnavailable": 1} | ({"minAvailable": None} if "minAvailable" in body["spec"] else {})}
     command = patch(one.around.name, f"poddisruptionbudget/{name}", spec, "merge")
-    return at_source(one, case.finding.rule, text, spec, body) or Change(text, command)
+    return case.by_command("budget-of-one", text, command, spec, body)
 
 
 _OF_ANY: Mapping[Rule, Callable[[_Case], Change]] = {

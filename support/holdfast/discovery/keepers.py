@@ -12,10 +12,9 @@ from typing import Any
 import yaml
 
 from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.findings import rules
 from holdfast.findings.commands import patch
 from holdfast.findings.finding import Change, Rule
-from holdfast.findings.values import as_yaml
+from holdfast.findings.values import as_yaml, setting_names
 from holdfast.kube import Json
 
 _APPLIERS = {
@@ -23,42 +22,91 @@ _APPLIERS = {
     "argocd.argoproj.io/instance": "Argo CD",
     "kustomize.toolkit.fluxcd.io/name": "Flux",
 }
-_NO_VALUE = "holdfast knows no value for it, and the chart may have none: then use a post-renderer."
+_FIND_VALUE = "To find the value for it, read the output of `helm show values` for this chart."
+_SCAFFOLD = "chart from helm create"
 _WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet")
 _AS_CREATED, _NAMED = "if the chart is as `helm create` makes it", "- name: {{ .Chart.Name }}"
 
 
 def at_source(
-    one: DeclaredWorkload, rule: Rule, text: str, manifest: Json | None = None, body: Json | None = None
+    one: DeclaredWorkload,
+    rule: Rule,
+    text: str,
+    manifest: Json | None = None,
+    body: Json | None = None,
+    *,
+    recipe: str = "",
 ) -> Change | None:
     """The change in the terms of whoever keeps the workload, or its other object `body`; None when nobody does.
 
-    `manifest`: the part of the object that is to change.
+    `manifest`: the part of the object that is to change. `recipe`: the name of that change in tried.yaml.
     """
     if not (keeper := keeper_of(body or one.body) or ("" if body or one.kind in _WORKLOADS else _owner(one))):
         return None
-    if values := _known(one, rule):
-        if one.kind == "StatefulSet" and "volume" in rule.code:
-            text += f" A StatefulSet takes no new claim: delete {one.name} with `--cascade=orphan` before the upgrade."
-        into = f"Add this to {keeper}, keep what a text or list has there, and upgrade:"
-        return Change(f"{text} {into}", as_yaml(values), into, _before_recreate(one, values))
-    if keeper.startswith("the values of") and one.kind == "Deployment" and _is_scaffold(one):
-        if values := _of_scaffold(manifest or {}):
-            into = f"Add this to {keeper}, {_AS_CREATED}, and upgrade:"
-            return Change(f"{text} {into}", as_yaml(values), into)
-        if manifest and rule is rules.NO_PRE_STOP and "containers" in (pod := manifest["spec"]["template"]["spec"]):
-            where = (
-                f"For the same upgrade, in templates/deployment.yaml of the chart {_chart(one.body)}, {_AS_CREATED},"
-            )
-            return Change(f"{text} {where} replace the lines `containers:` and `{_NAMED}` by:", _in_template(pod))
-    told = f"The change belongs in {keeper.replace('the values of', 'the templates or values of')}"
-    told += ": a patch would be undone, or conflict with the next upgrade."
-    told += f" {_NO_VALUE}" if keeper.startswith("the values of") else ""
+    if entry := _known(one, rule):
+        return _by_known_values(one, rule, text, keeper, entry)
+    is_chart = keeper.startswith("the values of")
+    if is_chart and manifest and (change := _in_scaffold(one, text, keeper, manifest, recipe)):
+        return change
+    place = f"The change belongs in {keeper.replace('the values of', 'the templates or values of')}"
+    place += ": a patch would be undone, or conflict with the next upgrade."
+    place += f" {_FIND_VALUE}" if is_chart else ""
     if not manifest:
-        return Change(f"{text} {told}")
+        return Change(f"{text} {place}")
     title = f"{body.get('kind', 'object')} {body['metadata']['name']}" if body else f"{one.kind} {one.name}"
-    into = f"{told} The {title} must come out with this:"
-    return Change(f"{text} {into}", as_yaml(manifest), into)
+    into = f"{place} The {title} must come out with this:"
+    in_words = f"{text} {place}" if recipe else ""
+    return Change(f"{text} {into}", as_yaml(manifest), into, recipe=recipe, in_words=in_words)
+
+
+def new_claim_warning(workload: DeclaredWorkload) -> str:
+    """Return the sentences to append to advice that gives a StatefulSet a volume; empty for other workloads."""
+    if workload.kind != "StatefulSet":
+        return ""
+    warning = " The `volumeClaimTemplates` of a StatefulSet cannot be changed"
+    if workload.body["metadata"].get("ownerReferences"):
+        return f"{warning}: see its operator's manual for how {workload.name} is created again."
+    return (
+        f"{warning}: delete {workload.name} with `--cascade=orphan` just before you apply or upgrade it. "
+        "Afterwards delete its old pods one by one, or the rollout never starts."
+    )
+
+
+def _by_known_values(
+    workload: DeclaredWorkload, rule: Rule, text: str, keeper: str, entry: Mapping[str, Any]
+) -> Change:
+    """Build the change from an entry of charts.yaml."""
+    values = entry["values"][rule.code]
+    into = f"Add this to {keeper}, keep what a text or list has there, and upgrade:"
+    return Change(
+        f"{text} {into}",
+        as_yaml(values),
+        into,
+        _before_recreate(workload, values),
+        recipe=rule.code,
+        installation=f"{entry['name']}, {workload.kind}",
+        in_words=f"{text} In {keeper}, look at {setting_names(values)}.",
+    )
+
+
+def _in_scaffold(workload: DeclaredWorkload, text: str, keeper: str, manifest: Json, recipe: str) -> Change | None:
+    """Build the change for a chart that `helm create` has made; None for other charts, or if it has no place there."""
+    if workload.kind != "Deployment" or not _is_scaffold(workload):
+        return None
+    if values := _of_scaffold(manifest):
+        into = f"Add this to {keeper}, {_AS_CREATED}, and upgrade:"
+        in_words = f"{text} In {keeper}, look at {setting_names(values)}."
+        return Change(f"{text} {into}", as_yaml(values), into, recipe=recipe, installation=_SCAFFOLD, in_words=in_words)
+    if recipe != "prestop-pause":
+        return None
+    file = f"templates/deployment.yaml of the chart {_chart(workload.body)}"
+    return Change(
+        f"{text} For the same upgrade, in {file}, {_AS_CREATED}, replace the lines `containers:` and `{_NAMED}` by:",
+        _in_template(manifest["spec"]["template"]["spec"]),
+        recipe=recipe,
+        installation=_SCAFFOLD,
+        in_words=f"{text} The `preStop` hook belongs in {file}.",
+    )
 
 
 def _before_recreate(one: DeclaredWorkload, values: Json) -> tuple[Change, ...]:
@@ -70,7 +118,7 @@ def _before_recreate(one: DeclaredWorkload, values: Json) -> tuple[Change, ...]:
     text = (
         f"Before the upgrade, switch {one.name} to `Recreate`, or Helm's server-side apply fails. No pod is replaced:"
     )
-    return (Change(text, patch(one.around.name, f"deployment/{one.name}", body)),)
+    return (Change(text, patch(one.around.name, f"deployment/{one.name}", body), recipe="recreate-strategy"),)
 
 
 def _in_template(pod: Json) -> str:
@@ -107,7 +155,7 @@ def _chart(body: Json) -> str:
     return re.sub(r"-v?\d+\.\d.*", "", labels.get("helm.sh/chart") or labels.get("chart", ""))
 
 
-def _known(one: DeclaredWorkload, rule: Rule) -> Json | None:
+def _known(one: DeclaredWorkload, rule: Rule) -> Mapping[str, Any] | None:
     own = {"chart": _chart(one.body), "owner": one.owner.partition("/")[0]}
     own["component"] = one.labels.get("app.kubernetes.io/component", "")
     for entry in _charts():
@@ -115,7 +163,7 @@ def _known(one: DeclaredWorkload, rule: Rule) -> Json | None:
         if fits and any(
             re.search(entry.get("sign", ""), f"{its.get('image')} {one.text(its)}") for its in one.containers
         ):
-            return dict(entry["values"][rule.code])
+            return entry
     return None
 
 

@@ -9,7 +9,9 @@ from enum import Enum
 from types import MappingProxyType
 
 from holdfast.base.matchers import Final
+from holdfast.findings.change import Change as Change
 from holdfast.findings.commands import holdfast_test
+from holdfast.findings.tried import printable
 from holdfast.findings.values import as_one
 
 
@@ -24,17 +26,6 @@ class Stops(Enum):
     REPLACEMENT = "none of its pods is deleted, evicted or replaced without `allow.data_loss`"
     RESTART = "none of its pods is restarted, deleted, evicted or replaced without `allow.data_loss`"
     FAULTS = "no fault hits it"
-
-
-@dataclass(frozen=True, slots=True)
-class Change:
-    """What to change in one installation. holdfast never applies it."""
-
-    text: str
-    copy: str = ""  # a command that is harmless as it stands, or YAML; never a secret
-    into: str = ""  # the end of `text`, which says where the YAML belongs; all for one place becomes one block
-    before: tuple[Change, ...] = ()  # what must be done first
-    after: tuple[Change, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,7 +72,7 @@ class Finding(str):
     @property
     def changes(self) -> Sequence[Change]:
         """Its rule's fix, where nothing more is known."""
-        return self._changes or [Change(self.rule.fix)]
+        return self._changes or [Change(self.rule.fix, recipe=f"{self.rule.code}-in-words")]
 
     @property
     def explains(self) -> Sequence[str]:
@@ -114,7 +105,7 @@ def in_order(findings: Iterable[Finding]) -> list[tuple[Change, list[Finding]]]:
     """
     groups: dict[str | Change, list[tuple[Change, Finding]]] = {}
     for one in findings:
-        for change in one.changes:
+        for change in printable(one.changes):
             key = change.into or change
             groups[key] = [*(groups.pop(key, []) if change.into else groups.get(key, [])), (change, one)]
     steps: dict[Change, list[Finding]] = {}

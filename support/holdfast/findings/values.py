@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping
 from functools import reduce
 from typing import Any
 
@@ -18,6 +18,19 @@ class _Dumper(yaml.SafeDumper):
 
 def as_yaml(body: object) -> str:
     return yaml.dump(body, Dumper=_Dumper, sort_keys=False).rstrip()
+
+
+def setting_names(body: Mapping[str, Any]) -> str:
+    """List the settings in a piece of YAML without their values, as in "`pdb.create`, `replicaCount`"."""
+    return ", ".join(f"`{path}`" for path in _paths(body))
+
+
+def _paths(body: Mapping[str, Any]) -> Iterator[str]:
+    for key, value in body.items():
+        if isinstance(value, Mapping) and value:
+            yield from (f"{key}.{path}" for path in _paths(value))
+        else:
+            yield key
 
 
 def as_one(pieces: Iterable[str]) -> str:

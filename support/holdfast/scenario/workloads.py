@@ -137,7 +137,8 @@ class PartState:
                 f"Put this into the profile's entry `{self.word}`: an entry without it means 1. "
                 f"If {self.desired} replicas are not meant, scale {self.name} back to {self.wanted}."
             )
-            found.append(more.changed_by([Change(text, f"replicas: {self.desired}")] * (self.desired > self.wanted)))
+            change = Change(text, f"replicas: {self.desired}", recipe="profile-entry")
+            found.append(more.changed_by([change] * (self.desired > self.wanted)))
         elif ready < self.desired:
             found.append(f"{title} has {ready} of the {self.desired} replicas it is set to")
         outdated = [f"{title}: {', '.join(pod.name for pod in old)} of an older revision"] if old else []

@@ -129,7 +129,9 @@ def test_the_brokers_defaults_are_told_and_stop_nothing(tried: Try) -> None:
     assert _entry(trial, "service", "port", "user", "password") == ["ev", None, "user1", "ev-users/client-passwords"]
     ((code, risk),) = _risks(trial).items()
     assert (code, risk.rule.stops) == ("kafka-topic-defaults", Stops.NOTHING)
-    assert _values(risk) == {"overrideConfiguration": SAFE | {"unclean.leader.election.enable": False}}
+    assert _values(risk) == {
+        "overrideConfiguration": {"default.replication.factor": 3, "unclean.leader.election.enable": False}
+    }
 
 
 @pytest.mark.parametrize(

@@ -41,10 +41,7 @@ def test_two_members_and_an_arbiter(tmp_path: Path) -> None:
     assert (entry["replicas"], entry["service"], entry["arbiter"]) == (2, "db-headless", {"statefulset": "db-arbiter"})
     assert entry["account"] == {"secret": "db/mongodb-root-password", "user": "root"}
     assert _codes(found) == ["mongodb-writes-need-every-member"]
-    assert yaml.safe_load(found.seen.found[0].findings[0].changes[0].copy) == {
-        "replicaCount": 3,
-        "arbiter": {"enabled": False},
-    }
+    assert not found.seen.found[0].findings[0].changes[0].copy, "no value of the chart removes the arbiter's vote"
     assert not found.seen.not_understood
 
 

@@ -25,8 +25,8 @@ def of_parameters(one: DeclaredWorkload, server: Json, setter: Setter | None = N
 
     def durable(finding: Finding) -> list[Change]:
         if statement := finding.facts.get("sql"):
-            text = "Let these sessions wait until a commit is on disk. It holds for new connections."
-            return [Change(text, _psql(one, server, finding.facts["pod"], statement))]
+            text = "Let these sessions wait for the disk, with `synchronous_commit` on. It holds for new connections."
+            return [Change(text, _psql(one, server, finding.facts["pod"], statement), recipe="session-commit")]
         text = "Set `fsync = on` and `synchronous_commit = on`: commits then wait for the disk."
         return [setter(finding.rule, text, {"fsync": "on", "synchronous_commit": "on"})]
 
@@ -34,11 +34,13 @@ def of_parameters(one: DeclaredWorkload, server: Json, setter: Setter | None = N
         if not volume:
             return []
         size = f"{int(amount(volume)) // 2**21}MB"
-        text = f"Let a slot keep {size} of WAL at most, half of the volume. A reader that lags further must begin anew."
+        text = f"Let a slot keep {size} of WAL at most (`max_slot_wal_keep_size`), half of the volume."
+        text += " A reader that lags further must begin anew."
         return [setter(finding.rule, text, {"max_slot_wal_keep_size": size})]
 
     def impatient(finding: Finding) -> list[Change]:
-        text = "Let the primary drop a silent replica after 5 s: commits wait for a synchronous one until then."
+        text = "Let the primary drop a silent replica after 5 s (`wal_sender_timeout`):"
+        text += " commits wait for a synchronous one until then."
         return [setter(finding.rule, text, {"wal_sender_timeout": "5s"})]
 
     return {rules.EARLY_COMMIT: durable, rules.UNBOUNDED_SLOT: bounded, rules.SLOW_REPLICA_DROP: impatient}
@@ -65,7 +67,7 @@ def _alter_system(one: DeclaredWorkload, server: Json, rule: Rule, text: str, va
         "SELECT pg_reload_conf()",
     ]
     pods = sorted(pod["metadata"]["name"] for pod in one.pods)
-    return Change(text, all_of(*(_psql(one, server, pod, *statements) for pod in pods)))
+    return Change(text, all_of(*(_psql(one, server, pod, *statements) for pod in pods)), recipe=rule.code)
 
 
 def _psql(one: DeclaredWorkload, server: Json, pod: str, *statements: str) -> str:

@@ -94,8 +94,9 @@ class OutsidePostgres(AnyPostgres, OutsideStore):
 
     def mended(self, findings: Sequence[Finding]) -> list[Finding]:
         """A role's or a database's setting is changed by SQL; the server's, wherever its provider keeps them."""
+        text = "As its administrator, turn `synchronous_commit` on for these sessions:"
         return [
-            one.changed_by([Change("Run this as its administrator:", f"{sql};")])
+            one.changed_by([Change(text, f"{sql};", recipe="session-commit", installation="external postgres")])
             if (sql := one.facts.get("sql"))
             else one
             for one in findings

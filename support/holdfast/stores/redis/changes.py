@@ -14,7 +14,7 @@ from functools import partial
 from pathlib import PurePosixPath
 
 from holdfast.discovery.changes import rolled_out, stays_behind, target_of
-from holdfast.discovery.keepers import at_source, is_known, keeper_of
+from holdfast.discovery.keepers import at_source, is_known, keeper_of, new_claim_warning
 from holdfast.discovery.workload import Data, DeclaredWorkload, port_of, workloads
 from holdfast.findings import rules as general
 from holdfast.findings.commands import all_of, kubectl, patch
@@ -139,8 +139,12 @@ class _Servers:
         live, source = self.on_each(script), at_source(self.one, rule, later)
         if live and not source and (lasting := self.lasting(settings, restart=restart)) is not None:
             replaces = f" This replaces its pods.{stays_behind(self.one)}" if target_of(self.one) in lasting else ""
-            return [Change(text + replaces, all_of(live, lasting))]
-        return [Change(text, live), source or Change(later)]
+            return [
+                Change(
+                    text + replaces, all_of(live, lasting), recipe=f"{rule.code}-lasting", in_words=f"{text} {later}"
+                )
+            ]
+        return [Change(text, live, recipe=f"{rule.code}-live"), source or Change(later)]
 
 
 def of_servers(one: DeclaredWorkload, server: Json, port: int) -> Changes:
@@ -164,12 +168,15 @@ def of_sentinels(one: DeclaredWorkload, watcher: Json, port: int) -> Changes:
 
 def _append(servers: _Servers, _: Finding) -> list[Change]:
     if not servers.on_volume:
-        steps = {rules.NO_AOF: "Set `appendonly yes`.", rules.AOF_NOT_ON_VOLUME: general.ON_VOLUME}
+        steps = {
+            rules.NO_AOF: "Set `appendonly yes`.",
+            rules.AOF_NOT_ON_VOLUME: general.ON_VOLUME + new_claim_warning(servers.one),
+        }
         if not all(is_known(servers.one, rule) for rule in steps):  # half of it would empty the store for nothing
             steps = {general.OTHER: " ".join(steps.values())}
         return [at_source(servers.one, rule, text) or Change(text) for rule, text in steps.items()]
     text = (
-        "Run `CONFIG SET appendonly yes` on every server, and wait until the file is written: "
+        "Turn `appendonly` on in every running server, and wait until the file is written: "
         "a server that is restarted with that setting and without the file comes back empty."
     )
     wait = f'until [ "$(cli INFO persistence | grep -cE "{_WRITTEN}")" = 4 ]; do sleep 1; done'

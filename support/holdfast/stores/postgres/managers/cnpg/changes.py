@@ -8,6 +8,7 @@ from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.findings import rules as general
 from holdfast.findings.commands import patch
 from holdfast.findings.finding import Change, Finding, Rule
+from holdfast.findings.values import setting_names
 from holdfast.kube import Json
 from holdfast.stores.postgres import rules
 from holdfast.stores.postgres.changes import Changes, of_parameters
@@ -20,7 +21,9 @@ def of_cluster(one: DeclaredWorkload, server: Json, body: Json) -> Changes:
 
     def patched(rule: Rule, text: str, spec: Json) -> Change:
         command = patch(one.around.name, f"clusters.postgresql.cnpg.io/{one.name}", {"spec": spec}, "merge")
-        return at_source(one, rule, text, {"spec": spec}, body) or Change(text, command)
+        text += f" In the Cluster {one.name}, that is {setting_names({'spec': spec})}."
+        kept = at_source(one, rule, text, {"spec": spec}, body, recipe=rule.code)
+        return kept or Change(text, command, recipe=rule.code)
 
     def synchronous(finding: Finding) -> list[Change]:
         text = "Let a commit wait for one replica (CloudNativePG 1.24)."

@@ -28,21 +28,22 @@ def of_patroni(one: DeclaredWorkload, server: Json, scope: str, role: Mapping[st
         client = ("patronictl", *(["-c", file[0]] if file else []), *words)
         return pod and kubectl(one.around.name, "exec", pod, "-c", server["name"], "--", *client)
 
-    def edited(text: str, option: str, values: Mapping[str, object], spec: Json) -> Change:
+    def edited(rule: Rule, text: str, option: str, values: Mapping[str, object], spec: Json) -> Change:
         # Zalando's operator writes the settings of its own object back to Patroni.
         if one.owner.startswith("postgresql/") or (one.labels.get("application") == "spilo" and "team" in one.labels):
             text += f" Put it into the source of the postgresql object {scope}, too: the operator goes by that."
-            return Change(text, patch(one.around.name, f"postgresql/{scope}", {"spec": spec}, "merge"))
+            command = patch(one.around.name, f"postgresql/{scope}", {"spec": spec}, "merge")
+            return Change(text, command, recipe=rule.code, installation="Zalando postgres-operator")
         settings = (f"{name}={'true' if value is True else value}" for name, value in values.items())
         words = (word for setting in settings for word in (option, setting))
-        return Change(text, patronictl("edit-config", "--force", *words))
+        return Change(text, patronictl("edit-config", "--force", *words), recipe=rule.code)
 
-    def own(text: str, values: Mapping[str, object]) -> list[Change]:
-        return [edited(text, "-s", values, {"patroni": values})]
+    def own(rule: Rule, text: str, values: Mapping[str, object]) -> list[Change]:
+        return [edited(rule, text, "-s", values, {"patroni": values})]
 
-    def parameters(_: Rule, text: str, values: Mapping[str, str]) -> Change:
+    def parameters(rule: Rule, text: str, values: Mapping[str, str]) -> Change:
         quoted = {name: f'"{value}"' if value == "on" else value for name, value in values.items()}
-        return edited(text, "-p", quoted, {"postgresql": {"parameters": values}})
+        return edited(rule, text, "-p", quoted, {"postgresql": {"parameters": values}})
 
     def narrowed(finding: Finding) -> list[Change]:
         body = one.around.index("services").by_name.get(finding.facts["service"])
@@ -51,17 +52,21 @@ def of_patroni(one: DeclaredWorkload, server: Json, scope: str, role: Mapping[st
         name, spec = body["metadata"]["name"], {"spec": {"selector": {role["role_label"]: role["leader"]}}}
         text = f"Let the Service {name} select only the primary. Reads through it then go there, too."
         command = patch(one.around.name, f"service/{name}", spec)
-        return [at_source(one, finding.rule, text, spec, body) or Change(text, command)]
+        kept = at_source(one, finding.rule, text, spec, body, recipe=finding.rule.code)
+        return [kept or Change(text, command, recipe=finding.rule.code)]
 
     usual = of_parameters(one, server, parameters)
     return {
         **usual,
         # It names another synchronous replica only in its next loop.
-        rules.SLOW_REPLICA_DROP: lambda finding: [*usual[finding.rule](finding), *own(_QUICK, _TIMES)],
-        rules.ASYNCHRONOUS: lambda _: own(_SYNCHRONOUS, {"synchronous_mode": True}),
+        rules.SLOW_REPLICA_DROP: lambda finding: [
+            *usual[finding.rule](finding),
+            *own(general.SLOW_FAILOVER, _QUICK, _TIMES),
+        ],
+        rules.ASYNCHRONOUS: lambda _: own(rules.ASYNCHRONOUS, _SYNCHRONOUS, {"synchronous_mode": True}),
         rules.WRITES_REACH_REPLICAS: narrowed,
-        general.SLOW_FAILOVER: lambda _: own(_QUICK, _TIMES),
+        general.SLOW_FAILOVER: lambda _: own(general.SLOW_FAILOVER, _QUICK, _TIMES),
         general.PAUSED: lambda _: [
-            Change("Resume Patroni, once its maintenance is over.", patronictl("resume", "--wait"))
+            Change("Resume Patroni, once its maintenance is over.", patronictl("resume", "--wait"), recipe="resume")
         ],
     }

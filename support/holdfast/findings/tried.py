@@ -1,0 +1,79 @@
+"""The record of fixes that have been tried, and the gate that lets only those be printed ready to paste."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from functools import cache
+from pathlib import Path
+
+import yaml
+
+from holdfast.findings.change import Change
+
+UNTESTED = "Untested suggestion:"
+_ANY_INSTALLATION = "any"
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    """A test or a trial in which some recipes were applied to some kinds of installation."""
+
+    recipes: Sequence[str]
+    installations: Sequence[str]
+    test: str = ""
+    trial: str = ""
+    software: str = ""
+
+
+@cache
+def recorded_evidence() -> Sequence[Evidence]:
+    """Return the entries of tried.yaml."""
+    entries = yaml.safe_load(Path(__file__).with_name("tried.yaml").read_text(encoding="utf-8"))
+    return [Evidence(**entry) for entry in entries]
+
+
+def was_tried(change: Change) -> bool:
+    """Return whether the change has been tried on the kind of installation that it is meant for."""
+    if change.evidence:
+        return True
+    for evidence in recorded_evidence():
+        fits = change.installation in evidence.installations or _ANY_INSTALLATION in evidence.installations
+        if fits and change.recipe in evidence.recipes:
+            return True
+    return False
+
+
+def printable(changes: Sequence[Change]) -> list[Change]:
+    """Return the changes of one finding, with everything that is untested labelled and put into words.
+
+    Once a command is withheld, so are the changes that follow it. They may be safe only after that command, as a
+    restart is only after the data was saved.
+    """
+    result = []
+    step_is_missing = False
+    for change in changes:
+        if any(step.copy and not was_tried(step) for step in change.before):
+            step_is_missing = True
+        shown = change
+        if step_is_missing or not was_tried(change):
+            shown = _as_suggestion(change)
+            step_is_missing = step_is_missing or bool(change.copy)
+        result.append(replace(shown, before=_side_steps(change.before), after=_side_steps(change.after)))
+    return result
+
+
+def _side_steps(steps: Sequence[Change]) -> tuple[Change, ...]:
+    """Gate the steps before or after a change. A step with nothing to paste is a warning, and gets no label."""
+    return tuple(_as_suggestion(step) if step.copy and not was_tried(step) else step for step in steps)
+
+
+def _as_suggestion(change: Change) -> Change:
+    if change.copy and not (change.recipe or change.in_words):
+        # A plugin's text may mean nothing without its command, so the command stays, as a comment.
+        commented = "\n".join(f"# {line}" for line in change.copy.splitlines())
+        return Change(f"{UNTESTED} {change.text}", commented)
+    words = change.in_words or change.text.removesuffix(change.into).strip()
+    if words.endswith(":"):
+        words = words.removesuffix(":") + "."
+    return Change(f"{UNTESTED} {words}")
