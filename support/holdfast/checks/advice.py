@@ -109,5 +109,10 @@ def logs_to_read(world: World, since: datetime) -> list[Item]:
             since_then = ("--prefix", "--timestamps", "--tail=-1", f"--since-time={since:%Y-%m-%dT%H:%M:%SZ}")
             command = kubectl(system.namespace, "logs", "-l", entry.selector, *container, *since_then)
             place = 1 if struck else 2 if name in spoken else 3
-            found.append((place, Item(f"the logs of {entry.name} from {since:%H:%M:%S} UTC on", command)))
-    return [item for _, item in sorted(found, key=lambda one: one[0])[:_LOGS]]
+            shares_pods = sum(other.name == entry.name for other in system.profile.entries.values()) > 1
+            source = f"{entry.name} (container {entry.container})" if shares_pods and container else entry.name
+            found.append((place, Item(f"the logs of {source} from {since:%H:%M:%S} UTC on", command)))
+    by_text: dict[str, Item] = {}
+    for _, item in sorted(found, key=lambda ranked: ranked[0]):
+        by_text.setdefault(item.text, item)
+    return list(by_text.values())[:_LOGS]

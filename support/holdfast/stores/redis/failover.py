@@ -13,21 +13,23 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table, attach_text
+from holdfast.scenario.blame import about, blamed
 from holdfast.scenario.incident import Figure, Incident
 from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, demand_writes
 from holdfast.stores.redis.cluster import redis_of
+from holdfast.stores.redis.failover_causes import NO_REPLICAS, dead_members, refusals_without_replica
 from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, sentinels_without_replicas
 from holdfast.stores.redis.writer import read_at
 from holdfast.stores.store import LOOK_S
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict
+from holdfast.verdicts.verdict import Measurement
 
 _SWITCHED = "+switch-master"
 _JOURNAL_S = 300  # seconds of the Sentinels' logs that are read
 _NEEDED = 40  # writes tried in the time in which all must be refused: two seconds of them
 _UNSYNCED_S = 2.0  # for which `everysec` puts a write to the file off while an fsync is under way
-_REFUSED = "NOREPLICAS"  # the error when min-replicas-to-write is not met
 _SETTINGS = ("min-replicas-to-write", "min-replicas-max-lag")
 
 
@@ -47,6 +49,17 @@ class MasterFailover(Failover):
     @property
     def term(self) -> int:
         return 0
+
+    def blame(self, limit: float) -> list[str]:
+        """Add the dead members that the Sentinels remembered before the fault."""
+        redis = redis_of(self.system)
+        remembered = about(redis.name, dead_members(self.before, redis.entry))
+        return [*Failover.blame(self, limit), *blamed(self.world, remembered)]
+
+    def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+        """Add the writes that were refused because the master had no replica."""
+        refusals = refusals_without_replica(self.traffic.attempts(seen.probe), self.fault)
+        return [*Failover.explain(self, seen, limit), *blamed(self.world, about(self.store.name, refusals))]
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
         """Every Sentinel names the same other server. The servers are not queried: a frozen one would delay it."""
@@ -199,10 +212,10 @@ def refuses_uncopied() -> ComplaintMatcher[RefusedWrites]:
 
 
 def _doubts(seen: RefusedWrites) -> list[str]:
-    refused = [one for one in seen.tried if one.outcome == "fail" and _REFUSED in one.error]
+    refused = [one for one in seen.tried if one.outcome == "fail" and NO_REPLICAS in one.error]
     if len(refused) < _NEEDED:
         raise Unknown(f"only {len(refused)} writes were refused for want of a replica: {seen}")
-    others = [one for one in seen.tried if one.outcome != "fail" or _REFUSED not in one.error]
+    others = [one for one in seen.tried if one.outcome != "fail" or NO_REPLICAS not in one.error]
     if others:
         raise Unknown(f"{len(others)} writes ended otherwise: {others[0].outcome} {others[0].error}")
     return []

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.findings.finding import Rule, Stops
-from holdfast.findings.rules import COPY_FIRST
+from holdfast.findings.rules import COPY_FIRST, IF_BLAMED
 
 _IN_FILE = "`appendonly yes` in the file or the arguments with which the server starts"
 
@@ -27,7 +27,8 @@ EVICTS = Rule(
 MEMORY_LOW = Rule("redis-memory-low", "Raise `maxmemory` and the container's memory limit.", Stops.WRITES)
 WRITES_ALONE = Rule(
     "redis-writes-without-replica",
-    "Set `min-replicas-to-write 1` and `min-replicas-max-lag 10`. Without a replica it then refuses writes.",
+    "Set `min-replicas-to-write 1` and `min-replicas-max-lag 10`. This costs availability: without a replica, "
+    "a master refuses writes (NOREPLICAS), so every failover lasts until a replica follows the new master.",
     Stops.PARTITION,
 )
 NO_SECOND_COPY = Rule(
@@ -36,3 +37,15 @@ NO_SECOND_COPY = Rule(
     Stops.PRIMARY,
 )
 QUORUM = Rule("redis-sentinel-quorum", "Run three Sentinels or more, with a quorum below their number.")
+DEAD_MEMBERS = Rule(
+    "redis-sentinel-dead-members",
+    "While all servers are healthy, reset one Sentinel at a time, and wait until it knows the others and the replicas "
+    "again. To prevent it, let servers and Sentinels announce stable host names instead of pod addresses.",
+    explains=IF_BLAMED,
+)
+WAITS_FOR_REPLICA = Rule(
+    "redis-waits-for-replica",
+    "Find out in the replicas' logs why none followed the master sooner, or agree on a longer time under `limits`. "
+    "Without `min-replicas-to-write`, a master that is cut off would confirm writes that are then lost.",
+    explains=IF_BLAMED,
+)

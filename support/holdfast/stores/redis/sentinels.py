@@ -115,20 +115,21 @@ class Sentinels(Answering):
     def _view(self, pod: Pod) -> SentinelView:
         try:
             facts, own = self._of_master(pod)
-            followers, quorum_ok = int(facts.get("num-slaves", 0)), self._quorum_ok(pod)
+            followers, quorum_reply = int(facts.get("num-slaves", 0)), self._check_quorum(pod)
             unresolved = () if followers else self._unresolved(pod)
         except OtherMaster as error:
             return SentinelView(pod, "", 0, 0, 0, False, False, (), str(error))
         except (ObserverError, RespError) as error:
             return SentinelView(pod, "", 0, 0, 0, False, False, (), self.why_silent(pod.name, pod.ip, error))
         misses = not {"s_down", "disconnected"}.isdisjoint(facts.get("flags", "").split(","))
+        usable = re.search(r"(\d+) usable", quorum_reply)
         return SentinelView(
             pod=pod,
             master=facts.get("ip", ""),
             followers=followers,
             others=int(facts.get("num-other-sentinels", 0)),
             quorum=int(facts.get("quorum", 0)),
-            quorum_ok=quorum_ok,
+            quorum_ok=quorum_reply.startswith("OK"),
             tilted=own.get("sentinel_tilt", "0") != "0",
             unresolved=unresolved,
             reconfiguring=facts.get("failover-state") == "reconf_slaves",
@@ -136,6 +137,8 @@ class Sentinels(Answering):
             port=facts.get("port", ""),
             process="" if misses else facts.get("runid", ""),
             was_reset=misses and not followers and self._was_reset(pod),  # only a master could tell it of replicas
+            parallel_syncs=int(facts.get("parallel-syncs", 1)),
+            usable_sentinels=int(usable[1]) if usable else 0,
         )
 
     def _unresolved(self, pod: Pod) -> list[str]:
@@ -156,13 +159,13 @@ class Sentinels(Answering):
         _, reset, since = log.rpartition(f"+reset-master master {self.master} ")
         return bool(reset) and "+slave " not in since
 
-    def _quorum_ok(self, pod: Pod) -> bool:
+    def _check_quorum(self, pod: Pod) -> str:
         try:
-            return str(self.ask(pod.ip, ["SENTINEL", "CKQUORUM", self.master])[0]).startswith("OK")
+            return str(self.ask(pod.ip, ["SENTINEL", "CKQUORUM", self.master])[0])
         except RespError as error:
             if error.code == "NOPERM":
                 raise
-            return False  # CKQUORUM answers with an error when there is no quorum
+            return ""  # CKQUORUM answers with an error when there is no quorum
 
 
 def _can_be_scaled(cluster: Cluster, namespace: str, redis: RedisSection) -> bool:

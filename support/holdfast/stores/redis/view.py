@@ -49,6 +49,8 @@ class SentinelView:
     port: str = ""  # of the master
     process: str = ""  # the run_id that it has found at the master's address
     was_reset: bool = False  # its log has +reset-master, and no replica since
+    parallel_syncs: int = 1
+    usable_sentinels: int = 0  # by CKQUORUM, itself included; 0 without a quorum
 
     def names(self, server: Server) -> bool:
         """Also by an announced address, such as that of a Service for each pod."""

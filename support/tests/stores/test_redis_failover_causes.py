@@ -1,0 +1,82 @@
+"""A slow failover is explained by what real Sentinels remember, and by what a real master refuses."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+from types import SimpleNamespace
+
+import pytest
+
+from holdfast.base.waiting import Deadline
+from holdfast.checks.advice import logs_to_read
+from holdfast.scenario.blame import Blamed
+from holdfast.stores.redis.failover import MasterFailover
+from support.tests.stores.lab import ADDRESSES, address, until, write
+from support.tests.stores.redis_lab import namespace
+
+pytestmark = pytest.mark.servers
+
+ALONE = ADDRESSES[:1]
+DEAD_PEER = f"sentinel known-sentinel mymaster {address(5)} {{port}} {'a' * 40}\n"
+DEAD_REPLICA = f"sentinel known-replica mymaster {address(6)} {{port}}\n"
+DEAD_MEMBERS = "redis-sentinel-dead-members"
+
+
+def with_sidecar(servers, settings="", **container):
+    """Start a master with a Sentinel in its pod, and return a scenario over them."""
+    servers.replicate(addresses=ALONE)
+    servers.watch(f"sentinel down-after-milliseconds mymaster 1000\n{settings}", at=ALONE)
+    sentinel = {"statefulset": "redis", "replicas": 1, "port": servers.sentinel, **container}
+    world = servers.within(namespace(ALONE), sentinel=sentinel)
+    until(lambda: world.installation.cache.watchers()[0].usable_sentinels < 2, "a dead peer is marked as down")
+    return world
+
+
+def failover_of(world, traffic=None):
+    view = world.installation.cache.view()
+    failover = MasterFailover(world, traffic, view.master.pod, view)
+    failover.bar = failover.budget("takeover")
+    return failover
+
+
+@pytest.mark.parametrize(
+    ("settings", "words"),
+    [
+        (DEAD_PEER, "majority for a failover (redis-0 counts 2 instead of 1)"),
+        (DEAD_REPLICA, "a failover may wait (redis-0 counts 1 instead of 0)"),
+    ],
+    ids=["peer", "replica"],
+)
+def test_a_dead_member_is_blamed_until_the_sentinel_is_reset(servers, settings, words):
+    world = with_sidecar(servers, settings)
+    (cause,) = failover_of(world).blame(30)
+    assert words in cause
+    assert [finding.rule.code for finding in world.things.get(Blamed).findings] == [DEAD_MEMBERS]
+    cache = world.installation.cache
+    assert cause in cache.findings(Deadline(10))
+    cache.ask_sentinel(cache.sentinels.pods()[0], ["SENTINEL", "RESET", "mymaster"])
+    assert failover_of(world).blame(30) == []
+
+
+def test_a_dead_replica_that_holds_nobody_up_is_not_blamed(servers):
+    world = with_sidecar(servers, DEAD_REPLICA + "sentinel parallel-syncs mymaster 99")
+    assert failover_of(world).blame(30) == []
+
+
+def test_writes_refused_for_want_of_a_replica_are_a_cause(servers, monkeypatch):
+    world = with_sidecar(servers)
+    traffic = world.installation.cache.write()
+    monkeypatch.setattr(MasterFailover, "fault", 0.0)
+    failover, measurement = failover_of(world, traffic), SimpleNamespace(probe=traffic.leading)
+    write(traffic)
+    assert "NOREPLICAS" not in str(failover.explain(measurement, 30))
+    servers.do(ALONE[0], "CONFIG", "SET", "min-replicas-to-write", "1")
+    write(traffic)
+    assert "refuse 1 of the writes (NOREPLICAS)" in str(failover.explain(measurement, 30))
+    assert [finding.rule.code for finding in world.things.get(Blamed).findings] == ["redis-waits-for-replica"]
+
+
+@pytest.mark.parametrize(("container", "count"), [({}, 1), ({"container": "sentinel"}, 2)], ids=["same", "sidecar"])
+def test_the_logs_of_shared_pods_are_not_named_twice(servers, container, count):
+    texts = [item.text for item in logs_to_read(with_sidecar(servers, **container), datetime.now(UTC))]
+    assert len(texts) == len(set(texts)) == count
