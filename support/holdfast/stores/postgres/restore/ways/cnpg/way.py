@@ -58,7 +58,8 @@ class Recovery:
         value = f"{max(1, int(self._promised.rpo_s / 2))}s"
         body = {"spec": {"postgresql": {"parameters": {"archive_timeout": value}}}}
         command = patch(self._home, f"clusters.postgresql.cnpg.io/{self._name}", body, "merge")
-        change = Change(f"Let the Cluster {self._name} archive its WAL after {value}.", command)
+        text = f"Let the Cluster {self._name} archive its WAL after {value}, by the parameter `archive_timeout`."
+        change = Change(text, command, recipe="archive-timeout", installation="postgres with cnpg")
         return replace(cycle, setting=cycle.setting.changed_by([change]))
 
     def pin(self) -> Pin:
