@@ -45,6 +45,6 @@ def _is_guarded(hit: Hit, entry: StoreSection) -> bool:
         return hit.means in _AT_PRIMARY
     if hit.whom in (Whom.REPLICA, Whom.REPLICAS):
         return hit.means is means.FREEZE
-    if hit.whom is Whom.ALL or (hit.whom is Whom.ONE and (entry.has_no_leader or entry.least == 1)):
+    if hit.whom in (Whom.ALL, Whom.IN_TURN) or (hit.whom is Whom.ONE and (entry.has_no_leader or entry.least == 1)):
         return hit.means in _ENDING or (hit.means in _SILENCING and bool(entry.failover))
     return hit.means is means.PROVIDER
