@@ -186,4 +186,6 @@ class Settings:
         found = rule.found(f"{told} {', '.join(names)}{f' and {more} more' if more else ''}", promises)
         alter = f"kafka-configs.sh --bootstrap-server <broker> --alter --add-config {config} --topic"
         commands = "\n".join(f"{alter} {topic.name}" for topic in topics[:_MOST_NAMED])
-        yield found.changed_by([Change(rule.fix, commands)]) if config else found
+        in_words = f"{rule.fix} Change that in the configuration of each topic, with kafka-configs.sh."
+        change = Change(rule.fix, commands, recipe=rule.code, installation="kafka", in_words=in_words)
+        yield found.changed_by([change]) if config else found
