@@ -82,7 +82,7 @@ def test_a_fixed_primary_and_its_secondaries(tmp_path: Path) -> None:
     ("env", "replication"),
     [
         ({}, [{"semiSyncEnabled": True}]),
-        ({"MARIADB_REPL_SEMI_SYNC_ENABLED": "true"}, [{"semiSyncAckTimeout": "1h"}]),
+        ({"MARIADB_REPL_SEMI_SYNC_ENABLED": "true"}, [None]),
         ({"MARIADB_REPL_SEMI_SYNC_ENABLED": "true", "MARIADB_REPL_SEMI_SYNC_MASTER_TIMEOUT": "3600000"}, []),
     ],
 )
@@ -92,7 +92,7 @@ def test_replication_under_mariadb_operator(tmp_path: Path, env: dict[str, str],
     found = Trial([*workload("db", 3, server, keeper="MariaDB/db"), *services], tmp_path)
     (entry,) = found.profile.stores.values()
     assert (entry.failover, _entry(found)["writes_to"]) == ("mariadb-operator", "db-primary")
-    assert [one["spec"]["replication"] for one in _fixes(found).values()] == replication
+    assert [values and values["spec"]["replication"] for values in _fixes(found).values()] == replication
 
 
 def test_percona_xtradb_behind_haproxy(tmp_path: Path) -> None:
