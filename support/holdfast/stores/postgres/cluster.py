@@ -27,7 +27,7 @@ from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.manager import MANAGERS, Manager
 from holdfast.stores.postgres.members import OWN_VIEW, REPLICATION, WHO, by_pod
 from holdfast.stores.postgres.section import PostgresSection
-from holdfast.stores.postgres.settings import MODE, PAUSED, is_synchronous
+from holdfast.stores.postgres.settings import PAUSED, is_synchronous
 from holdfast.stores.postgres.view import (
     ClusterView,
     Member,
@@ -218,7 +218,7 @@ class Postgres(AnyPostgres, Store):
             behind=behind,
             unanswered=unanswered,
             replication_error=replication_error,
-            mode_name=MODE if self.entry.manager == "patroni" else "synchronous replication",
+            mode_name=getattr(self.manager, "mode_name", "synchronous replication"),
         )
 
     def settings(self) -> Mapping[str, Any]:

@@ -25,6 +25,7 @@ class Manager(Protocol):
 
     It may also have `renewal()`, a text that changes when the lease is renewed; `drops_slot(name)`, whether it drops
     that replication slot when its member stays away; and `keeps_record = False`, if it has no leader record.
+    With `mode_name`, messages use that name for its switch for synchronous replication.
     """
 
     repoints_replicas: bool  # whether it points replicas at a new primary; else they find it by reconnecting

@@ -34,6 +34,7 @@ class Patroni:
     """See Manager."""
 
     repoints_replicas = True
+    mode_name = "synchronous_mode"
 
     def __init__(self, database: Store, entry: PatroniSection) -> None:
         self._database, self._entry, self._system = database, entry, database.system
