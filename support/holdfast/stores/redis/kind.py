@@ -35,6 +35,7 @@ from holdfast.stores.redis import (
 from holdfast.stores.redis.answering import facts_of
 from holdfast.stores.redis.cluster import SERVER, Redis, Sentinels
 from holdfast.stores.redis.connections import limits_from_info
+from holdfast.stores.redis.failover_causes import dead_members
 from holdfast.stores.redis.keys import unused_name
 from holdfast.stores.redis.outside import OutsideRedis
 from holdfast.stores.redis.section import RedisSection, SentinelSection
@@ -61,6 +62,9 @@ class RedisStore(Redis):
             if pod.ready:
                 limits += limits_from_info(pod.name, facts_of(self.ask_server(pod, ["INFO"])[0]))
         return limits
+
+    def other_risks(self) -> Sequence[str]:
+        return dead_members(self.view(), self.entry) if self.entry.sentinel else ()
 
     def room(self) -> Sequence[str]:
         """In its memory, too."""
