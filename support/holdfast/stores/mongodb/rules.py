@@ -12,7 +12,7 @@ _REMOVE_ARBITER = (
 WEAK_CONCERN = Rule(
     "mongodb-weak-write-concern",
     "Write with `w=majority`: in the application's connection string and in the profile (`write_concern`), or as the "
-    'default, by `db.adminCommand({setDefaultRWConcern: 1, defaultWriteConcern: {w: "majority"}})`. '
+    "default, by the command `setDefaultRWConcern`. "
     "In a set with an arbiter, replace that by a member with data first: else writes stop whenever one is down. "
     f"{_REMOVE_ARBITER}",
     Stops.PRIMARY,

@@ -18,7 +18,7 @@ NOT_FLUSHED = Rule("mysql-commits-not-flushed", f"Set `innodb_flush_log_at_trx_c
 BINLOG_NOT_FLUSHED = Rule("mysql-binlog-not-flushed", f"Set `sync_binlog = 1` {_AT_START}", Stops.PRIMARY)
 NOT_TRANSACTIONAL = Rule(
     "mysql-tables-not-innodb",
-    "Run `ALTER TABLE ... ENGINE = InnoDB` for each; it locks and rewrites the table.",
+    "Convert each to the engine InnoDB; that locks and rewrites the table.",
     Stops.PRIMARY,
 )
 ASYNCHRONOUS = Rule(
