@@ -6,6 +6,7 @@ import contextlib
 import json
 from collections.abc import Callable
 
+from holdfast.base.ownership import MANAGED, NotOwned, owns_object
 from holdfast.kube import Cluster, NotFound
 from holdfast.kube.errors import Conflict
 from holdfast.observer.install import NAMESPACE
@@ -27,7 +28,7 @@ def remember(
     notes: dict[str, str | None] = {key: None for key in old or {} if now - float(key) > _KEPT_S}
     notes[f"{now:.3f}"] = json.dumps({"target": target, "seconds": seconds, "run": run})
     if old is None:
-        metadata = {"name": CONFIG_MAP, "namespace": NAMESPACE}
+        metadata = {"name": CONFIG_MAP, "namespace": NAMESPACE, "labels": MANAGED}
         body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": notes}
         with contextlib.suppress(Conflict):  # another worker has just made it
             cluster.create("configmaps", body, NAMESPACE)
@@ -36,8 +37,11 @@ def remember(
 
 
 def entries(cluster: Cluster) -> dict[str, str] | None:
+    """Return the entries by their time, or None if there is no log. Raises NotOwned if its name is taken."""
     try:
-        data: dict[str, str] = cluster.get("configmaps", CONFIG_MAP, NAMESPACE).get("data") or {}
+        log = cluster.get("configmaps", CONFIG_MAP, NAMESPACE)
     except NotFound:
         return None
-    return data
+    if not owns_object("configmaps", log["metadata"]):
+        raise NotOwned(f"The ConfigMap {NAMESPACE}/{CONFIG_MAP}")
+    return dict(log.get("data") or {})

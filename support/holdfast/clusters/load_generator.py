@@ -13,6 +13,7 @@ from holdfast.base.paths import cache_dir, package_dir
 from holdfast.base.progress import Steps
 from holdfast.kube import ApiError, Cluster
 from holdfast.kube.admission import admitting
+from holdfast.kube.owned import apply_owned
 from holdfast.kube.workloads import is_reserved, is_schedulable
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.load import WHAT, Generator
@@ -58,5 +59,5 @@ def provide(cluster: Cluster, source: Source, steps: Steps) -> Generator:
         metadata = {"name": parts[-1], "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
         body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "binaryData": data}
         with admitting(WHAT, NAMESPACE):
-            cluster.apply(body, NAMESPACE)
+            apply_owned(cluster, body, NAMESPACE)
     return Generator(source, {_ARCHITECTURE: architecture}, parts)

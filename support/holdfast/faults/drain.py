@@ -24,6 +24,7 @@ from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.kube.admission import ignoring_deferral, only_denials
 from holdfast.kube.errors import Conflict
 from holdfast.kube.lookups import find
+from holdfast.kube.owned import apply_owned
 from holdfast.kube.rbac import Permission, lacking, may_do_anything
 from holdfast.kube.workloads import is_finished, is_schedulable
 from holdfast.observer.install import NAMESPACE, RESTRICTED
@@ -161,7 +162,7 @@ class NodeDrained:
         del image
         if may_do_anything(cluster):  # any other account has it from `holdfast rights`
             for body in account():
-                cluster.apply(body)
+                apply_owned(cluster, body)
         try:
             self._job.start(cluster, *self._orders())
         except BaseException as error:

@@ -17,6 +17,7 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Conflict, NotFound
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.lookups import find
+from holdfast.kube.owned import delete_owned
 from holdfast.observer.install import NAMESPACE, OLD_JANITOR
 
 INTENT = "holdfast.dev/intent"
@@ -153,7 +154,7 @@ class ByRemoval:
 
     def release(self, cluster: Cluster) -> None:
         """Deletes the janitor's Role. Only after the intent: without the Role the janitor could never close it."""
-        cluster.delete("roles", removing.ROLE, self.namespace)
+        delete_owned(cluster, "roles", removing.ROLE, self.namespace)
 
     def data(self) -> Json:
         # Earlier releases drop an intent whose remedy they do not know. They keep one that waits for a missing pod.

@@ -14,6 +14,7 @@ from holdfast.kube.admission import admitting
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Forbidden
 from holdfast.kube.kinds import kind_of
+from holdfast.kube.owned import apply_owned
 from holdfast.kube.rbac import Permission
 from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
 from holdfast.observer.instances import Instance
@@ -75,9 +76,9 @@ def lend(cluster: Cluster, removal: intents.ByRemoval) -> None:
         for kind in [kind_of(right.kind)]
     ]
     role, binding = _granted("Role", rules, namespace=removal.namespace, name=removing.ROLE)
-    uid = cluster.apply(role)["metadata"]["uid"]
+    uid = apply_owned(cluster, role)["metadata"]["uid"]
     owner = {"apiVersion": role["apiVersion"], "kind": "Role", "name": removing.ROLE, "uid": uid}
-    cluster.apply(binding | {"metadata": binding["metadata"] | {"ownerReferences": [owner]}})
+    apply_owned(cluster, binding | {"metadata": binding["metadata"] | {"ownerReferences": [owner]}})
 
 
 def rights_to_lend(removal: intents.ByRemoval) -> list[Permission]:
@@ -106,7 +107,7 @@ def prefer_control_plane(cluster: Cluster, workload: dict[str, Any]) -> None:
 def _grant(cluster: Cluster, bodies: list[dict[str, Any]]) -> None:
     for body in bodies:
         if not _there(cluster, body):
-            cluster.apply(body)
+            apply_owned(cluster, body)
 
 
 def _await(instance: Instance, within: float) -> None:

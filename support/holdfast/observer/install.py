@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 
+from holdfast.base import ownership
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.kube import Json
@@ -12,7 +13,7 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Conflict, Forbidden, NotFound
 
 NAMESPACE = "holdfast"
-MANAGED = {"app.kubernetes.io/managed-by": "holdfast"}
+MANAGED = ownership.MANAGED
 ROLE = "holdfast.dev/role"
 INSTANCE = "holdfast.dev/instance"  # the label on a workload, its pods and what they need: the workload's name
 USER = "users.holdfast.dev/"  # before a profile's namespace: the annotation on what that profile uses
@@ -43,7 +44,7 @@ def ensure_namespace(cluster: Cluster) -> None:
     """Makes it if it is missing, also after an uninstall that has just deleted it. Raises ApiError, NotInstalled."""
     deadline = Deadline(_GONE_S)
     try:
-        while "deletionTimestamp" in (found := cluster.get("namespaces", NAMESPACE)["metadata"]):
+        while "deletionTimestamp" in cluster.get("namespaces", NAMESPACE)["metadata"]:
             if deadline.over:
                 raise NotInstalled(f"The namespace {NAMESPACE} is being deleted. Start again when it is gone.")
             SYSTEM_CLOCK.sleep(0.5)
@@ -51,10 +52,6 @@ def ensure_namespace(cluster: Cluster) -> None:
         with contextlib.suppress(Conflict):
             metadata = {"name": NAMESPACE, "labels": MANAGED}
             cluster.create("namespaces", {"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})
-        return
-    if not MANAGED.items() <= (found.get("labels") or {}).items():
-        with contextlib.suppress(Forbidden):  # a NetworkPolicy may select the label, but nothing of ours needs it
-            cluster.patch("namespaces", NAMESPACE, {"metadata": {"labels": MANAGED}})
 
 
 def has_namespace(cluster: Cluster, name: str = NAMESPACE) -> bool:

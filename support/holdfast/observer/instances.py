@@ -13,6 +13,7 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Conflict, Forbidden, NotFound
 from holdfast.kube.lookups import find
+from holdfast.kube.owned import delete_owned
 from holdfast.kube.workloads import is_ready
 from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, USER
 
@@ -67,7 +68,7 @@ class Instance:
         """Deletes what the account may, and stops it otherwise."""
         for kind, name in self.objects():
             try:
-                self.cluster.delete(kind, name, NAMESPACE)
+                delete_owned(self.cluster, kind, name, NAMESPACE)
             except Forbidden:
                 if kind == self.kind:
                     self.stop()

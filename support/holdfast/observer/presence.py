@@ -18,6 +18,7 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
 from holdfast.kube.lookups import find
+from holdfast.kube.owned import require_not_foreign
 from holdfast.observer.install import MANAGED, NAMESPACE, NotInstalled
 
 CONFIG_MAP = "runs"
@@ -49,6 +50,8 @@ class Presence:
         self._cluster, self._key = cluster.unrecorded(), secrets.token_hex(8)
         self._said: Json = {"run": run, "namespaces": sorted(namespaces), "uses": [], "removes": removes}
         self._stale: list[str] = []
+        with contextlib.suppress(ApiError):  # `renew` reports that
+            require_not_foreign(self._cluster, "configmaps", CONFIG_MAP, NAMESPACE)
         self._lock, self._ended = threading.Lock(), threading.Event()
         self._thread = threading.Thread(target=self._keep, name="presence", daemon=True)
 

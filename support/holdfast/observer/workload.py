@@ -17,10 +17,12 @@ from pathlib import Path
 import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.ownership import NotOwned, owns_object
 from holdfast.kube import Json
 from holdfast.kube.admission import denial
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, Forbidden, NotFound
+from holdfast.kube.owned import apply_owned, is_foreign, title
 from holdfast.observer import distributions, parts, presence
 from holdfast.observer.install import (
     INSTANCE,
@@ -92,6 +94,8 @@ class OwnWorkload:
                 with contextlib.suppress(NotFound, Forbidden):  # the namespace is missing, or being deleted
                     others = present.use(name)
                 found = instance.read()
+                if found and not owns_object(self.kind, found["metadata"]):
+                    raise NotOwned(f"The {title(self.kind, name, NAMESPACE)}")
                 if not found or not _has_ready_pods(found) or not parts.are_there(cluster, found):
                     ensure_namespace(cluster)
                     others = present.use(name)
@@ -109,7 +113,7 @@ class OwnWorkload:
         """Makes its objects by dry runs, and returns the workload. Raises ApiError."""
         *before, workload = self._objects(source, name)
         for body in before:
-            dry.apply(body)
+            _apply(dry, body)
         prepare(workload)
         workload = _merged(workload, {"spec": stopped(self.kind)}) if self.kind == DAEMONSETS else workload
         with contextlib.suppress(Conflict):  # it has passed admission
@@ -120,7 +124,7 @@ class OwnWorkload:
         cluster = instance.cluster
         *before, workload = self._objects(source, instance.name)
         for body in before:
-            cluster.apply(body)
+            _apply(cluster, body)
         prepare(workload)
         with contextlib.suppress(Conflict):
             return cluster.create(self.kind, _merged(workload, {"spec": stopped(self.kind)}), NAMESPACE)
@@ -178,6 +182,16 @@ class OwnWorkload:
         return [*before, config_map, workload]
 
 
+def _apply(cluster: Cluster, body: Json) -> None:
+    """Apply an object that a workload needs. Raises NotOwned and ApiError."""
+    try:
+        apply_owned(cluster, body)
+    except NotOwned:
+        # Earlier releases left the janitor's ServiceAccount without a mark. It works as it is.
+        if body["kind"] != "ServiceAccount":
+            raise
+
+
 def _withdraw(
     instance: Instance,
     present: presence.Presence,
@@ -187,7 +201,7 @@ def _withdraw(
 ) -> None:
     """Takes a failed installation away. Raises Refusal if it has to stay."""
     try:
-        if instance.works() or needed():
+        if instance.works() or needed() or is_foreign(instance.cluster, instance.kind, instance.name, NAMESPACE):
             return
         present.drop(instance.name)
         with presence.removing(instance.cluster) as runs:

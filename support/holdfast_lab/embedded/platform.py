@@ -15,7 +15,7 @@ from holdfast.base.progress import Steps
 from holdfast.clusters import fault_log
 from holdfast.clusters.base import Archives, ClusterStatus, ImageArchive, Need, NodeState
 from holdfast.kube.client import Cluster as Client
-from holdfast.observer.install import NAMESPACE
+from holdfast.observer.install import ensure_namespace
 from holdfast.programs import conda
 from holdfast.programs.cache import digest
 from holdfast.programs.commands import run
@@ -179,7 +179,7 @@ class EmbeddedProvider:
                 cluster.wait_for_metrics()
         if again and not nodes_ran:  # what ended together with its node has not failed by itself
             client = Client.connect(self.kubeconfig, None)
-            client.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}})
+            ensure_namespace(client)
             fault_log.remember(client, "all machines", started - last_write, clock=lambda: last_write)
         self._remember(nodes, root, route, complete=True, add_ons=self._add_ons())
 

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.ownership import MANAGED
 from holdfast.base.waiting import mismatch
 from holdfast.checks.workloads import restarts
 from holdfast.faults import history
@@ -151,7 +152,7 @@ class Notes:
     def get(self, kind: str, name: str, namespace: str | None = None) -> Json:
         if self.data is None:
             raise NotFound(404, "NotFound", name)
-        return {"data": dict(self.data)}
+        return {"metadata": {"labels": MANAGED}, "data": dict(self.data)}
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> None:
         self.data = body["data"]

@@ -61,7 +61,7 @@ class WithJobs(FakeCluster):
             self.put(*made, NAMESPACE)
         return super().create(kind, body, namespace)
 
-    def apply(self, body: Json) -> None:
+    def apply(self, body: Json, namespace: str | None = None) -> None:
         self.mutations.append(f"apply {body['kind']}")
 
     def patch(self, kind: str, name: str, body: Any, namespace: str | None = None, **_: Any) -> Json:

@@ -27,6 +27,8 @@ from holdfast.runner.uninstall.runs import Runs
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.observer.test_installation import EARLIER_LOOK, GOOD, NEVER, OTHER, another_run, install, team
 
+UNLABELLED = {"managedFields": [{"manager": "holdfast"}]}  # as earlier releases have left some objects
+
 
 @pytest.fixture
 def api() -> Nodes:
@@ -40,18 +42,19 @@ def equipped(api: Nodes, name: str, node: str, image: str = GOOD) -> Profile:
         api.cluster().apply(body)
     install(api, profile, image)
     janitor.ensure(api.cluster(), Source(image=image), name, NEVER, machines=True)
-    api.put("configmaps", "faults-of-late", NAMESPACE)
+    api.put("configmaps", "faults-of-late", NAMESPACE, metadata=UNLABELLED)
     return profile
 
 
 def earlier(api: Nodes, *homes: str) -> None:
     """What release 16cc32e4 leaves after runs in these namespaces, behind an ingress controller."""
-    api.put("namespaces", NAMESPACE)
+    api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
     api.put("namespaces", "ingress")
     for kind, name in [("configmaps", "observer-agent"), ("configmaps", "janitor-agent")]:
-        api.put(kind, name, NAMESPACE)
-    for kind in ("serviceaccounts", "roles", "rolebindings"):
-        api.put(kind, "janitor", NAMESPACE)
+        api.put(kind, name, NAMESPACE, metadata=UNLABELLED)
+    api.put("serviceaccounts", "janitor", NAMESPACE)
+    for kind in ("roles", "rolebindings"):
+        api.put(kind, "janitor", NAMESPACE, metadata=UNLABELLED)
     nowhere = {"matchFields": [{"values": ["n000"]}]}
     affinity = {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [nowhere]}}}
     for kind, name, more in [("daemonsets", "observer", {}), ("deployments", "janitor", {"replicas": 1})]:
@@ -187,7 +190,7 @@ def test_its_own_faults_are_reverted_and_its_dead_runs_leave_no_trace(api: Nodes
 def test_a_fault_of_an_earlier_release_is_known_by_what_it_hits(
     api: Nodes, target: str, remedy: intents.Remedy, is_own: bool
 ) -> None:
-    api.put("namespaces", NAMESPACE)
+    api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
     fault(api, "a", target, remedy)
     assert bool(Runs.of(api.cluster(), ["shop"]).own_faults) is is_own
 
@@ -229,7 +232,7 @@ def test_a_run_that_begins_while_a_killed_one_is_waited_for_keeps_its_fault(api:
 
 def test_a_janitor_that_anothers_harmless_run_does_not_need_goes(api: Nodes) -> None:
     team(api, "blog")
-    api.put("namespaces", NAMESPACE)
+    api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
     with another_run(api, "blog"):
         run(api, equipped(api, "shop", "n004"))
     assert api.all("deployments") == {}
@@ -243,7 +246,7 @@ def test_the_consent_to_privileged_pods_is_named_when_only_other_teams_stay(api:
 
 def test_data_of_a_killed_run_that_cannot_be_reached_is_no_success(api: Nodes) -> None:
     team(api, "shop")
-    api.put("namespaces", NAMESPACE)
+    api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
     lease(api, "dead", "shop", silent=60)
     stores = {"promises": ["redis"], "cluster": {"namespace": "shop"}, "redis": {"cache": {"statefulset": "cache"}}}
     code, said = run(api, Profile.model_validate(stores))
@@ -294,7 +297,7 @@ def test_the_open_observer_goes_when_all_other_teams_have_upgraded(api: Nodes) -
 
 
 def test_an_account_is_told_what_an_administrator_has_to_remove(api: Nodes) -> None:
-    api.put("namespaces", NAMESPACE)
+    api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
     api.forbidden |= EARLIER_LOOK | {("list", "rolebindings"), ("list", "deployments")}
     api.forbidden |= {("deletecollection", kind) for kind in own.RBAC_KINDS}
     install(api, shop := team(api, "shop", "n004"))

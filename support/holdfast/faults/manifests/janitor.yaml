@@ -1,7 +1,10 @@
 # Reverts the faults of dead runs. Its affinity is added to this.
 apiVersion: v1
 kind: ServiceAccount
-metadata: {name: janitor, namespace: holdfast}  # of every version: the Roles in the profiles' namespaces name it
+metadata:
+  name: janitor  # of every version: the Roles in the profiles' namespaces name it
+  namespace: holdfast
+  labels: {app.kubernetes.io/managed-by: holdfast}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

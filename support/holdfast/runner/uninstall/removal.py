@@ -6,10 +6,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from holdfast.base.errors import ExitCode
+from holdfast.base.ownership import MANAGED_SELECTOR, NO_PROOF, owns_object
 from holdfast.kube import Cluster, Json
 from holdfast.kube.errors import Forbidden, NotFound
-from holdfast.kube.kinds import kind_of
-from holdfast.observer.install import NAMESPACE
+from holdfast.kube.owned import is_foreign, read_metadata, title
+from holdfast.observer.install import NAMESPACE, OLD_JANITOR
 
 Key = tuple[str, str, str | None]  # kind, name, namespace
 
@@ -46,17 +47,42 @@ class Removal:
         """It was dealt with, although a dry run still finds it."""
         self._handled.add((kind, name, namespace))
 
+    def is_ours(self, kind: str, metadata: Json) -> bool:
+        """Return whether an object is holdfast's.
+
+        Earlier releases left the janitor's ServiceAccount without any field, so its namespace has to carry the mark.
+        """
+        if owns_object(kind, metadata):
+            return True
+        is_bare_janitor = (kind, metadata["name"]) == ("serviceaccounts", OLD_JANITOR) and not metadata.get("labels")
+        return is_bare_janitor and not is_foreign(self.cluster, "namespaces", NAMESPACE, None)
+
     def delete(self, kind: str, name: str, namespace: str | None = NAMESPACE, *, verb: str = "delete") -> bool:
-        """Whether it is gone. It is left to an administrator unless the account has `verb` on it."""
-        if (kind, name, namespace) in self._handled or not self.may_exist(kind, name, namespace):
+        """Delete an object if it is holdfast's. Return False if that is left to an administrator.
+
+        That is so unless the account can read the object's mark, and has `verb` on it.
+        """
+        if (kind, name, namespace) in self._handled:
+            return True
+        command = f"-n {namespace} delete {kind}" if namespace else f"delete {kind}"
+        try:
+            metadata = read_metadata(self.cluster, kind, name, namespace)
+        except Forbidden:
+            self.pass_over(kind, name, namespace)
+            self.leave_to_administrator(f"{command} -l {MANAGED_SELECTOR} --field-selector metadata.name={name}")
+            return False
+        if metadata is None or "deletionTimestamp" in metadata:
             return True
         self.pass_over(kind, name, namespace)
+        if not self.is_ours(kind, metadata):
+            self.stays(title(kind, name, namespace), NO_PROOF)
+            return True
         if not self.cluster.allowed(verb, kind, namespace, name=name):
-            self.leave_to_administrator(f"{f'-n {namespace} ' if namespace else ''}delete {kind} {name}")
+            self.leave_to_administrator(f"{command} {name}")
             return False
         if not self.dry_run:
             self.cluster.delete(kind, name, namespace)
-        self.removed(f"{kind_of(kind).name} {f'{namespace}/' if namespace else ''}{name}")
+        self.removed(title(kind, name, namespace))
         return True
 
     def delete_all(self, kind: str, bodies: list[Json], *, verb: str = "delete") -> None:

@@ -2,26 +2,21 @@
 
 from __future__ import annotations
 
+from holdfast.base.ownership import NO_PROOF
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.clusters import fault_log
 from holdfast.faults import janitor
 from holdfast.kube import ApiError, Cluster, Json, NotFound
+from holdfast.kube.owned import delete_owned, is_foreign
 from holdfast.observer import presence, probe_pods
-from holdfast.observer.install import MANAGED, NAMESPACE, has_namespace
+from holdfast.observer.install import NAMESPACE, has_namespace
 from holdfast.runner.rbac_manifest import is_privileged
 from holdfast.runner.rights_command import is_privileged_for_others
 from holdfast.runner.uninstall import lingering
 from holdfast.runner.uninstall.own import OF_ADMINISTRATORS, OLD_RIGHTS, RBAC_KINDS
 from holdfast.runner.uninstall.removal import Removal
 from holdfast.runner.uninstall.teams import MANAGED_BY
-from holdfast.runner.uninstall.workloads import EARLIER
 
 _KINDS = ("daemonsets", "deployments", "jobs", "leases", "configmaps", "secrets", *RBAC_KINDS[:2], "serviceaccounts")
-_UNLABELLED = {
-    *(one for objects in EARLIER for one in objects),
-    ("configmaps", fault_log.CONFIG_MAP),
-    ("serviceaccounts", "janitor"),
-}
 _IN_EVERY_NAMESPACE = {  # by Kubernetes, Istio and OpenShift
     *(("serviceaccounts", one) for one in ("default", "builder", "deployer")),
     *(("configmaps", one) for one in ("kube-root-ca.crt", "istio-ca-root-cert", "istio-ca-crl")),
@@ -41,15 +36,20 @@ def remove_shared(removal: Removal, *, namespace: bool) -> None:
     for line in [] if removal.dry_run else probe_pods.remove_left(cluster, 0):
         removal.say(line)
     for kind in _KINDS if namespace else ():
-        found = [one for one in removal.find(kind, NAMESPACE) if _is_ours(kind, one) and not _is_the_lock(kind, one)]
-        removal.delete_all(kind, found)
+        for body in removal.find(kind, NAMESPACE):
+            if removal.is_ours(kind, body["metadata"]) and not _is_the_lock(kind, body):
+                removal.delete(kind, body["metadata"]["name"])
     for kind in RBAC_KINDS:
         found = [one for one in removal.find(kind, None, MANAGED_BY) if _role_of(one) in _ROLES]
         removal.delete_all(kind, found, verb=OF_ADMINISTRATORS)
     if not namespace:
         return
+    if is_foreign(cluster, "namespaces", NAMESPACE, None):
+        removal.stays(f"the namespace {NAMESPACE}", NO_PROOF)
+        name_privilege(removal)
+        return
     try:
-        foreign = _foreign(cluster)
+        foreign = _foreign(removal)
     except ApiError as error:
         lingering.name_unseen(removal, error)
         return
@@ -78,7 +78,7 @@ def finish(removal: Removal) -> None:
         if any(one.alive for one in presence.entries(cluster)):
             return
         if cluster.allowed("delete", "configmaps", NAMESPACE):
-            cluster.delete("configmaps", presence.CONFIG_MAP, NAMESPACE)
+            delete_owned(cluster, "configmaps", presence.CONFIG_MAP, NAMESPACE)
     while _is_going(cluster):
         if deadline.over:
             if not lingering.name_stuck(removal):
@@ -98,24 +98,24 @@ def _is_going(cluster: Cluster) -> bool:
     return not restarted and bool(cluster.list("pods", NAMESPACE, MANAGED_BY))
 
 
-def _foreign(cluster: Cluster) -> list[str]:
+def _foreign(removal: Removal) -> list[str]:
+    cluster = removal.cluster
     found = []
     for kind in cluster.namespaced_kinds():
         plural = kind.rpartition("/")[2]
         for body in cluster.list(kind, NAMESPACE) if plural != "events" else ():
             name, owners = body["metadata"]["name"], body["metadata"].get("ownerReferences") or []
             owned = owners and all(one["kind"] in _OWNERS for one in owners)
-            if not (owned or _is_ours(plural, body) or (plural, name) in _IN_EVERY_NAMESPACE):
+            if not (owned or _is_ours(removal, plural, body) or (plural, name) in _IN_EVERY_NAMESPACE):
                 found.append(f"{plural}/{name}")
     return found
 
 
-def _is_ours(kind: str, body: Json) -> bool:
-    metadata = body["metadata"]
-    labels, owners = metadata.get("labels") or {}, metadata.get("ownerReferences") or []
-    marked = MANAGED.items() <= labels.items() or any(key.startswith("holdfast.dev/") for key in labels)
-    probing = any(one["name"].startswith("holdfast-strangers-") for one in owners)
-    return marked or probing or (kind, metadata["name"]) in _UNLABELLED
+def _is_ours(removal: Removal, kind: str, body: Json) -> bool:
+    """Return whether an object has holdfast's mark, or goes with a temporary namespace of probe pods anyway."""
+    owners = body["metadata"].get("ownerReferences") or []
+    is_probe = any(owner["name"].startswith("holdfast-strangers-") for owner in owners)
+    return is_probe or removal.is_ours(kind, body["metadata"])
 
 
 def _is_the_lock(kind: str, body: Json) -> bool:

@@ -63,7 +63,7 @@ def dead_runs(cluster: Cluster, run: str) -> set[str]:
 
 def is_left(row: Body, dead: Set[str], now: datetime) -> bool:
     """Whether a shop is one of the suite's own and nobody else will remove it."""
-    slug, known = str(row["slug"]), _NAME.fullmatch(str(row["slug"]))
-    if not slug.startswith(_PREFIX):
+    known = _NAME.fullmatch(str(row["slug"]))
+    if not known:  # a team's own tests may use the prefix, too
         return False
-    return bool(known and known["run"] in dead) or now - datetime.fromisoformat(str(row["created_at"])) > _OLD
+    return known["run"] in dead or now - datetime.fromisoformat(str(row["created_at"])) > _OLD

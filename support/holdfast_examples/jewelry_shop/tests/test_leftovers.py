@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.ownership import MANAGED
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults import history
@@ -33,7 +34,7 @@ class Cluster:
     def get(self, kind: str, name: str, namespace: str) -> Any:
         if self.notes is None:
             raise NotFound(404, "NotFound", name)
-        return {"data": dict(self.notes)}
+        return {"metadata": {"labels": MANAGED}, "data": dict(self.notes)}
 
     def create(self, kind: str, body: Any, namespace: str) -> None:
         self.notes = body["data"]
@@ -100,6 +101,7 @@ def told(monkeypatch: pytest.MonkeyPatch) -> list[tuple[str, str]]:
         ("e2e-dead-too-js205w0n3-abcd", 0.1, False),  # of a run whose name only begins like that
         ("e2e-dead-nonewn12-abcd", 0.1, True),  # of a run with a single process
         ("neighbour", 1000, False),  # not the suite's
+        ("e2e-demo", 1000, False),
         ("my-e2e-dead-js205w0n3-abcd", 1000, False),
     ],
 )
