@@ -7,7 +7,8 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
-from kafka.protocol import admin, consumer, metadata
+from kafka.protocol import admin, consumer, metadata, producer
+from kafka.record import MemoryRecordsBuilder
 
 from holdfast.base.waiting import AccessDenied, Deadline, Unknown
 from holdfast.stores.kafka import queries
@@ -230,6 +231,29 @@ def test_what_a_killed_run_has_left_is_removed_and_nothing_else(store):
     later = store()
     assert not any(key.startswith(left) for key in later.leaderships(Deadline(1)))
     assert later.remove_own_data() == f"the topics {left}"
+
+
+def test_the_first_record_tells_a_teams_topic_from_holdfasts(store):
+    ours, theirs = "holdfast-killed-abcdef.replica", "holdfast-orders-202612.replica"
+    settings = [("cleanup.policy", "delete"), ("compression.type", "producer")]
+    asked(NODE, admin.CreateTopicsRequest[5](topics=[(name, 1, 1, [], settings) for name in (ours, theirs)]))
+    until(lambda: produce(ours, b"lg:killed-abcdef:direct:000000:0a1b2c3d"), "holdfast's record is stored")
+    until(lambda: produce(theirs, b"an order"), "the team's record is stored")
+    kafka = store()
+    kafka.system.left_data.ended_runs = ["orders"]
+    assert kafka.remove_own_data() == f"the topics {ours}"
+    assert theirs in topics()
+    asked(NODE, admin.DeleteTopicsRequest[5](topic_names=[theirs], timeout_ms=60_000))
+
+
+def produce(topic, value):
+    records = MemoryRecordsBuilder(2, 0, 1024)
+    records.append(None, None, value)
+    records.close()
+    request = producer.ProduceRequest[8](
+        acks=1, timeout_ms=60_000, topic_data=[(topic, [(0, bytes(records.buffer()))])]
+    )
+    return not asked(NODE, request).responses[0].partition_responses[0].error_code
 
 
 def test_the_observer_has_all_that_the_client_needs(store, tmp_path):

@@ -164,13 +164,17 @@ def test_a_secondary_certainly_refuses_a_write(three):
 
 
 def test_only_collections_of_holdfast_are_removed(three):
-    own, others = ["holdfast_abc234-0a1b2c", "holdfast_nightly-0a1b2c"], ["holdfast_notes", "holdfast_orders-202612"]
+    own, others = (
+        ["holdfast_abc234-0a1b2c", "holdfast_nightly-0a1b2c"],
+        ["holdfast_events-202701", "holdfast_orders-202612"],
+    )
     with three.client(0) as client:
         for name in (own[0], others[0]):
             client.holdfast.create_collection(name)
         client.holdfast[own[1]].insert_one({"note": "lg:nightly-0a1b2c:direct:000000:00000000"})
         client.holdfast[others[1]].insert_one({"note": "the team's"})
         store = three.store(THREE, "modest")
+        store.system.left_data.ended_runs = ["abc234"]
         assert ", ".join(own) in store.remove_own_data()
         assert (collections(three), store.remove_own_data()) == (others, "")
         client.drop_database("holdfast")

@@ -254,10 +254,8 @@ async def _groups(line: Line) -> list[str]:
 
 
 async def _remove_topics(line: Line, question: Json) -> Json:
-    """Those of `topics`; without any, all whose names match `pattern`."""
-    names = question.get("topics") or [
-        one.name for one in (await describe(line, None)).topics if re.fullmatch(question["pattern"], one.name)
-    ]
+    """Delete `topics`. The caller has proved that they are holdfast's."""
+    names = question["topics"]
     if names:
         await _delete(line, names, question["milliseconds"])
     return {"removed": names}
@@ -302,7 +300,25 @@ async def _read(line: Line, question: Json) -> Json:
     return {"end": end, "records": await fetch(line, question["topic"], question["offset"])}
 
 
+async def _first_value(line: Line, question: Json) -> Json:
+    """Return the `value` of the oldest record of `topic`: None if it has none, empty if that cannot be decoded."""
+    offsets = []
+    for position in (consumer.OffsetSpec.EARLIEST, consumer.OffsetSpec.LATEST):
+        wanted = [(question["topic"], [(0, -1, position)])]
+        answer = await line.ask(consumer.ListOffsetsRequest[5](replica_id=-1, isolation_level=0, topics=wanted))
+        offsets.append(checked(answer.topics[0].partitions[0]).offset)
+    start, end = offsets
+    if start == end:
+        return {"value": None}
+    try:
+        records = await fetch(line, question["topic"], start)
+    except errors.UnsupportedCodecError:  # holdfast compresses nothing
+        records = []
+    return {"value": records[0][1] if records else ""}
+
+
 QUERIES = {
+    "first_value": _of_each(_first_value),
     "look": _of_each(_look),
     "settings": _of_each(_settings),
     "create": _of_each(_create),

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from holdfast.plugin.ownership import NO_PROOF, owns_container
 from holdfast.plugin.probe import read_note
 from holdfast.plugin.store import (
     DIRECT,
@@ -187,7 +188,19 @@ class Kafka(PartitionedStore):
         return [f"a replica that was behind has taken over: {successor} lacked {what} with acks={self.entry.acks}"]
 
     def remove_own_data(self) -> str:
-        removed = self._remove(re.escape(self.entry.prefix) + _OWN)
+        """Remove the topics that runs have left, if their first record or the cluster's record proves that."""
+        view = self._brokers.look(None)
+        if not view.told:
+            raise Unknown(f"no broker lists the topics: {'; '.join(view.silent.values())}")
+        removed = []
+        for topic in sorted(view.topics):
+            if not re.fullmatch(re.escape(self.entry.prefix) + _OWN, topic):
+                continue
+            if len(view.partitions(topic)) == 1 and self._is_own(topic):
+                self._remove_topic(topic)
+                removed.append(topic)
+            else:
+                self.system.left_data.spare(f"the topic {topic}", NO_PROOF)
         self.system.left_data.swept(_LEFT, 0.0, prefix=f"{self.entry.prefix}holdfast-")
         return f"the topics {', '.join(removed)}" if removed else ""
 
@@ -251,15 +264,17 @@ class Kafka(PartitionedStore):
         like = {"replicas": settings.own_replicas(), "configs": settings.own_configs()}
         self._brokers.ask(self.ready_pods()[:1], "create", topic=topic, rehearse=rehearse, **like)
 
-    def _remove_topic(self, topic: str) -> None:
-        self._remove(re.escape(topic), [topic])
-        self._own = ""
+    def _is_own(self, topic: str) -> bool:
+        ledger = topic.removeprefix(f"{self.entry.prefix}holdfast-").removesuffix(".replica")
+        first_value = self._brokers.ask(self.ready_pods(), "first_value", topic=topic)["value"]
+        return owns_container(ledger, first_value, self.system.left_data.recorded_runs())
 
-    def _remove(self, pattern: str, topics: Sequence[str] = ()) -> Sequence[str]:
-        """These topics, or else all whose names match; and the groups that are named after them."""
+    def _remove_topic(self, topic: str) -> None:
+        """Remove a topic of holdfast's, and the consumer groups that are named after it."""
         pods = self.ready_pods()
-        self._brokers.ask_each(pods, "remove_groups", pattern=rf"{pattern}\.\d+")
-        return list(self._brokers.ask(pods, "remove_topics", pattern=pattern, topics=topics)["removed"])
+        self._brokers.ask_each(pods, "remove_groups", pattern=rf"{re.escape(topic)}\.\d+")
+        self._brokers.ask(pods, "remove_topics", topics=[topic])
+        self._own = ""
 
     def _probe(self, name: str, rate: float, ledger: str, **more: Any) -> StoreProbe:
         own = {"topic": self._own, "key": f"{self._own}-0"}

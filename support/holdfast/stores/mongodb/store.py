@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 
 from holdfast.plugin.faults import Fault
+from holdfast.plugin.ownership import NO_PROOF, owns_container
 from holdfast.plugin.store import (
     DIRECT,
     LONGEST_S,
@@ -227,11 +228,15 @@ class MongoDB(Store):
         return f"the collections {', '.join(names)} of the database {self.entry.database}" if names else ""
 
     def _is_own(self, primary: Pod, name: str) -> bool:
-        """By the note in a document. An empty one must have the very name that a run makes up."""
+        """Return whether a run has created this collection. One that only has such a name is reported as spared."""
         first = {"find": name, "projection": {"_id": 0, "note": 1}, "limit": 1}
-        if documents := self._in_database(primary, first)["cursor"]["firstBatch"]:
-            return str(documents[0].get("note")).startswith(f"lg:{name.removeprefix(_PREFIX)}:")
-        return bool(re.fullmatch(_OWN, name))
+        documents = self._in_database(primary, first)["cursor"]["firstBatch"]
+        first_value = str(documents[0].get("note")) if documents else None
+        if owns_container(name.removeprefix(_PREFIX), first_value, self.system.left_data.recorded_runs()):
+            return True
+        if re.fullmatch(_OWN, name):
+            self.system.left_data.spare(f"the collection {name}", NO_PROOF)
+        return False
 
     def _durability(self, view: View) -> Durability:
         if view.speaker is None:
