@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from holdfast.base.inferred import mark_inferred
+
 _DELIVERED = "delivered"  # a fixed allowance, which no setting decides
 
 
@@ -29,7 +31,7 @@ class RecoveryBudget:
     seconds: float
 
     def __str__(self) -> str:
-        return f"{self.title}: {self.formula} = {self.seconds:g} s"
+        return mark_inferred(f"{self.title}: {self.formula} = {self.seconds:g} s", "settings and fixed allowances")
 
     def cause(self, limit: float) -> str:
         """The sentence that names the settings when they alone exceed a business limit; empty when they do not."""

@@ -29,7 +29,10 @@ def test_the_contracts_figures(bar: recovery_budget.RecoveryBudget, seconds: flo
 
 def test_a_bar_prints_its_formula() -> None:
     told = str(budgets.takeover(20, 2))
-    assert told == "takeover: ttl 20 + loop_wait 2 + promotion 3 + reconnect 2 + readiness period 2 = 29 s"
+    assert told == (
+        "takeover: ttl 20 + loop_wait 2 + promotion 3 + reconnect 2 + readiness period 2 = 29 s "
+        "(inferred from settings and fixed allowances, not measured)"
+    )
 
 
 def test_settings_that_exceed_the_promise_are_named() -> None:

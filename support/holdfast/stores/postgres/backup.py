@@ -9,9 +9,11 @@ from typing import ClassVar
 
 from holdfast.base.waiting import Unknown
 from holdfast.kube.lookups import find
+from holdfast.report.inferences import attach_inference
 from holdfast.scenario.inspection_results import Agreement
 from holdfast.scenario.installation import Installation
 from holdfast.stores.postgres.cluster import postgres_of
+from holdfast.verdicts.restore import span
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,6 +48,9 @@ def read_latest(system: Installation) -> LatestBackup:
         return LatestBackup(backup.cronjob, None, agreed, missing=True)
     last = cronjob.get("status", {}).get("lastSuccessfulTime")
     age = system.cluster.now() - datetime.fromisoformat(last) if last else None
+    if age is not None:
+        statement = f'The latest backup of "{postgres_of(system).name}" is {span(age.total_seconds())} old'
+        attach_inference(statement, f"the status of the CronJob {backup.cronjob}")
     return LatestBackup(backup.cronjob, age, agreed)
 
 
