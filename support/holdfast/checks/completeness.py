@@ -5,9 +5,10 @@ from __future__ import annotations
 from functools import partial
 
 from holdfast.base.english import the
-from holdfast.base.waiting import Deadline
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline
 from holdfast.checks import cold_start
 from holdfast.checks.workloads import hung_instance, liveness, replacement
+from holdfast.report.inferences import attach_inference
 from holdfast.scenario import fault_injection
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.workloads import Workload, are_complete
@@ -15,6 +16,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.base import BaseStore
 
 WHOLE_SYSTEM, WEBSITE = "whole system", "website"
+_LAST_CHECK_S = 2.0  # for which a store is still polled when its limit has already passed
 
 
 def demand_complete(world: World, name: str, limit: float) -> None:
@@ -43,17 +45,41 @@ def _demand(world: World, name: str, limit: float) -> None:
 
 def _demand_store(world: World, store: BaseStore, limit: float) -> None:
     """In the general features its pods must be ready within the same time: until then no Service leads to them."""
-    if not (system := world.installation).subject:
-        store.demand_complete(world, limit)
-        return
-    if incident := world.find_incident(Incident):
+    system = world.installation
+    incident = world.find_incident(Incident)
+    if incident and system.subject:
         incident.await_end()
     comeback = fault_injection.comeback_of(world)
-    deadline = Deadline(comeback.left(limit))
-    comeback.demand_in_time(partial(store.await_rejoin, world), limit)
+    elapsed = _seconds_since_last_fault(world) if incident else 0.0
+    deadline = Deadline(min(comeback.left(limit), max(_LAST_CHECK_S, limit - elapsed)))
+    if elapsed:
+        _await_rejoin(world, store, deadline, elapsed)
+    elif system.subject:
+        comeback.demand_in_time(partial(store.await_rejoin, world), limit)
     store.demand_complete(world, limit)
-    reason = f"{the(store.name, 'The')} is not complete again within {limit:g} s"
-    world.eventually(lambda _: [system.parts.state(store.name)], are_complete(), deadline.left(), reason)
+    if system.subject:
+        reason = f"{the(store.name, 'The')} is not complete again within {limit:g} s"
+        world.eventually(lambda _: [system.parts.state(store.name)], are_complete(), deadline.left(), reason)
+    if elapsed > limit:
+        statement = f"{the(store.name, 'The')} was complete again within {limit:g} s"
+        attach_inference(statement, f"its state at the first check, {elapsed:.0f} s after the fault")
+
+
+def _seconds_since_last_fault(world: World) -> float:
+    """Return the time since the last kill, or since the end of a lasting fault; 0 while a fault lasts."""
+    injector = world.things.find(fault_injection.Injector)
+    ends = [fault.over for fault in injector.injected] if injector else []
+    return max(0.0, SYSTEM_CLOCK.now() - max(ends)) if ends else 0.0
+
+
+def _await_rejoin(world: World, store: BaseStore, deadline: Deadline, elapsed: float) -> None:
+    """Wait for all members in what is left of the limit, of which earlier steps have used `elapsed` seconds."""
+    try:
+        store.await_rejoin(world, deadline.left())
+    except Broken as late:
+        headline, *details = str(late).split("\n")
+        headline += f" The wait began {elapsed:.0f} s after the fault."
+        raise Broken("\n".join([headline, *details]), late.timeline) from late
 
 
 def _demand_system(world: World, limit: float) -> None:

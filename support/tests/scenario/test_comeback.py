@@ -12,6 +12,7 @@ import pytest
 from holdfast.base.cleaning import raise_first
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.checks import completeness
 from holdfast.checks.completeness import demand_complete
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.pods import PodDeleted
@@ -196,7 +197,7 @@ def test_a_store_that_never_recovers_takes_its_longest_limit(story: Story, write
     story.strike()
     with pytest.raises(AssertionError, match="did not accept new data again in time"):
         story.writes_again(writes)
-    with pytest.raises(Broken, match=r"does not follow again \(waited .*It had had \d+ s since the failure"):
+    with pytest.raises(Broken, match=r"does not follow again \(waited .*The wait began \d+ s after the fault"):
         story.complete(whole)
     assert story.time >= whole
     with pytest.raises(Unknown, match="not all of the database could be read"):
@@ -261,3 +262,24 @@ def test_the_time_counts_from_the_revert_of_a_fault_that_lasts(story: Story) -> 
     story.missing = lambda at: at < reverted + 100
     story.clean_up()
     assert story.time >= reverted + 105
+
+
+@pytest.mark.parametrize("subject", [STORE, ""], ids=["general feature", "team's feature"])
+def test_the_time_of_earlier_steps_counts_towards_the_limit(story: Story, subject: str) -> None:
+    story.world.installation.subject = subject
+    story.missing = lambda at: 0 < at < 200
+    story.strike()
+    story.time = 100.0
+    with pytest.raises(Broken, match="The wait began 100 s after the fault"):
+        story.complete(120)
+    assert story.time < 130
+
+
+def test_a_first_check_after_the_limit_is_marked_as_inferred(story: Story, monkeypatch: pytest.MonkeyPatch) -> None:
+    sources: list[str] = []
+    monkeypatch.setattr(completeness, "attach_inference", lambda _, source: sources.append(source))
+    green(story)
+    assert sources == []
+    story.time = 200.0
+    story.complete(120)
+    assert sources == ["its state at the first check, 200 s after the fault"]

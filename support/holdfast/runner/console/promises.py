@@ -55,10 +55,16 @@ def _restore(run: Run, promised: Promised) -> str:
 def _outage(run: Run, promised: Promised) -> str:
     """The longest of its scenarios' outages. One that was judged otherwise belongs to another of their promises."""
     results, verdict = {one.uuid for one in promised.judged.results}, promised.verdict.removesuffix(" in part")
-    alike = [one for one in run.outages if one.result.uuid in results and (one.verdict or "kept") == verdict]
-    found = [one.outage for one in [one for one in alike if one.promise == promised.promise.id] or alike]
+    outages = [failure for failure in run.outages if failure.result.uuid in results]
+    alike = [failure for failure in outages if (failure.verdict or "kept") == verdict]
+    judged_for_it = [failure for failure in alike if failure.promise == promised.promise.id]
+    found = [failure.outage for failure in judged_for_it or alike]
     if not found:
         return ""
+    longest = max(outage.least for outage in found)
+    judged_otherwise = [failure for failure in outages if failure.verdict not in (None, verdict)]
+    if not judged_for_it and any(failure.outage.least > longest for failure in judged_otherwise):
+        return ""  # the shorter outage would be read as the worst one
     if all(one.is_pause for one in found) and verdict == "kept":
         return "no request failed"
     found = [one for one in found if not one.is_pause] or found

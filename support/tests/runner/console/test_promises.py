@@ -56,3 +56,14 @@ def test_many_kept_ones_are_counted_but_no_red_one_is_left_out():
     lines = table({f"A-{number}": "failed" if number >= 50 else "passed" for number in range(75)})
     assert (len(lines), lines[-1]) == (27, "50 more kept, in whole or in part")
     assert table({"A-1": "skipped"}) == []
+
+
+def test_the_shorter_of_two_outages_does_not_stand_for_a_promise():
+    results = [Result(name, "passed", ["A-1"], subject="blog of staging", uuid=name) for name in ("crash", "kill")]
+    checks = [
+        Check(result, outages=[Failure("", result, outage_of(seconds, seconds + 1), "A-2")])
+        for result, seconds in zip(results, (1, 73), strict=True)
+    ]
+    verdict = RunVerdict([Judged("A-1", 2, results, "blog of staging")])
+    print_table(run_of(verdict, checks, {}, {"A-1": Promise("A-1", "No loss.", "")}), stream := io.StringIO(), None)
+    assert "kept A-1 No loss." in " ".join(stream.getvalue().split())
