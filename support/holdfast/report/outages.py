@@ -37,6 +37,8 @@ class PublishedOutage:
     held: float = 0.0  # seconds over which they came
     lost: int = 0  # writes that count into it although they were confirmed
     failed: int | None = None  # requests since the fault; None: not recorded
+    successes_between: int = 0  # between its first failure and its last
+    intermittent_s: float = 0.0  # the length of a longer outage, with some successes, around the judged gap
 
     @property
     def is_pause(self) -> bool:
@@ -76,6 +78,10 @@ class Failure:
         """What counts into the figure, and on what a green result rests."""
         seen = self.outage
         found = [f"counting {seen.lost} confirmed and then lost"] if seen.lost else []
+        if seen.successes_between:
+            found.append(f"{seen.successes_between} succeeded in between")
+        if seen.intermittent_s:
+            found.append(f"requests failed on and off for at least {seen.intermittent_s:.2f} s")
         if seen.in_a_row and self.result.status == "passed":
             found.append(f"the last {seen.in_a_row} requests succeeded in a row, over {seen.held:.0f} s")
         return found
@@ -186,7 +192,10 @@ def figure_of(seen: PublishedOutage, before_length: str = "") -> str:
     if seen.failed == 0 and seen.promised is None and seen.most is not None and not seen.lost:
         return f"no request failed, but answers hung for {length_of(seen)}"
     if seen.failed and seen.promised is None:
-        return f"{seen.failed} {'request' if seen.failed == 1 else 'requests'} failed, away for {length_of(seen)}"
+        manner = "on and off" if seen.successes_between else "away"
+        return f"{seen.failed} {'request' if seen.failed == 1 else 'requests'} failed, {manner} for {length_of(seen)}"
+    if seen.successes_between:
+        return f"requests failed on and off for {length_of(seen)}"
     return before_length + length_of(seen)
 
 

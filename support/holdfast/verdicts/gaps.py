@@ -25,6 +25,7 @@ class Unserved:
     upper: float  # seconds from the start of the last success before to the end of the next; infinite without one
     start: float  # the end of the success before
     end: float
+    failing: tuple[float, float] | None = None  # from when to when `lower` counts; None if no request failed
 
 
 def gaps(attempts: Iterable[Attempt], since: float) -> list[Unserved]:
@@ -38,21 +39,26 @@ def gaps(attempts: Iterable[Attempt], since: float) -> list[Unserved]:
             begin = max(answered, since)
             begun = settled[bisect_left(starts, begin) : bisect_left(starts, success.end)]
             upper = success.end - (worked if worked > -inf else min(since, success.start))
-            found.append(Unserved(_certain(begun, usual, success.end), upper, begin, success.end))
+            found.append(_gap(begun, usual, upper, begin, success.end))
         worked, answered = max(worked, success.decided_from), success.end
     if rest := settled[bisect_left(starts, max(answered, since)) :]:
-        found.append(Unserved(_certain(rest, usual, inf), inf, max(answered, since), inf))
+        found.append(_gap(rest, usual, inf, max(answered, since), inf))
     return found
 
 
-def _certain(begun: Sequence[Attempt], usual: float, end: float) -> float:
-    """From when the first one was due until the last failed one began, or until the hanging ones were answered."""
+def _gap(begun: Sequence[Attempt], usual: float, upper: float, start: float, end: float) -> Unserved:
+    """Describe a gap by the attempts that began in it.
+
+    It is certain from when the first was due until the last failed one began, or the hanging ones were answered.
+    """
     hung = [one for one in begun if one.ok and end - one.start - usual >= NOTICED_S]
     unserved = [*hung, *(one for one in begun if not one.ok)]
     if not unserved:
-        return 0.0
+        return Unserved(0.0, upper, start, end)
     due = min(min(one.end, one.start + usual) for one in unserved)
-    return max(0.0, (end if hung else unserved[-1].start) - due)
+    until = end if hung else unserved[-1].start
+    failing = (due, until) if len(unserved) > len(hung) else None
+    return Unserved(max(0.0, until - due), upper, start, end, failing)
 
 
 def longest(found: Sequence[Unserved]) -> Unserved:

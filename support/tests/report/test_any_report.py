@@ -122,7 +122,7 @@ def rows(found: list[Failure]) -> list[str]:
 
 
 def test_every_outage_of_a_release_is_on_the_first_page_and_in_the_summary(tmp_path: Path) -> None:
-    found = failures(tmp_path, lambda n: 60 <= n < 170 or 300 <= n < 314 or n == 350)
+    found = failures(tmp_path, lambda n: 60 <= n < 170 or 300 <= n < 314 or n == 380)
     assert rows(found) == [
         "a new version is released: 10.89 to 11.11 s",
         "a new version is released (another outage): 1.29 to 1.51 s",
@@ -138,12 +138,12 @@ def test_every_outage_of_a_release_is_on_the_first_page_and_in_the_summary(tmp_p
     ("away", "length"),
     [
         (lambda n: False, "at most 0.11 s"),
-        (lambda n: 60 < n < 300 and n % 2, "at most 0.21 s"),
+        (lambda n: 60 < n < 300 and n % 2, "23.79 to 24.01 s"),
         (lambda n: n >= 300, "at least 9.89 s, and not over when the observation ended"),
     ],
     ids=["nobody", "every other customer", "to the end"],
 )
-def test_only_a_time_in_which_nobody_was_served_is_an_outage(tmp_path: Path, away: Any, length: str) -> None:
+def test_an_outage_lasts_from_its_first_failure_to_its_last(tmp_path: Path, away: Any, length: str) -> None:
     assert rows(failures(tmp_path, away)) == [f"a new version is released: {length}"]
 
 

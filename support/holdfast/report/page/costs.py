@@ -49,6 +49,8 @@ def _wait(failure: Failure, check: Check) -> str:
         counted = f"counted from when {seen.after}"
     elif not verdict and any(one.outage.after and one.fault == failure.fault for one in check.outages):
         counted = "the whole outage, counted from the failure"
+    elif seen.successes_between:
+        counted = "from the first failure to the last"
     else:
         counted = "" if verdict or seen.is_pause else "the longest time in which none was served"
     about = ", ".join(filter(None, [seen.who, counted]))

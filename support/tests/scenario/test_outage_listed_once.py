@@ -1,0 +1,61 @@
+"""Failures with less than five seconds of success between them are listed as one outage."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from holdfast.report.outages import figure_of, length_of
+from holdfast.scenario.outages import outages_of
+from holdfast.scenario.traffic import Traffic
+from holdfast.verdicts.attempts import Attempt
+from support.tests.controls.customers import FAULT, attempts, ended
+
+FLAPPING = [(30, 32), (33, 35.5), (36, 38), (39, 41), (42, 43)]
+
+
+def traffic_with(failing: dict[str, list[tuple[float, float]]]) -> Traffic:
+    """Return 120 seconds of traffic whose probes fail in these periods."""
+    sent: list[Attempt] = []
+    for probe, periods in failing.items():
+        for attempt in attempts(probe):
+            fails = any(start <= attempt.start < end for start, end in periods)
+            sent.append(replace(attempt, outcome="fail") if fails else attempt)
+    run = ended(sent)
+    run.journal.marks["before"] = FAULT
+    leading, *beside = failing
+    names = {probe: probe for probe in failing}
+    return Traffic(run, "", leading, run.journal, beside=beside, titles=names, groups=names)
+
+
+def test_a_release_and_its_rollback_are_two_outages() -> None:
+    release, rollback = outages_of(traffic_with({"looks": [*FLAPPING, (110, 112), (113, 120)]}))
+    assert (length_of(release), release.successes_between) == ("12.85 to 13.15 s", 35)
+    assert "failed, on and off for 12.85" in figure_of(release)
+    assert length_of(rollback) == "at least 9.85 s, and not over when the observation ended"
+
+
+@pytest.mark.parametrize(("success_s", "count"), [(4.5, 1), (5.5, 2)])
+def test_five_seconds_of_success_end_an_outage(success_s: float, count: int) -> None:
+    assert len(outages_of(traffic_with({"looks": [(30, 32), (32 + success_s, 40)]}))) == count
+
+
+def test_paths_of_one_endpoint_share_an_outage_and_another_endpoint_has_its_own() -> None:
+    outages = outages_of(traffic_with({"looks": [(30, 34)], "looks-2": [(33, 38)], "outside": [(30, 32)]}))
+    rows = [(outage.who, length_of(outage)) for outage in outages]
+    assert rows == [("looks and looks-2", "7.85 to 8.15 s"), ("outside", "1.85 to 2.15 s")]
+
+
+def test_a_judged_gap_keeps_its_figure_and_names_the_outage_around_it() -> None:
+    traffic = traffic_with({"looks": FLAPPING})
+    traffic.promised_gap = 3.0
+    (outage,) = outages_of(traffic)
+    assert (length_of(outage), outage.intermittent_s) == ("2.35 to 2.65 s", pytest.approx(12.85))
+
+
+@pytest.mark.parametrize("limit", [None, 1.0])
+def test_only_one_outage_of_a_probe_is_not_over(limit: float | None) -> None:
+    traffic = traffic_with({"looks": [(30, 40), (118, 120)]})
+    traffic.promised_gap = limit
+    assert sum(outage.most is None for outage in outages_of(traffic)) == 1
