@@ -25,7 +25,7 @@ from holdfast.stores.failover import Failover
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import in_words
 from holdfast.verdicts.gaps import Unserved
-from holdfast.verdicts.own_load import REMEDY
+from holdfast.verdicts.own_load import REMEDY, has_certain_failure
 from holdfast.verdicts.verdict import came_with_our_rate, service
 
 # Requests without which nothing is said.
@@ -97,12 +97,26 @@ def _since_taken(world: World, taken: Taken, percent: float, *, dense_count: boo
     if deletion:
         await_full_number(world, deletion.part)
     over = fault_window.await_end(world) if taken.by_fault and not rollout.is_stuck(world) else inf
+    is_release = bool(rollout.open_releases(world))
+    already_broken = False
+
+    def is_release_broken() -> bool:
+        """Return whether the last step, which allows no failure, has its verdict on a release."""
+        nonlocal already_broken
+        if dense_count and is_release and not already_broken:
+            already_broken = has_certain_failure(traffic.run.read(), taken.since)
+        return already_broken
+
+    rollback = None
     if traffic.run.journal.is_slow:  # its sample may take longer than a release may last
-        rollback = fault_window.roll_back(world)
-        sample.await_requests(world, taken, dense_count=dense_count)
-    else:
-        sample.await_requests(world, taken, dense_count=dense_count)
-        rollback = fault_window.roll_back(world)
+        rollback = fault_window.roll_back(world, dense=not is_release_broken())
+    if not is_release_broken():
+        sample.await_requests(world, taken, dense_count=dense_count, unless=is_release_broken)
+    if already_broken:
+        taken = replace(taken, needed=0)
+        traffic.thin_out()
+    if rollback is None:
+        rollback = fault_window.roll_back(world, dense=not already_broken)
     if taken.by_fault:
         sample.enlarge(world, taken, percent)
     journal = traffic.stop()

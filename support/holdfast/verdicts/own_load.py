@@ -38,6 +38,19 @@ def own_failures(journal: Journal, since: float, until: float = inf) -> set[tupl
     return {(one.probe, one.seq) for one in (*found, *_collisions(later)) if not one.ok}
 
 
+def has_certain_failure(journal: Journal, since: float) -> bool:
+    """Return whether a request has failed since this time, and more traffic would not blame the observer's load."""
+    ended = [attempt for attempt in journal.attempts() if attempt.start >= since and attempt.outcome != "open"]
+    ended.sort(key=lambda attempt: attempt.start)
+    failed = [attempt for attempt in ended if not attempt.ok and attempt.status != _CONFLICT]
+    if not failed or ended[-1].start - failed[0].end < _NOTICED_S or own_failures(journal, since):
+        return False
+    phases = [phase for phase in journal.slow_phases if phase.end >= since]
+    late = late_after(min((attempt.seconds for attempt in ended if attempt.ok), default=inf))
+    # If a lower rate has ended the failures, only a return to the full rate can show what caused them.
+    return not phases or any(_trial(ended, phase, late).outage for phase in phases)
+
+
 def _collisions(attempts: Sequence[Attempt]) -> list[Attempt]:
     """Rare conflicts, each with a success under way beside it: a slow target makes the observer's writes overlap."""
     conflicts = [one for one in attempts if one.status == _CONFLICT and not one.ok]

@@ -87,17 +87,18 @@ def await_end(world: World) -> float:
     return world.traffic.run.mark("over")
 
 
-def roll_back(world: World) -> float:
+def roll_back(world: World, *, dense: bool = True) -> float:
     """Rolls a website's releases back under traffic, since a rollback is a rollout like any other.
 
     Returns its start on the observer's clock; infinity when there is nothing to roll back.
+    Without `dense`, the traffic stays at its steady rate.
     """
     releases = rollout.open_releases(world) if world.installation.is_website else []
     if not releases or world.traffic.journal:
         return inf
     begun = world.traffic.run.mark("rollback")
     for injection in releases:
-        if not rollout.is_stuck(world):  # if it is stuck, the old pods are still there
+        if dense and not rollout.is_stuck(world):  # if it is stuck, the old pods are still there
             world.traffic.thicken()
         injector(world).end(injection)
         await_end(world)

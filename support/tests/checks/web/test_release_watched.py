@@ -26,9 +26,11 @@ from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.observer import Observer
 from holdfast.scenario import traffic_guard
 from holdfast.scenario.world import World
+from holdfast.verdicts import own_load
+from holdfast.verdicts.attempts import SlowPhase
 from support.tests.checks.web.test_any_website import CUT, NOTHING, PROFILE, SPACE, Home, world_of
 from support.tests.checks.web.test_any_workload import release_without_image
-from support.tests.controls.customers import attempts, customers
+from support.tests.controls.customers import attempts, customers, journal
 from support.tests.fakes.certificates import served
 from support.tests.fakes.faults_fakes import ready_pod
 
@@ -134,6 +136,31 @@ def test_the_outage_of_the_rollback_is_told(world: World, monkeypatch: pytest.Mo
     )
     assert "while holdfast itself rolled the release back" in told
     assert rollout.open_releases(world) == []
+
+
+@pytest.mark.parametrize("stuck", [False, True])
+def test_a_release_that_has_failed_is_rolled_back_without_a_full_sample(
+    world: World, monkeypatch: pytest.MonkeyPatch, stuck: bool
+) -> None:
+    home: Any = world.suite.cluster
+    world.traffic.needed_in_release = 3000
+    monkeypatch.setattr(own_load, "_NOTICED_S", 0.2)
+    monkeypatch.setattr(Site, "refused", staticmethod(lambda _: len(home.releases) == 1))
+    world.things.put(release_without_image(world, home) if stuck else rollout.release(world))
+    result = judged.served(world, only_none_failed=True, percent=0)
+    assert not judged.turned_away_at_most(0).matches(result)
+    assert result.needed == 0
+    assert rollout.open_releases(world) == []
+
+
+@pytest.mark.parametrize(("failing_s", "slowed_at", "certain"), [(0, 0, False), (13, 31, True), (0.4, 30.4, False)])
+def test_failures_that_a_lower_rate_has_ended_are_not_yet_certain(
+    failing_s: float, slowed_at: float, certain: bool
+) -> None:
+    recorded = journal(attempts("sales", failing_s))
+    if slowed_at:
+        recorded.slow_phases.append(SlowPhase(slowed_at, None))
+    assert own_load.has_certain_failure(recorded, 25.0) is certain
 
 
 def test_a_release_is_in_effect_until_its_last_old_pod_is_gone(world: World) -> None:
