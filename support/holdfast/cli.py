@@ -72,17 +72,25 @@ def _rights(options: argparse.Namespace) -> int:
     return print_rights(options.use, options.user)
 
 
-def _discovered(namespace: str, say: Callable[[str], object]) -> str:
-    """The text of a profile for a namespace; says what was found there."""
+def _discovered(namespace: str, say: Callable[[str], object], drafted: str = "") -> str:
+    """The text of a profile for a namespace; says what was found there.
+
+    `drafted` is the file of a profile whose journeys count as evidence.
+    """
     from holdfast.clusters import choice
     from holdfast.discovery import discover
+    from holdfast.profiles import load_profile
     from holdfast.profiles.files import NO_PROFILE
 
     os.environ["HOLDFAST_PROFILE"] = NO_PROFILE  # it may name the file that is about to be written
     where = choice.chosen()
     for name in ("HOLDFAST_PLATFORM", "HOLDFAST_KUBECONFIG", "HOLDFAST_CONTEXT"):  # printed commands name them
         os.environ[name] = where.variables[name]
-    seen = discover.discover(where.connect(), namespace, where.context)
+    try:
+        profile = load_profile(drafted) if drafted else None
+    except Refusal:  # `holdfast profile check` explains what the draft still lacks
+        profile = None
+    seen = discover.discover(where.connect(), namespace, where.context, profile)
     say(f"In the namespace {seen.namespace} of context {where.context or 'in-cluster'} (because {where.why}):")
     for line in seen.lines():
         say(line)
@@ -101,10 +109,17 @@ def _discover(options: argparse.Namespace) -> int:
 
 
 def _init(options: argparse.Namespace) -> int:
+    from holdfast.base.paths import PROFILE_FILE
     from holdfast.init import init
 
-    discovered = partial(_discovered, options.namespace, print) if options.namespace else None
-    for line in init(discovered, options.openapi, har=options.har, curl=options.curl):
+    # A recorded journey changes which advice is safe, so the findings wait until it is in the profile.
+    withheld: list[str] = []
+    say = withheld.append if options.har or options.curl else print
+    discovered = partial(_discovered, options.namespace, say) if options.namespace else None
+    lines = list(init(discovered, options.openapi, har=options.har, curl=options.curl))
+    if withheld:
+        _discovered(options.namespace, print, PROFILE_FILE)
+    for line in lines:
         print(line)
     return ExitCode.OK
 

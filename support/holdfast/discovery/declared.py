@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from holdfast.discovery.changes import mended
-from holdfast.discovery.discover import described
+from holdfast.discovery.applications import assess_applications
+from holdfast.discovery.changes import mended, with_health_page
+from holdfast.discovery.discover import described, with_pod_data
 from holdfast.discovery.kinds import KINDS
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.ways import missed
@@ -44,7 +45,18 @@ def entries_in(around: Namespace, profile: Profile, found: Sequence[Found]) -> d
         )
         own = Found("workloads", one.name, "", {"container": container["name"]}, covers=[one])
         by_workload[one.name] = replace(own, risks=mended(own, risks_of(one, container)))
-    return {name: by_workload[entry.name] for name, entry in profile.entries.items() if entry.name in by_workload}
+    unrecognised = {(entry.kind, entry.name) for entry in profile.workloads.values() if entry.name not in by_workload}
+    for workload in workloads(around) if unrecognised else ():
+        if (workload.kind, workload.name) in unrecognised:
+            by_workload[workload.name] = Found("", workload.name, "", {}, covers=[workload])
+    entries = {name: by_workload[entry.name] for name, entry in profile.entries.items() if entry.name in by_workload}
+    applications = {
+        name: with_health_page(entry, profile.workloads[name])
+        for name, entry in entries.items()
+        if name in profile.workloads
+    }
+    assess_applications(around, applications, profile)
+    return entries | {name: with_pod_data(entry) for name, entry in applications.items()}
 
 
 def declared_of(around: Namespace, kind: str, store: StoreSection) -> list[Finding]:

@@ -14,6 +14,7 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.discovery import web
+from holdfast.discovery.applications import assess_applications, pod_data_of
 from holdfast.discovery.auxiliary import auxiliary_workloads
 from holdfast.discovery.changes import mended
 from holdfast.discovery.hints import hint, pattern
@@ -24,6 +25,7 @@ from holdfast.discovery.workers import with_workers
 from holdfast.discovery.workload import DeclaredWorkload, Found, program_of, workloads
 from holdfast.findings.finding import listing
 from holdfast.kube import ApiError, Cluster, NotFound
+from holdfast.profiles import Profile
 
 _SECTIONS = ("workloads", *KINDS, "web")  # of a profile, in its order
 _HEAD = "# Written by `holdfast discover`. Change what is wrong. Every key: profile-reference.md in the manual."
@@ -81,8 +83,10 @@ class Discovery:
         return "\n".join([*lines, ""])
 
 
-def discover(cluster: Cluster, namespace: str, context: str) -> Discovery:
+def discover(cluster: Cluster, namespace: str, context: str, profile: Profile | None = None) -> Discovery:
     """Reads a namespace within seconds and changes nothing.
+
+    `profile` is one that was drafted from this namespace. Its journeys may show that pods hold data.
 
     Raises Refusal when there is no such namespace, when it may not be read, or when nothing there is known.
     """
@@ -91,6 +95,11 @@ def discover(cluster: Cluster, namespace: str, context: str) -> Discovery:
     around = read(cluster, namespace)
     everything = workloads(around)
     found = described(around, everything)
+    applications = {entry.name: entry for entry in found if entry.section == "workloads"}
+    assess_applications(
+        around, applications, profile if profile and applications.keys() <= profile.workloads.keys() else None
+    )
+    found = [with_pod_data(entry) for entry in found]
     known = {(one.kind, name) for entry in found for one in entry.covers for name in one.names}
     named = {entry.name for entry in found if not entry.covers}  # by a plugin that does not say what it covers
     rest = [one.name for one in everything if (one.kind, one.name) not in known and one.name not in named]
@@ -137,6 +146,14 @@ def described(around: Namespace, everything: Sequence[DeclaredWorkload]) -> list
     behind = named[len(sites) :]
     front = with_uses(named[: len(sites)], [one for one in behind if one.section], everything)
     return with_workers([*behind, *front], programs)
+
+
+def with_pod_data(found: Found) -> Found:
+    """Add the findings about an assessed application's data, and renew its advice so that it spares that data."""
+    data = pod_data_of(found.covers[0]) if found.covers else None
+    if data is None or not (data.findings or data.has_persistent_volume):
+        return found
+    return replace(found, risks=[*data.findings, *mended(found, found.findings)])
 
 
 def _other_store(one: DeclaredWorkload) -> str:

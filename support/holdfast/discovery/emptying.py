@@ -1,19 +1,22 @@
-"""A change that replaces the pod of a store whose data is on no volume: the data is saved first, and restored after."""
+"""Keeps advice from emptying or splitting the data in the pods of a store or an application."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
 
+from holdfast.discovery.applications import pod_data_of
 from holdfast.discovery.workload import Data, DeclaredWorkload
 from holdfast.findings import rules
 from holdfast.findings.commands import all_of, kubectl
 from holdfast.findings.finding import Change, Rule
+from holdfast.scenario.pod_data.evidence import PodData
 
 _BESIDE_ITS_PODS = (
     *(rules.NO_BUDGET, rules.BUDGET_ALLOWS_ALL, rules.BUDGET_BLOCKS_DRAIN),
     *(rules.SINGLE_PROXY, rules.SLOW_PROXY, rules.INCOMPLETE),
 )
+_ADDING_PODS = (rules.SINGLE_REPLICA, rules.INCOMPLETE, rules.ROLLOUT_GAP)
 
 
 def wants_volume(rule: Rule) -> bool:
@@ -21,7 +24,13 @@ def wants_volume(rule: Rule) -> bool:
 
 
 def guarded(one: DeclaredWorkload, data: Data | None, rule: Rule, changes: Sequence[Change]) -> Sequence[Change]:
-    """The same between the two commands. Where those are not known, nothing is left to copy that would empty it."""
+    """Return the changes in a form that is safe for the workload's data.
+
+    A change that empties a store stands between the commands that save and restore its data. Where those are not
+    known, as for any application, nothing is left to paste.
+    """
+    if data is None and (pod_data := pod_data_of(one)):
+        return [_guard_application(one, pod_data, rule, change) for change in changes]
     moves = wants_volume(rule) or (data and not data.lasts and rule in data.need_volume)
     if not moves and (not data or data.lasts or rule in _BESIDE_ITS_PODS):
         return changes
@@ -33,10 +42,45 @@ def guarded(one: DeclaredWorkload, data: Data | None, rule: Rule, changes: Seque
             return change
         if not known:
             first = Change(f"{warning} Back it up first, and try the restore; no command for that is known here.")
-            return Change(change.text.removesuffix(change.into).strip(), before=(first,))
+            return Change(change.in_words or change.text.removesuffix(change.into).strip(), before=(first,))
         return replace(change, before=(known[0], *change.before), after=(known[1], *change.after))
 
     return [*map(told, changes)]
+
+
+def _guard_application(workload: DeclaredWorkload, data: PodData, rule: Rule, change: Change) -> Change:
+    in_words = change.in_words or change.text.removesuffix(change.into).strip()
+    if rule in _ADDING_PODS and (reason := _why_not_scalable(workload, data, rule)):
+        return Change(
+            f"Do not add a pod to {workload.name} yet: {reason}. "
+            f"First move the data to a store that all pods share. Only then: {in_words}"
+        )
+    if rule in _BESIDE_ITS_PODS:
+        return change
+    if data.at_risk:
+        warning = (
+            f"THIS EMPTIES {workload.name}: its data is in its pods, and a change to their template replaces them. "
+            "Move the data out of the pods before you make the changes below."
+        )
+        return Change(in_words, before=(Change(warning),))
+    if rule in _ADDING_PODS and data.has_persistent_volume:  # it is not known whether two pods can share the files
+        return Change(in_words, after=change.after)
+    if data.findings:
+        caution = Change(f"First check that {workload.name} keeps no data there: {'; '.join(data.findings)}.")
+        return replace(change, before=(caution, *change.before))
+    return change
+
+
+def _why_not_scalable(workload: DeclaredWorkload, data: PodData, rule: Rule) -> str:
+    """Return how another pod would harm an application's data, or an empty string if nothing shows that it would."""
+    if data.at_risk:
+        return "each pod would have its own data, and a new one starts empty"
+    if workload.is_stateful:
+        splits = rule is rules.SINGLE_REPLICA and data.has_persistent_volume
+        return "each pod has a volume of its own, and a new one starts empty" if splits else ""
+    if data.persistent_databases:
+        return f"two pods would write to the database file {data.persistent_databases[0]}, or fail to mount its volume"
+    return ""
 
 
 def _save_and_restore(one: DeclaredWorkload, data: Data, warning: str) -> tuple[Change, Change]:
@@ -50,10 +94,14 @@ def _save_and_restore(one: DeclaredWorkload, data: Data, warning: str) -> tuple[
         Change(
             f'{warning} Stop what writes to it, and save the data. Go on only if this prints "saved":',
             all_of(f"(set -C; umask 077; {save} > {file})", f"test -s {file}", "echo saved"),
+            recipe="save-and-restore",
+            in_words=f"{warning} Stop what writes to it, back it up, and try the restore first.",
         ),
         Change(
             f"When the new pod runs, bring the data back. This replaces what {one.name} holds by then{data.remark}. "
             f"Keep {file} out of git, and delete it once the pod is ready and you have seen your data:",
             all_of(f"test -s {file}", waits and kubectl(space, waits, "status", target), f"{restore} < {file}"),
+            recipe="save-and-restore",
+            in_words=f"When the new pod runs, restore the backup into {one.name}.",
         ),
     )

@@ -99,6 +99,15 @@ class WorkloadSection(Section):
     """the volume of each pod"""
     reaches: list[str] | None = None
     """the names of all entries that it may reach; everything else must be closed to it"""
+    stateless: str = ""
+    """why an application's pods hold no data that must be kept, although a finding suggests it; not for stores"""
+
+    @field_validator("stateless", mode="before")
+    @classmethod
+    def _is_a_reason_of_an_application(cls, given: object) -> object:
+        if given and cls is not WorkloadSection:
+            raise ValueError("only an entry of `workloads` can be stateless; for a store, use `allow.data_loss`")
+        return values.consent(given)
 
     @field_validator("deployment", "statefulset")
     @classmethod

@@ -11,15 +11,16 @@ from holdfast.base.errors import unsafe_target
 from holdfast.base.matchers import Final
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.faults.base import Fault, reach_of
-from holdfast.faults.guards import RUSH
-from holdfast.faults.node_agent.effects import PodsCutOff, probed_ports
+from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.findings.finding import Finding, Stops
-from holdfast.kube import ApiError, Json
+from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.blame import with_changes
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.outage_recovery import require_recovery
+from holdfast.scenario.pod_data.effects import EVICTING, FREEZING, GENTLE, REPLACING, SILENCING, may_restart
+from holdfast.scenario.pod_data.guard import erased_from_application, restart_erases_store
 from holdfast.scenario.store_workload import StoreWorkload
 from holdfast.scenario.workloads import Parts, Pod, Workload
 from holdfast.scenario.world import World
@@ -29,12 +30,6 @@ _NEXT_LOOK_S = 0.5
 _CONSENT = (
     'Make the change below. Or, where the data is for tests only, say so in the profile: allow: {data_loss: "..."}'
 )
-# Kinds of fault. Any other counts as one that ends a process but keeps its pod.
-_GENTLE = {RUSH, "copy-restored", "calls-disturbed", "database-switchover", "cache-master-move"}
-_FREEZING = {"processes-frozen", "containers-frozen", "clients-held"}
-_SILENCING = {*_FREEZING, "packets-dropped", "packets-delayed", "parts-cut-off", "machine-cut-off"}
-_EVICTING = {"pod-deleted", "pods-deleted", "pods-evicted", "node-drained", "instances-stopped", "released"}
-_DELETING = {*_EVICTING, "pods-killed"}
 _FORETOLD = {
     Stops.FAULTS: "The {} would not come back by itself",
     Stops.PRIMARY: "Confirmed data could be lost with {1} of the {0}",
@@ -97,15 +92,26 @@ def demand_room_behind(site: Installation) -> None:
 
 
 def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], spared: str) -> None:
-    """Raises as `refusal` says when a finding speaks against what this fault does to any store of the profile.
+    """Raises as `refusal` says when a finding speaks against what this fault does to any store or application.
 
     The fault need not be aimed at that store: a website's node may carry its primary.
     """
-    if fault.kind in _GENTLE:
-        return
     reach, profile = reach_of(fault), world.suite.profile
     named = {name for _, name in reach.pods} if reach.pods or reach.machines else {pod.name for pod in hit}
     nodes = reach.machines if getattr(fault, "everybody", False) or not reach.pods else ()
+    for name in profile.workloads:
+        if found := erased_from_application(world, fault, name, named, nodes):
+            raise unsafe_target(
+                f'This fault could erase the data of "{name}": {"; ".join(found)}.',
+                with_changes(f"{spared.capitalize()}. {_CONSENT}", found),
+            )
+    if fault.kind not in GENTLE:
+        _protect_stores(world, fault, named, nodes, spared)
+
+
+def _protect_stores(world: World, fault: Fault, named: Collection[str], nodes: Collection[str], spared: str) -> None:
+    """Raise if a finding of a store stops a fault on the named pods and on these nodes."""
+    profile = world.suite.profile
     parts = Parts(world.installation.cluster, profile)
 
     def among(pods: Iterable[Pod]) -> list[Pod]:
@@ -121,11 +127,11 @@ def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], spared: str)
         everybody = 0 < len(struck) == len(pods)
         if isinstance(store, StoreWorkload):
             require_recovery(store, fault.kind, struck)
-        for stop in _exposure(fault, parts, name, entry, everybody=everybody):
+        for stop in _exposure(fault, parts, name, entry, store, everybody=everybody):
             found = [] if (entry.name, stop) in cleared else stopping(world, store, stop)
             if found and (stop is Stops.FAULTS or everybody or vital or store.has_primary_among(struck)):
                 raise refusal(world, store, found, spared)
-        graceful = fault.kind in _EVICTING and not getattr(fault, "by_force", False)
+        graceful = fault.kind in EVICTING and not getattr(fault, "by_force", False)
         if graceful and isinstance(store, StoreWorkload):
             store.demand_evictable(struck)
 
@@ -134,29 +140,24 @@ def _hits_sidecar(fault: Fault, server: str) -> bool:
     """Whether it ends or stops only processes of another container, such as a Sentinel beside the server."""
     places = getattr(fault, "places", None) or [getattr(fault, "place", fault)]
     containers = {getattr(one, "container", "") for one in places}
-    return fault.kind in (*_FREEZING, "processes-killed") and containers.isdisjoint(("", server))
+    return fault.kind in (*FREEZING, "processes-killed") and containers.isdisjoint(("", server))
 
 
-def _exposure(fault: Fault, parts: Parts, name: str, entry: StoreSection, *, everybody: bool) -> Iterator[Stops]:
+def _exposure(
+    fault: Fault, parts: Parts, name: str, entry: StoreSection, store: Workload, *, everybody: bool
+) -> Iterator[Stops]:
     """The findings that matter if the fault hits the primary."""
     if entry.failover:
         yield from (Stops.FAULTS, Stops.PRIMARY)
         watchers = (pod.ip for one in entry.companions(name) for pod in parts.ready_pods(one))
         if not everybody and _splits(fault, watchers):
             yield Stops.PARTITION
-    elif fault.kind not in _SILENCING or any(_restarts(fault, pod, entry.container) for pod in parts.bodies(name)):
+    elif fault.kind not in SILENCING or any(may_restart(fault, pod, entry.container) for pod in parts.bodies(name)):
         yield Stops.PRIMARY
-    if fault.kind in _DELETING and (everybody or not entry.failover):
+    if entry.failover and not everybody:  # the other members have a copy
+        return
+    if fault.kind in REPLACING or any(restart_erases_store(fault, store, pod) for pod in parts.bodies(name)):
         yield Stops.OUTAGE
-
-
-def _restarts(fault: Fault, pod: Json, container: str) -> bool:
-    """Whether the silence lasts so long that a liveness probe may end the server."""
-    for own in (one for one in pod["spec"]["containers"] if one["name"] == container and one.get("livenessProbe")):
-        probe, over_network = own["livenessProbe"], probed_ports({"spec": {"containers": [own]}}, ["livenessProbe"])
-        if fault.kind in _FREEZING or (over_network and not getattr(fault, "probed", True)):
-            return bool(fault.seconds >= probe.get("periodSeconds", 10) * (probe.get("failureThreshold", 3) - 1))
-    return False
 
 
 def _splits(fault: Fault, watchers: Iterable[str]) -> bool:
