@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.checks import places
+from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.checks.workloads.replacement import await_full_number
 from holdfast.faults import means
 from holdfast.findings import rules
@@ -220,9 +221,29 @@ def _bring(world: World, name: str, node: str) -> None:
         raise Unknown(f"no instance of {name} has come to {node}: nothing would be lost with it")
 
 
+def _node_with_traffic(world: World) -> DoomedNode:
+    """Return the chosen node, or another one if the traffic, which started after that choice, avoids it."""
+    system, chosen = world.installation, world.things.get(DoomedNode)
+    if not has_website_traffic(world):
+        return chosen
+    reached = nodes_with_traffic(world)
+    if chosen.name in reached:
+        return chosen
+    if world.suite.platform.node_faults:  # the observer would go down with its node
+        reached.discard(world.traffic.run.node)
+    for node in _nodes(system, list(chosen.pods)):
+        if node.name in reached and not node.lacking:
+            world.things.put(node)
+            return node
+    raise Unknown(
+        f"the test requests reach no pod on {chosen.name}, nor on another node that may fail\n"
+        "Remedy:    Test the loss of a node without session affinity and topology-aware routing."
+    )
+
+
 def cut_power(world: World) -> LostNode:
     """Powers the node off, with traffic through every remaining ingress node."""
-    system, traffic, node = world.installation, world.traffic, world.things.get(DoomedNode)
+    system, traffic, node = world.installation, world.traffic, _node_with_traffic(world)
     entrances = {name: address for name, address in system.entrances.items() if name != node.name}
     left = {re.sub(r"[^a-z0-9-]", "-", name): address for name, address in entrances.items()}  # as probes are called
     warm_up(world)

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
+from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.faults.base import reach_of
 from holdfast.findings import rules
 from holdfast.kube import Json
@@ -89,6 +90,21 @@ def node_with_website(system: Installation) -> tuple[str, list[str]]:
     return choose(system, {pod.node: [pod.node] for name in system.serving for pod in system.parts.ready_pods(name)})
 
 
+def node_with_traffic(world: World) -> tuple[str, list[str]]:
+    """Choose a node as `choose` does, among those on which the website receives the scenario's requests."""
+    if not has_website_traffic(world):
+        return node_with_website(world.installation)
+    return choose(world.installation, {node: [node] for node in nodes_with_traffic(world)})
+
+
+def _with_traffic(world: World, zones: Mapping[str, Collection[str]]) -> Mapping[str, Collection[str]]:
+    """Return the zones in which the website receives the scenario's requests."""
+    if not has_website_traffic(world):
+        return zones
+    reached = nodes_with_traffic(world)
+    return {zone: nodes for zone, nodes in zones.items() if not reached.isdisjoint(nodes)}
+
+
 def lose_zone(world: World, seconds: float) -> LostPlace:
     """Every pod of the system in one zone is cut off. Raises Skipped where there is only one zone."""
     system, traffic = world.installation, world.traffic
@@ -97,7 +113,7 @@ def lose_zone(world: World, seconds: float) -> LostPlace:
     disturbances.job_settings(system)
     warm_up(world)
     zones = zones_of(nodes)
-    zone, only_there = choose(system, zones)
+    zone, only_there = choose(system, _with_traffic(world, zones))
     fault = lost_nodes.pods_lost(world, zones[zone], seconds, f"in the zone {zone}")
     crowded = (name for name in only_there if name in system.serving)
     causes: list[str] = [

@@ -11,6 +11,7 @@ from holdfast.checks import cold_start, dependencies, maintenance, nodes, places
 from holdfast.checks.autoscaler import sizes
 from holdfast.checks.autoscaler.autoscaler import growing
 from holdfast.checks.completeness import WEBSITE
+from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.checks.workloads import hung_instance, replacement, rollout
 from holdfast.faults import means
 from holdfast.faults.means import Means
@@ -94,10 +95,11 @@ def fill_volume(world: World, hit: Hit, seconds: float) -> None:
 
 
 def disturb_pods(world: World, hit: Hit, make: Maker) -> None:
-    """Injects a fault in all ready pods of each workload, or in the first by name."""
+    """Injects a fault in all ready pods of each workload, or in the first by name that receives the traffic."""
     for name in hit.workloads(world.installation):
         workload = world.the(Workload, name)
-        pods = sorted(workload.ready_pods(), key=lambda pod: pod.name)[: None if hit.whom is Whom.ALL else 1]
+        pods = workload.ready_pods() if hit.whom is Whom.ALL else pods_with_traffic(world, workload)
+        pods = sorted(pods, key=lambda pod: pod.name)[: None if hit.whom is Whom.ALL else 1]
         if not pods:
             raise Unknown(f"{the(workload.name)} has no ready pod")
         let_happen(world, make(workload, pods), pods)

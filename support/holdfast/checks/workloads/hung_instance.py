@@ -9,12 +9,14 @@ from holdfast.base.english import the
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, steadily
+from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.faults.base import Injection
 from holdfast.report.attach import attach_table
 from holdfast.scenario import grpc_health
 from holdfast.scenario.fault_injection import injector, warm_up
 from holdfast.scenario.grpc_health import SERVING
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.pod_data.guard import data_at_risk
 from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.verdicts.verdict import Service, service
@@ -45,11 +47,13 @@ def hang_one(world: World, part: str) -> Hanging:
     system, traffic = world.installation, world.traffic
     if part != system.application:
         raise Unknown(f"only a pod of the {system.application} can be frozen here, not one of {the(part)}")
+    data_at_risk(world, part)  # assess now, so that the guard takes none of the measured time
     warm_up(world)
     application = system.the(Workload, system.application)
     pods = application.ready_pods()
     if len(pods) < 2:  # the others have to serve
         raise Unknown(f"{len(pods)} pods of the application are ready, two are needed")
+    pods = pods_with_traffic(world, application)
     blind = _blind_check(system, pods[0])
     ready, before = injector(world), SYSTEM_CLOCK.now()
     injection = ready.inject(application.frozen([pods[0]], HANGS_S), [traffic.run], [pods[0]])

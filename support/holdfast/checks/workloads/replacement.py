@@ -9,6 +9,7 @@ from holdfast.base.english import the
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.checks.budgets import covering
+from holdfast.checks.web.reach.proof import has_website_traffic, pods_with_traffic
 from holdfast.faults.pods import PodsEvicted
 from holdfast.findings import rules
 from holdfast.report.attach import attach_table
@@ -16,6 +17,7 @@ from holdfast.scenario.blame import blamed
 from holdfast.scenario.fault_injection import injector, warm_up
 from holdfast.scenario.incident import let_happen
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.pod_data.guard import data_at_risk
 from holdfast.scenario.traffic import IN_RELEASE
 from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
@@ -60,16 +62,20 @@ def lose_instance(world: World, part: str, loss: str) -> Deletion:
     workload, earlier = world.the(Workload, part), world.things.find(Deletion)
     if earlier:
         await_full_number(world, earlier.part)
-    begin_to_count(world)
+    data_at_risk(world, part)  # assess now, so that the guard takes none of the measured time
     busy = world.things.find(Busy)
-    pods = sorted(workload.ready_pods(), key=lambda pod: busy is None or pod.name != busy.name)
+    # Before the count begins, because requests during a measurement would dilute the share of failures.
+    with_traffic = pods_with_traffic(world, workload) if has_website_traffic(world) and not busy else []
+    begin_to_count(world)
+    pods = workload.ready_pods()
+    victims = with_traffic or sorted(pods, key=lambda pod: busy is None or pod.name != busy.name)
     at = SYSTEM_CLOCK.now()
-    if not pods:
+    if not victims:
         raise Unknown(f"{part} has no ready pod to delete")
-    lost = let_happen(world, workload.lost(pods[0], loss), [pods[0]], alongside=earlier is not None)
+    lost = let_happen(world, workload.lost(victims[0], loss), [victims[0]], alongside=earlier is not None)
     injector(world).end(lost)
     others = frozenset(pod.uid for pod in pods)
-    return Deletion(part, pods[0], others, at, world.installation.latest_work(), loss == "deleted gently")
+    return Deletion(part, victims[0], others, at, world.installation.latest_work(), loss == "deleted gently")
 
 
 def stop_all(world: World, part: str, seconds: float) -> None:
@@ -83,7 +89,13 @@ def stop_all(world: World, part: str, seconds: float) -> None:
 
 def stop_one(world: World, part: str, seconds: float) -> None:
     """Takes one instance of a workload away for `seconds`."""
-    fault, pod = world.the(Workload, part).one_stopped(seconds)
+    workload = world.the(Workload, part)
+    fault, pod = workload.one_stopped(seconds)
+    if has_website_traffic(world) and pod.name not in [served.name for served in pods_with_traffic(world, workload)]:
+        raise Unknown(
+            f"only {pod.name} can be stopped for a while, and it receives none of the test requests\n"
+            'Remedy:    Use "is shut down" or "stops answering", which choose a pod that does.'
+        )
     let_happen(world, fault, [pod])
 
 
@@ -225,6 +237,9 @@ def _evict_two(world: World, workload: Workload, *, alongside: bool) -> Eviction
         if system.parts.state(workload.name).desired == 1:
             blamed(world, [rules.SINGLE_REPLICA.found(seen).of(workload.name)])
         raise Unknown(seen)
+    if has_website_traffic(world):
+        with_traffic = {pod.name for pod in pods_with_traffic(world, workload)}
+        pods = sorted(pods, key=lambda pod: pod.name not in with_traffic)
     first, second = pods[0], pods[1]
     fault = PodsEvicted(system.namespace, [first.name, second.name])
     injector(world).once(fault, [first, second], [world.traffic.run], alongside=alongside)

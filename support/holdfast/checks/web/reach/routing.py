@@ -1,0 +1,148 @@
+"""Infers from Services, EndpointSlices and routes which pods can receive the observer's requests."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, field
+
+from holdfast.kube import Json
+from holdfast.kube.lookups import find, try_list
+from holdfast.kube.routes import Route, of_host, routes_in, serving
+from holdfast.kube.workloads import ZONE
+from holdfast.scenario.installation import Installation
+from holdfast.scenario.workloads import Pod
+
+_ROUTE_KINDS = ("ingresses", "httproutes", "ingressroutes", "routes")
+# These match an annotation as "key=value".
+_HASHING = re.compile(r"upstream-hash-by=.|(balance|balance-algorithm|lb-method)=(source|uri|ip_hash|hash|hdr|first)")
+_COOKIES = re.compile(
+    r"affinity=(cookie|true)|sticky\.cookie=true|sticky-cookie|cookie-persist|stickiness.enabled=true"
+)
+_VIA_CLUSTER_IP = re.compile(r"(service-upstream|nativelb|use-cluster-ip)=true")
+
+
+@dataclass(slots=True)
+class Routing:
+    """Where the configuration sends the observer's requests for one workload."""
+
+    candidates: list[Pod] = field(default_factory=list)
+    # A setting that keeps a client on one of the candidates, without showing on which.
+    pinned_by: str = ""
+    # Why the candidates may include pods that receive nothing, although a client is not kept on one pod.
+    unclear: str = ""
+    # Whether some setting favours certain pods, so that the inference is worth checking by a measurement.
+    is_uneven: bool = False
+
+
+def infer_routing(system: Installation, part: str, observer_node: str, *, sends_cookies: bool) -> Routing:
+    """Return which ready pods of a workload can receive requests that come from the observer's node."""
+    site, pods = system.profile.site, system.parts.ready_pods(part)
+    names = system.addresses.in_front_of(part)
+    routes = _routes_to(system, names)
+    addressed = {site.service, *(route.service for route in routes)}
+    names = [name for name in names if name in addressed] or names
+    services = list(filter(None, (find(system.cluster, "services", name, system.namespace) for name in names)))
+    if not services:
+        return Routing(pods, unclear="no Service leads to them", is_uneven=True)
+    routing = Routing()
+    for service in [service for service in services if not _is_headless(service)] or services:
+        endpoints = _ready_endpoints(system, service)
+        favours_near_pods = _is_local(service) or any(endpoint.get("hints") for endpoint in endpoints)
+        if favours_near_pods:
+            sources = _source_nodes(system, part, observer_node, behind_ingress=bool(routes))
+            endpoints = _nearest(system, service, endpoints, sources) or endpoints
+            if not sources:
+                routing.unclear = "their Service favours nearby pods, and the ingress controller's node is not known"
+        addresses = set[str]().union(*(endpoint["addresses"] for endpoint in endpoints))
+        routing.candidates += [pod for pod in pods if pod.ip in addresses and pod not in routing.candidates]
+        routing.pinned_by = routing.pinned_by or _pinning(service, routes, sends_cookies=sends_cookies)
+        if favours_near_pods or routing.pinned_by or _has_affinity(service) or _is_headless(service):
+            routing.is_uneven = True
+    return routing
+
+
+def _proxies_before(system: Installation, part: str) -> list[Pod]:
+    """Return the pods of the workload that the profile lists in front of this one."""
+    position = system.serving.index(part)
+    return system.parts.ready_pods(system.serving[position - 1]) if position else []
+
+
+def _routes_to(system: Installation, services: Collection[str]) -> list[Route]:
+    site = system.profile.site
+    if site.service:
+        return []
+    routes = routes_in({kind: try_list(system.cluster, kind, system.namespace) or [] for kind in _ROUTE_KINDS})
+    routes = [route for route in of_host(routes, site.hostname) if route.service in services]
+    return serving(routes, site.hostname, site.page) or routes
+
+
+def _ready_endpoints(system: Installation, service: Json) -> list[Json]:
+    labels = f"kubernetes.io/service-name={service['metadata']['name']}"
+    endpoints: list[Json] = []
+    for body in system.cluster.list("endpointslices", system.namespace, labels=labels):
+        endpoints += body.get("endpoints") or []
+    return [endpoint for endpoint in endpoints if endpoint.get("conditions", {}).get("ready") is not False]
+
+
+def _source_nodes(system: Installation, part: str, observer_node: str, *, behind_ingress: bool) -> set[str]:
+    """Return the nodes on which an endpoint is chosen for the requests. The set is empty if they are not known."""
+    site = system.profile.site
+    if not behind_ingress:
+        if site.service in system.addresses.in_front_of(part):
+            return {observer_node}
+        return {pod.node for pod in _proxies_before(system, part)}
+    nodes = {node["metadata"]["name"] for node in system.cluster.list("nodes")}
+    return nodes.intersection(list(system.entrances)[:1])
+
+
+def _nearest(system: Installation, service: Json, endpoints: list[Json], sources: Collection[str]) -> list[Json]:
+    """Return the endpoints that kube-proxy uses on these nodes."""
+    if _is_local(service):
+        return [endpoint for endpoint in endpoints if endpoint.get("nodeName") in sources]
+    used: list[Json] = []
+    for node in system.cluster.list("nodes"):
+        name, zone = node["metadata"]["name"], node["metadata"].get("labels", {}).get(ZONE, "")
+        if name in sources:
+            used += _hinted(endpoints, "forNodes", name) or _hinted(endpoints, "forZones", zone) or endpoints
+    return used
+
+
+def _hinted(endpoints: Sequence[Json], kind: str, place: str) -> list[Json]:
+    """Return the endpoints with a hint for this place. kube-proxy ignores hints unless every endpoint has one."""
+    if not all((endpoint.get("hints") or {}).get(kind) for endpoint in endpoints):
+        return []
+    return [endpoint for endpoint in endpoints if {"name": place} in endpoint["hints"][kind]]
+
+
+def _pinning(service: Json, routes: Sequence[Route], *, sends_cookies: bool) -> str:
+    """Return the setting that keeps the observer on one pod, or an empty string."""
+    name = service["metadata"]["name"]
+    # Ingress controllers connect to the pods directly, unless they are configured to use the cluster IP.
+    uses_cluster_ip = not routes
+    for route in routes:
+        annotations = (service["metadata"].get("annotations") or {}) | (route.body["metadata"].get("annotations") or {})
+        settings = "\n".join(f"{key}={value}" for key, value in annotations.items() if "last-applied" not in key)
+        if _HASHING.search(settings):
+            return f"{route.source} balances by a hash"
+        sticky_spec = re.search(r'"(sticky|sessionPersistence)":', json.dumps(route.body["spec"]))
+        sticky_by_default = route.kind == "Route" and "disable_cookies=true" not in settings
+        if sends_cookies and (_COOKIES.search(settings) or sticky_spec or sticky_by_default):
+            return f"{route.source} has sticky cookies"
+        uses_cluster_ip |= bool(_VIA_CLUSTER_IP.search(settings))
+    if uses_cluster_ip and _has_affinity(service):
+        return f"the Service {name} has `sessionAffinity: ClientIP`"
+    return ""
+
+
+def _has_affinity(service: Json) -> bool:
+    return bool(service["spec"].get("sessionAffinity") == "ClientIP")
+
+
+def _is_local(service: Json) -> bool:
+    return bool(service["spec"].get("internalTrafficPolicy") == "Local")
+
+
+def _is_headless(service: Json) -> bool:
+    return bool(service["spec"].get("clusterIP") == "None")
