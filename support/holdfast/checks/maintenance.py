@@ -123,8 +123,8 @@ def empty_websites_node(world: World) -> Incident:
     """See `places.choose`."""
     _demand_allowed(world)
     system = world.installation
-    node, only_there = places.node_with_website(system)
     world.traffic.dense = False  # what all pods could take may overload those that are left, for as long as it lasts
+    node, only_there = places.node_with_traffic(world)
     begin_to_count(world)
     causes: list[str] = [one for name in system.serving for one in budgets.unprotected(system, name, node)]
     causes += [f"{name} was on {node}" for name in only_there if name not in system.serving]
