@@ -4,17 +4,20 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Callable
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
 from typing import Any
 from unittest.mock import patch
 
 from holdfast.observer.agent import runs
+from holdfast.observer.plan import ProbePlan
 
 IN_FLIGHT = 3  # steady attempts of one probe, at most, and as many extra ones
 
 
-def closed_loop(unless: Callable[[], object] = bool) -> AbstractContextManager[object]:
+@contextmanager
+def closed_loop(unless: Callable[[], object] = bool) -> Iterator[None]:
     """The agent begins an attempt only while few are in flight.
 
     The shop, the agent and the test share one interpreter. An open loop that it cannot keep up with never recovers:
@@ -24,9 +27,6 @@ def closed_loop(unless: Callable[[], object] = bool) -> AbstractContextManager[o
     begun: defaultdict[object, set[asyncio.Task[Any]]] = defaultdict(set)  # by the task that paces them
 
     class ClosedLoop(runs.Run):
-        def __init__(self, name: str, plan: Any, journal: Any) -> None:
-            super().__init__(name, {**plan, "slow_start": False}, journal)  # the ramp would measure this host
-
         def _begin(self, *given: Any, **named: Any) -> asyncio.Task[Any]:
             own = begun[asyncio.current_task()]
             own.add(attempt := super()._begin(*given, **named))
@@ -39,4 +39,11 @@ def closed_loop(unless: Callable[[], object] = bool) -> AbstractContextManager[o
                 await asyncio.wait(own, return_when=asyncio.FIRST_COMPLETED)
             return goes_on
 
-    return patch.object(runs, "Run", ClosedLoop)
+    body = ProbePlan.body
+
+    def without_ramp(plan: ProbePlan, run: str) -> dict[str, Any]:
+        """Leave out the slow start, which would measure this host."""
+        return body(plan if unless() else replace(plan, slow_start=False), run)
+
+    with patch.object(runs, "Run", ClosedLoop), patch.object(ProbePlan, "body", without_ramp):
+        yield
