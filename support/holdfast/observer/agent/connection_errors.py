@@ -12,7 +12,7 @@ _SETTINGS = {
     r"max_user_connections": "max_user_connections",
     r"too many clients already|remaining connection slots|too many connections": "max_connections",
     r"max number of clients": "maxclients",
-    r"connection limit \(\d+\) is reached": "RabbitMQ's connection limit",
+    r"connection limit \(\d+\) is reached": "the broker's connection limit",
 }
 
 
