@@ -24,6 +24,7 @@ from holdfast.discovery.workload import (
 from holdfast.findings import rules
 from holdfast.findings.commands import all_of, kubectl, patch
 from holdfast.findings.finding import Change, Finding, Rule, Stops
+from holdfast.findings.guesses import as_confirmed, as_guess
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
 
@@ -44,6 +45,8 @@ __all__ = [
     "Stops",
     "all_of",
     "amount",
+    "as_confirmed",
+    "as_guess",
     "at_source",
     "follows_a_label",
     "in_profile",

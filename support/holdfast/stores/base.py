@@ -19,6 +19,7 @@ from holdfast.discovery.changes import mended
 from holdfast.discovery.declared import declared_of, discovered
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Rule, Stops, as_findings
+from holdfast.findings.guesses import is_guess
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
 from holdfast.observer.plan import ProbePlan, ProbeSpec
@@ -213,8 +214,18 @@ class BaseStore(StoreWorkload, ABC):
         ]
         told = {(one.rule, one.about) for one in live if isinstance(one, Final)}  # the manifests would only repeat it
         unasked = (one for one in self.declared if one.rule not in self.answers and (one.rule, one.about) not in told)
-        declared = (one for one in unasked if only in (None, one.rule.stops))
+        declared: list[Finding] = []
+        for finding in unasked:
+            if only in (None, finding.rule.stops):
+                declared += self.verify_guess(finding) if is_guess(finding) else [finding]
         return self.mended(list(dict.fromkeys([*live, *declared])))
+
+    def verify_guess(self, guess: Finding) -> Sequence[Finding]:
+        """Return what replaces a finding that discovery has only guessed. A store may ask its servers here.
+
+        By default, a guess that would fail a check is dropped, because `risks` has read the live settings.
+        """
+        return [guess] if guess.rule.stops is Stops.NOTHING else []
 
     def mended(self, findings: Sequence[Finding]) -> list[Finding]:
         """The same, each with its changes as far as the manifests tell them."""

@@ -17,6 +17,7 @@ from holdfast.plugin.discovery import (
     Json,
     Namespace,
     PromisesAtRisk,
+    as_guess,
     port_of,
     program_of,
     rules,
@@ -191,4 +192,5 @@ def _weak_defaults(brokers: _Nodes) -> Iterator[Finding]:
     weak = [f"{key} is 1" for key in (_FACTOR, MIN_ISR) if brokers.told.get(key, "1") == "1"]
     if weak := [*weak, *([f"{UNCLEAN} is true"] if brokers.told.get(UNCLEAN) == "true" else [])]:
         seen = f"a topic without settings of its own can lose accepted messages with one broker: {', '.join(weak)}"
-        yield WEAK_DEFAULTS.found(seen, "QU-101, QU-103")
+        was_read = _FACTOR in brokers.told and MIN_ISR in brokers.told
+        yield as_guess(WEAK_DEFAULTS.found(seen, "QU-101, QU-103"), unless=was_read)

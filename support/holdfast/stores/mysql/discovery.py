@@ -17,6 +17,7 @@ from holdfast.plugin.discovery import (
     Mentions,
     Namespace,
     PromisesAtRisk,
+    as_guess,
     follows_a_label,
     is_for_reads,
     merged,
@@ -156,7 +157,7 @@ def _found(
     entry["account"] = _account(one, server)
     endangered = _BY_SHAPE[next(iter(shape), "")]
     risks = [*one.risks(server, endangered), *_unsafe(one, server, shape, endangered.volume)]
-    risks += [] if shape else [_NO_FAILOVER]
+    risks += [] if shape else [as_guess(_NO_FAILOVER, unless=one.size == 1)]
     unseen = ["the settings that its image or operator makes: `holdfast profile check` asks the servers"]
     unseen += [_MAKE_ACCOUNT] if entry["account"] == _NO_ACCOUNT else []
     what += "".join(f"; applications come through {proxy.name}" for proxy in proxies)
@@ -217,10 +218,11 @@ def _unsafe(one: DeclaredWorkload, server: Json, shape: Mapping[str, Any], lost:
     if shape.get("failover_by") == "mariadb-operator" and "MARIADB_REPL_ENABLED" in settings:
         timeout_ms = settings.get("MARIADB_REPL_SEMI_SYNC_MASTER_TIMEOUT", "10000")  # the server's default
         if settings.get("MARIADB_REPL_SEMI_SYNC_ENABLED") != "true":
-            yield rules.ASYNCHRONOUS.found("writes are confirmed before a replica has them: no semiSyncEnabled", lost)
+            seen = "writes are confirmed before a replica has them: no semiSyncEnabled"
+            yield as_guess(rules.ASYNCHRONOUS.found(seen, lost), unless="MARIADB_REPL_SEMI_SYNC_ENABLED" in settings)
         elif timeout_ms.isdigit() and int(timeout_ms) < rules.FOR_GOOD_MS:
             seen = f"writes are confirmed without a copy after {int(timeout_ms) / 1000:g} s (semiSyncAckTimeout)"
-            yield rules.GIVES_UP.found(seen, lost)
+            yield as_guess(rules.GIVES_UP.found(seen, lost), unless="MARIADB_REPL_SEMI_SYNC_MASTER_TIMEOUT" in settings)
 
 
 def _last(text: str, option: str) -> str:

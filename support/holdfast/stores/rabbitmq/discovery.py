@@ -16,6 +16,7 @@ from holdfast.plugin.discovery import (
     PromisesAtRisk,
     Rule,
     Stops,
+    as_guess,
     program_of,
 )
 
@@ -119,7 +120,8 @@ def _naming_risks(one: DeclaredWorkload, server: Json) -> Iterator[Finding]:
     if ("status.podIP" in used or by_pod) and one.has_lasting_volume(server):
         after = "name" if by_pod else "address"
         seen = f"a node is named after its pod's {after}: the next pod does not find its messages"
-        yield CHANGING_NAME.found(seen, "QU-101, QU-103")
+        was_read = "status.podIP" in used or "metadata.name" in used
+        yield as_guess(CHANGING_NAME.found(seen, "QU-101, QU-103"), unless=was_read)
 
 
 def _cluster_risks(one: DeclaredWorkload, server: Json, told: Mapping[str, str]) -> Iterator[Finding]:
@@ -128,7 +130,7 @@ def _cluster_risks(one: DeclaredWorkload, server: Json, told: Mapping[str, str])
     text = one.text(server)
     if "listeners.tcp.default" in told and not re.search("cluster_formation|cluster_nodes|join_cluster", text):
         seen = f"nothing joins its {one.size} servers: unless that was done by hand, each is a broker of its own"
-        yield NO_CLUSTER.found(seen, "QU-101, QU-102, QU-103")
+        yield as_guess(NO_CLUSTER.found(seen, "QU-101, QU-102, QU-103"))
     probes = [server[kind] for kind in ("startupProbe", "readinessProbe") if kind in server]
     waits = any(not re.search(r"\bping\b", " ".join(its.get("exec", {}).get("command", []))) for its in probes)
     in_order = one.kind == "StatefulSet" and one.body["spec"].get("podManagementPolicy") != "Parallel"

@@ -49,7 +49,7 @@ from holdfast.plugin.store import (
     unsafe_target,
     without_complaints,
 )
-from holdfast.stores.rabbitmq import members, rules
+from holdfast.stores.rabbitmq import guesses, members, rules
 from holdfast.stores.rabbitmq.discovery import IN_ORDER
 from holdfast.stores.rabbitmq.queues import LIFE_S, MOST_PER_S, POLICY, PREFIX, Queue, policy_of, unfit
 from holdfast.stores.rabbitmq.section import RabbitMqSection
@@ -122,6 +122,10 @@ class RabbitMq(PartitionedStore):
                 "Remedy:    Set `management_agent.disable_metrics_collector = false`, or RABBITMQ_MNESIA_BASE."
             )
         return found
+
+    def verify_guess(self, guess: Finding) -> Sequence[Finding]:
+        pods_by_node, nodes_seen_by_pod, _ = self._servers.look()
+        return guesses.verify(guess, {node: pod.name for node, pod in pods_by_node.items()}, nodes_seen_by_pod)
 
     def other_risks(self) -> Sequence[str]:
         return [one for one in self._of_queues() if one.rule.stops is Stops.NOTHING]

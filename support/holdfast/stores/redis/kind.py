@@ -9,6 +9,7 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import Deadline, Unknown, is_own_trouble
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
+from holdfast.findings.finding import Finding
 from holdfast.kube import Cluster
 from holdfast.kube.workloads import instances, is_ready
 from holdfast.observer.observer import ObserverError, RespError
@@ -25,6 +26,7 @@ from holdfast.stores.redis import (
     discovery,
     durability,
     failover,
+    guesses,
     memory,
     persistence,
     roles,
@@ -52,6 +54,9 @@ class RedisStore(Redis):
     def risks(self, deadline: Deadline) -> list[str]:
         del deadline  # each query has its own timeout
         return [*persistence.restart_risks(self)]
+
+    def verify_guess(self, guess: Finding) -> Sequence[Finding]:
+        return guesses.verify(self, guess)
 
     def split_risks(self) -> Sequence[str]:
         return persistence.split_risks(self)
