@@ -329,7 +329,9 @@ def test_a_teams_database_named_holdfast_stays_although_it_is_empty(lab: Servers
 def test_a_teams_procedure_keeps_the_database_that_holdfast_created(lab: Servers) -> None:
     lab.store().write()
     lab.do("CREATE PROCEDURE holdfast.theirs() SELECT 1")
-    assert "the database" not in lab.store({"user": "admin"}).remove_own_data()
+    lab.account("caller", OWN, "EXECUTE ON holdfast.*", "SLAVE MONITOR ON *.*")
+    caught_up(lab)
+    assert "the database" not in lab.store({"user": "caller"}).remove_own_data()
     assert lab.traces() == ["holdfast"]
     lab.do("DROP DATABASE holdfast")
 
