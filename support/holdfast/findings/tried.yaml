@@ -34,3 +34,33 @@
   installations: [single postgres]
   software: the chart postgres of groundhog2k/helm-charts 1a77f8fb
   trial: 5,000 rows were moved from an emptyDir to a claim, and had the same checksum afterwards.
+- recipes: [redis-no-aof-live, redis-writes-without-replica-live]
+  installations: [redis with sentinel]
+  test: stores/test_pasted_settings.py::test_running_redis_servers_under_sentinel
+- recipes: [postgres-early-commit, session-commit, postgres-unbounded-slot]
+  installations: [replicated postgres]
+  test: stores/test_pasted_settings.py::test_postgresql_with_a_replica_and_no_manager
+# The command of redis-no-aof-lasting begins with that of redis-no-aof-live.
+- recipes: [save-and-restore, redis-no-aof-live, redis-no-aof-lasting]
+  installations: [single redis]
+  test: acceptance/test_c_store_fixes.py::test_fixes_of_single_servers
+- recipes: [save-and-restore, postgres-early-commit, session-commit, postgres-unbounded-slot]
+  installations: [single postgres]
+  test: acceptance/test_c_store_fixes.py::test_fixes_of_single_servers
+- recipes: [profile-entry]   # changes only the profile
+  installations: [any]
+  test: acceptance/test_c_website_fixes.py::test_fixes_of_a_chart_from_helm_create
+- recipes: [scale-up, readiness-page, readiness-times, liveness-times, prestop-pause]
+  installations: [chart from helm create]
+  test: acceptance/test_c_website_fixes.py::test_fixes_of_a_chart_from_helm_create
+- recipes: [scale-up, autoscaler-minimum, new-budget, budget-of-one, readiness-page, readiness-times, liveness-times,
+            grace-period]
+  installations: [application Deployment]
+  test: acceptance/test_c_website_fixes.py::test_fixes_of_a_deployment
+- recipes: [scale-up, slow-failover-live, redis-writes-without-replica-lasting]
+  installations: [redis with sentinel]
+  test: acceptance/test_c_store_fixes.py::test_fixes_under_sentinel
+- recipes: [scale-up, resume, slow-failover, session-commit, postgres-early-commit, postgres-unbounded-slot,
+            postgres-async-replicas, postgres-writes-reach-replicas]
+  installations: [postgres with patroni]
+  test: acceptance/test_c_store_fixes.py::test_fixes_under_patroni

@@ -130,6 +130,14 @@ def _examples_asleep() -> Iterator[None]:
         delivery.wake(found, platform, Steps())
 
 
+@pytest.fixture(scope="session")
+def _images_of_single(run: Run) -> None:
+    """Bring the images of PostgreSQL and Valkey to the nodes, where they outlast the set-up."""
+    delivered = run(HOLDFAST, "up", "--with", "single")
+    assert delivered.code == ExitCode.OK, delivered.trouble
+    run(HOLDFAST, "down", "--with", "single")
+
+
 def refused(ran: Ran, code: ExitCode, *words: str) -> None:
     """Bad input gets one clear sentence with the remedy, within five seconds, and an exit code of its own."""
     assert ran.code == code, ran.text

@@ -98,7 +98,7 @@ def test_the_community_operator(tmp_path: Path) -> None:
     assert (entry["container"], entry["service"]) == ("mongod", "db-svc")
     assert entry["arbiter"] == {"statefulset": "db-arb", "container": "mongod"}
     assert "an account: no variable of its pods names one" in found.told
-    assert "arbiters: 0" in found.told
+    assert "look at `spec.members`, `spec.arbiters`" in found.told
 
 
 def test_perconas_operator_and_its_shards(tmp_path: Path) -> None:

@@ -11,16 +11,20 @@ import pytest
 import yaml
 
 from holdfast.base.paths import package_dir
+from holdfast.discovery import namespace
+from holdfast.discovery.declared import declared_in
 from holdfast.findings import rules
 from holdfast.findings.finding import fixes
 from holdfast.findings.tried import UNTESTED, recorded_evidence
 from holdfast.plugin.store import Change, Rule
+from holdfast.profiles import Profile
 from holdfast.scenario.blame import changes_of
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.test_changes import _chosen, kept, redis  # noqa: F401 (a fixture)
 from support.tests.discovery.test_harmless_changes import NO_AOF, blamed
 from support.tests.discovery.test_one_round import steps
+from support.tests.discovery.test_risks import server
 
 TESTS = Path(__file__).parents[1]
 TRIED = Change("Scale it:", "kubectl scale", recipe="scale-up", installation="application Deployment")
@@ -119,3 +123,20 @@ def test_every_new_claim_of_a_statefulset_comes_with_its_warning(labels):
         assert re.search("volumeClaimTemplates.*--cascade=orphan.*delete its old pods", text)
         assert ("`helm show values`" in text) == bool(labels)
         assert "may have none" not in text
+
+
+@pytest.mark.parametrize(("health", "pasteable"), [("/ready", True), ("/ready?key=secret", False), ("", False)])
+def test_a_missing_readiness_probe_gets_the_health_page_of_the_profile(health, pasteable):
+    api = made.website(livenessProbe={})
+    del server(api, "deployments", "site")["readinessProbe"]
+    entry = {"deployment": "site", "replicas": 2, "port": 8080, "health": health}
+    website = {"url": "http://site", "workloads": ["server"]}
+    profile = {
+        "promises": ["web"],
+        "cluster": {"namespace": NS},
+        "workloads": {"server": entry},
+        "web": {"shop": website},
+    }
+    findings = declared_in(namespace.read(api.cluster(), NS), Profile.model_validate(profile))["server"]
+    (change,) = changes_of(finding for finding in findings if finding.rule is rules.NO_READINESS_PROBE)
+    assert ('"httpGet": {"path": "/ready", "port": 8080}' in change.copy, bool(change.copy)) == (pasteable, pasteable)

@@ -1,4 +1,4 @@
-"""The statements in remedies and fixes are run on real servers as printed. The check then passes, with the data intact."""
+"""Statements in remedies are run on real servers as printed. The check then passes, with the data intact."""
 
 from __future__ import annotations
 
@@ -36,13 +36,14 @@ def follow_remedies(check, pattern, execute):
         try:
             assert check() == []
         except AccessDenied as refusal:
-            statements = list(dict.fromkeys(re.findall(pattern, str(refusal))))
-            assert statements, refusal
-            for statement in statements:
-                execute(statement)
-            executed += statements
+            message = str(refusal)
         else:
             return executed
+        statements = list(dict.fromkeys(re.findall(pattern, message)))
+        assert statements, message
+        for statement in statements:
+            execute(statement)
+        executed += statements
     pytest.fail(f"The check still fails after {executed}")
 
 

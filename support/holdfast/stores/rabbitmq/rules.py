@@ -7,7 +7,7 @@ from holdfast.plugin.store import Rule, Stops
 _ANEW = "A queue's type and durability cannot be changed: declare a new one, move the senders, and empty the old one."
 
 NO_COPY = Rule("rabbitmq-no-copy", f"Declare the queue with `x-queue-type: quorum`. {_ANEW}", Stops.PRIMARY)
-_GROW = "Give it three members on three servers: `rabbitmq-queues add_member --vhost <vhost> <queue> <node>`."
+_GROW = "Give it three members on three servers, with the command `add_member` of `rabbitmq-queues`."
 ONE_MEMBER = Rule("rabbitmq-one-member", _GROW, Stops.PRIMARY)
 TWO_MEMBERS = Rule("rabbitmq-two-members", _GROW)
 TRANSIENT_QUEUE = Rule("rabbitmq-transient-queue", f"Declare the queue as durable. {_ANEW}", Stops.PRIMARY)
@@ -27,8 +27,7 @@ VANISHES = Rule(
 )
 UNSEEN = Rule(
     "rabbitmq-unseen-queues",
-    "Let holdfast's user list them, without any right to them: `rabbitmqctl set_permissions -p <vhost> holdfast "
-    "'^$' '^$' '^$'`.",
+    "Let holdfast's user list them, without any right to them: give it permissions on that vhost that match no name.",
 )
 PARTITIONS = Rule(
     "rabbitmq-partition-handling",
