@@ -2,6 +2,7 @@
 
 import pytest
 
+from holdfast.base.errors import Refusal
 from holdfast.base.ownership import NotOwned
 from holdfast.observer.agent.ledger_ids import checksum
 from holdfast.stores.postgres import writer
@@ -79,3 +80,15 @@ def test_a_teams_rows_stay_in_a_table_that_the_profile_names(members, world, tmp
     else:
         table.forget_left_overs(["dead"])
     assert members.do("SELECT string_agg(checksum, ' ') FROM holdfast.ledger") == "theirs"
+
+
+@pytest.mark.parametrize(("table", "refusal"), [("ledger", "The table holdfast"), ("orders", "The schema holdfast")])
+def test_a_schema_that_the_account_may_not_use_is_named_in_the_refusal(members, world, table, refusal):
+    members.do("CREATE SCHEMA holdfast", f"CREATE TABLE holdfast.{table} (id int)")
+    database = world.installation.database
+    with pytest.raises(Refusal, match=refusal):
+        database.own_table.demand_right(database.name, database.account)
+    with pytest.raises(Refusal, match=refusal):
+        writer.write(world.installation)
+    assert not any(entry.error for entry in world.clean_ups.run())
+    assert database.remove_own_data() == ""

@@ -5,7 +5,8 @@ They are SQL because the observer runs them after a run has died, and so that ch
 
 from holdfast.base.ownership import COMMENT
 
-_TABLE = "to_regclass('holdfast.ledger')"
+# Not to_regclass, which raises an error if the account may not use the schema.
+_TABLE = "(SELECT oid FROM pg_class WHERE relname = 'ledger' AND relnamespace = to_regnamespace('holdfast'))"
 LEDGER_PATTERN = r"^[[:alnum:]_.-]+-[0-9a-f]{6}$"
 TABLE_COMMENT = f"obj_description({_TABLE}, 'pg_class')"
 
@@ -17,6 +18,7 @@ OWNS_TABLE = f"""coalesce(
     false
 )"""  # noqa: S608 (constants of this file)
 TABLE_IS_FOREIGN = f"({_TABLE} IS NOT NULL AND NOT {OWNS_TABLE})"
+SCHEMA_IS_CLOSED = "coalesce(NOT has_schema_privilege(to_regnamespace('holdfast'), 'CREATE'), false)"
 
 # Earlier releases did not mark the schema. It is theirs if the transaction that marked their table also created it.
 OWNS_SCHEMA = f"""EXISTS (

@@ -16,7 +16,14 @@ from holdfast.profiles.model import Account
 from holdfast.stores.access import access_denied
 from holdfast.stores.postgres import authentication
 from holdfast.stores.postgres.members import STARTED
-from holdfast.stores.postgres.ownership import OWNS_ROW, OWNS_SCHEMA, OWNS_TABLE, TABLE_COMMENT, TABLE_IS_FOREIGN
+from holdfast.stores.postgres.ownership import (
+    OWNS_ROW,
+    OWNS_SCHEMA,
+    OWNS_TABLE,
+    SCHEMA_IS_CLOSED,
+    TABLE_COMMENT,
+    TABLE_IS_FOREIGN,
+)
 
 _OWN = "holdfast"  # the schema that is made
 # Raises an error that names whatever would stream the table. Plug-ins other than pgoutput decode every table.
@@ -69,7 +76,7 @@ DO $$ DECLARE owns_schema boolean := {owns_schema}; BEGIN
     IF {owns_table} THEN
         DROP TABLE holdfast.ledger;
     END IF;
-    IF owns_schema AND to_regclass('holdfast.ledger') IS NULL THEN
+    IF owns_schema THEN
         BEGIN
             DROP SCHEMA holdfast;
         EXCEPTION WHEN dependent_objects_still_exist OR insufficient_privilege THEN
@@ -90,6 +97,7 @@ WITH gone AS (
 _OF_ANY_RUN = "WITH gone AS (DELETE FROM {table} WHERE {owns_row} RETURNING 1) SELECT count(*) FROM gone"
 _MADE_FOR = f"SELECT CASE WHEN {OWNS_TABLE} THEN {TABLE_COMMENT} ELSE '' END"
 _FORGOTTEN_S = 10.0  # seconds; some thousand rows without an index go in far less than one
+_USE_OWN_DATABASE = "Give holdfast a database of its own, and name it as `database` in the profile's `account`."
 _FORBIDDEN = "42501"  # SQLSTATE insufficient_privilege
 
 
@@ -108,10 +116,7 @@ def _removal(ledger: str | None = None) -> str:
 
 
 def _foreign_table() -> NotOwned:
-    return NotOwned(
-        "The table holdfast.ledger",
-        "Give holdfast a database of its own, and name it as `database` in the profile's `account`.",
-    )
+    return NotOwned("The table holdfast.ledger", _USE_OWN_DATABASE)
 
 
 class OwnTable:
@@ -127,6 +132,13 @@ class OwnTable:
             raise access_denied(store, f"{account.user} may not make a table of its own", remedy)
         if not self._schema and self._sql.value(self._leader, f"SELECT {TABLE_IS_FOREIGN}"):
             raise _foreign_table()
+        self._require_open_schema()
+
+    def _require_open_schema(self) -> None:
+        """Raise Refusal if the schema `holdfast` belongs to another role, and the account cannot create in it."""
+        if not self._schema and self._sql.value(self._leader, f"SELECT {SCHEMA_IS_CLOSED}"):
+            sentence = "The schema holdfast already exists, and the profile's account may not create a table in it."
+            raise Refusal(sentence, _USE_OWN_DATABASE, ExitCode.MISSING_RIGHT)
 
     def made_for(self) -> str:
         """The ledger for which a run has made it; empty when there is none. Raises QuestionFailed."""
@@ -163,6 +175,7 @@ class OwnTable:
                 ) from error
             if error.sqlstate != _FORBIDDEN:
                 raise
+            self._require_open_schema()
             raise Refusal(
                 f"The account of the profile may not make a table of its own at {self._leader}.",
                 "Let it: GRANT CREATE ON DATABASE ... TO ...; or make one for it (`table_schema` of `account`).",
