@@ -118,7 +118,9 @@ def _init(options: argparse.Namespace) -> int:
     discovered = partial(_discovered, options.namespace, say) if options.namespace else None
     lines = list(init(discovered, options.openapi, har=options.har, curl=options.curl))
     if withheld:
-        _discovered(options.namespace, print, PROFILE_FILE)
+        renewed: list[str] = []
+        _discovered(options.namespace, renewed.append, PROFILE_FILE)
+        print(withheld[0], *renewed[1:], sep="\n")  # only the first heading knows why this cluster was chosen
     for line in lines:
         print(line)
     return ExitCode.OK
