@@ -17,7 +17,7 @@ from holdfast.discovery.discover import discover
 from holdfast.faults.releases import Released
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.findings.finding import in_order
-from holdfast.kube import Cluster
+from holdfast.kube import Cluster, Unreachable
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles import Profile
 from holdfast.profiles.live import completed
@@ -179,6 +179,22 @@ def test_the_running_pod_shows_which_files_were_written(monkeypatch):
     assert findings(api)["database-in-container"] in refusal(api)
 
 
+def test_a_second_containers_volume_is_searched_even_if_the_long_search_times_out(monkeypatch):
+    def execute(_cluster, _namespace, _pod, command, **_):
+        if command[-1] == "/":
+            raise Unreachable(0, "command did not end", "")
+        return ExecResult("changed /data/library.db\nend of scan", "", 0)
+
+    api, caveats = install(EMPTY_DIR), []
+    pod = api.get("pods", POD, NS)
+    pod["spec"]["containers"] = [{"name": "proxy"}, *pod["spec"]["containers"]]
+    pod["status"]["containerStatuses"] = [{"name": "books", "started": True}]
+    monkeypatch.setattr(Cluster, "exec", execute)
+    monkeypatch.setattr("holdfast.scenario.pod_data.guard.attach_caveat", caveats.append)
+    assert "/data/library.db" in refusal(api, workload={"container": "proxy"})
+    assert "did not finish" in caveats[0]
+
+
 @pytest.mark.process
 def test_the_scan_in_a_real_shell(tmp_path):
     for name in ("image/cities.db", "my app/.state/db.sqlite3", "claim/orders.db"):
@@ -189,6 +205,8 @@ def test_the_scan_in_a_real_shell(tmp_path):
     (tmp_path / "started").touch()
     os.utime(tmp_path / "started", (2000, 2000))
     os.utime(tmp_path / "image/cities.db", (1000, 1000))
+    (tmp_path / "image/cities.db-wal").write_text("left by the image's build")
+    os.utime(tmp_path / "image/cities.db-wal", (1000, 1000))
 
     def scan(*paths):
         command = scan_command(paths, [f"{tmp_path}/claim"], f"{tmp_path}/started")

@@ -9,6 +9,7 @@ from enum import Enum
 
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube import Cluster, Json
+from holdfast.kube.meshes import own_containers
 from holdfast.kube.workloads import mount_under
 from holdfast.profiles import Profile
 from holdfast.profiles.website import Web
@@ -69,6 +70,15 @@ class Application:
         containers: list[Json] = self.spec["containers"]
         return next((container for container in containers if container["name"] == self.container), containers[0])
 
+    @property
+    def containers_to_search(self) -> list[Json]:
+        """All but a mesh's proxy and privileged sidecars, such as a container engine with its own bookkeeping."""
+        containers = []
+        for container in own_containers(self.spec):
+            if container is self.main_container or not (container.get("securityContext") or {}).get("privileged"):
+                containers.append(container)
+        return containers
+
     def mounts(self, container: Json, *kinds: Storage) -> list[str]:
         """Return the paths at which a container mounts these kinds of storage."""
         paths = [mount["mountPath"] for mount in container.get("volumeMounts", [])]
@@ -86,6 +96,7 @@ class PodData:
     findings: list[Finding] = field(default_factory=list)
     has_persistent_volume: bool = False
     persistent_databases: list[str] = field(default_factory=list)
+    unfinished_pods: set[str] = field(default_factory=set)
 
     @property
     def at_risk(self) -> list[Finding]:
@@ -126,18 +137,22 @@ class Assessor:
         if application is None:
             return PodData()
         files: dict[str, Storage] = {}
+        unfinished: set[str] = set()
         for container in application.spec["containers"]:
-            files |= self._database_files(application, container)
+            files |= self._database_files(application, container, unfinished)
         persistent = [path for path, storage in files.items() if storage is Storage.PERSISTENT]
         findings = _file_findings(files) or self._journey_findings(name, application) or _warnings(application)
-        return PodData(findings, application.has_persistent_volume, persistent)
+        return PodData(findings, application.has_persistent_volume, persistent, unfinished)
 
-    def _database_files(self, application: Application, container: Json) -> dict[str, Storage]:
+    def _database_files(self, application: Application, container: Json, unfinished: set[str]) -> dict[str, Storage]:
         """Return a container's database files. What a scan shows takes precedence over what its settings name."""
         named = read_settings(application.spec, container, self.read_data).database_files()
-        if not named and container is not application.main_container:
+        if not named and container not in application.containers_to_search:
             return {}
-        scanned = self._scan(application, container, named)
+        # The likely places get a command of their own, so that a timeout in the long search does not hide them.
+        scanned = self._scan(application, container, [*named, *application.mounts(container, *POD_VOLUMES)], unfinished)
+        if scanned is not None and storage_of(application.spec, container, "/") is Storage.CONTAINER:
+            scanned = (self._scan(application, container, [".", "/"], unfinished) or {}) | scanned
         files = {}
         for path in [*named, *(scanned or ())]:
             storage = storage_of(application.spec, container, path)
@@ -152,13 +167,12 @@ class Assessor:
                 files[path] = storage
         return files
 
-    def _scan(self, application: Application, container: Json, named: Sequence[str]) -> dict[str, bool] | None:
-        """Scan the oldest pods. Return None if none of them can be scanned."""
+    def _scan(
+        self, application: Application, container: Json, paths: Sequence[str], unfinished: set[str]
+    ) -> dict[str, bool] | None:
+        """Scan the oldest pods, and add those that time out to `unfinished`. Return None if none was scanned."""
         if self.cluster is None or (self.profile and self.profile.lacks.exec):
             return None
-        paths = [*named, *application.mounts(container, *POD_VOLUMES)]
-        if storage_of(application.spec, container, "/") is Storage.CONTAINER:
-            paths += [".", "/"]
         if not paths:
             return {}
         command = scan_command(paths, application.mounts(container, Storage.PERSISTENT, Storage.READ_ONLY))
@@ -166,7 +180,11 @@ class Assessor:
         files: dict[str, bool] = {}
         any_scanned = False
         for pod in pods[:_SCANNED_PODS]:
-            scanned = parse_scan(output_in(self.cluster, self.namespace, pod, container["name"], command))
+            output = output_in(self.cluster, self.namespace, pod, container["name"], command)
+            if output is None:
+                unfinished.add(pod["metadata"]["name"])
+                break
+            scanned = parse_scan(output)
             any_scanned |= scanned is not None
             for path, changed in (scanned or {}).items():
                 files[path] = changed or files.get(path, False)
@@ -226,8 +244,9 @@ def _file_findings(files: dict[str, Storage]) -> list[Finding]:
 def _warnings(application: Application) -> list[Finding]:
     """Warn about ephemeral volumes, except at paths such as /tmp where nobody expects files to last."""
     findings = []
-    for storage in POD_VOLUMES:
-        for path in application.mounts(application.main_container, storage):
+    for container in application.containers_to_search:
+        for path in application.mounts(container, *POD_VOLUMES):
+            storage = storage_of(application.spec, container, path)
             if not _TEMPORARY_FOLDER.search(path):
                 findings.append(EPHEMERAL_VOLUME.found(f"{path} is {storage.value}, which is erased with the pod"))
-    return findings
+    return list(dict.fromkeys(findings))

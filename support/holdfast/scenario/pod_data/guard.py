@@ -15,6 +15,7 @@ from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import Json, NotFound
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.workloads import mounts_only_ephemeral
+from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.pod_data.effects import GENTLE, REPLACING, may_restart
 from holdfast.scenario.pod_data.evidence import POD_VOLUMES, Application, Assessor, Storage, storage_of
 from holdfast.scenario.workloads import Parts, Workload, read_pod
@@ -39,7 +40,10 @@ def data_at_risk(world: World, name: str) -> list[Finding]:
     assessed = world.things.find(_Assessed) or _Assessed()
     world.things.put(assessed)
     if name not in assessed.findings:
-        assessed.findings[name] = _assessor(world).assess(name).at_risk
+        data = _assessor(world).assess(name)
+        assessed.findings[name] = data.at_risk
+        for pod in sorted(data.unfinished_pods):
+            attach_caveat(f"The search for database files in {pod} did not finish, so it may have missed some.")
     return assessed.findings[name]
 
 

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from holdfast.kube import ApiError, Cluster, Json
+from holdfast.kube import ApiError, Cluster, Json, Unreachable
 from holdfast.scenario.pod_data.settings import DATABASE_SUFFIXES
 
 _TIMEOUT_S = 10.0
 _END = "end of scan"
 _WRITTEN_AT_POD_START = "/etc/hostname"
 _SYSTEM_FOLDERS = ("/proc", "/sys", "/dev", "/bin", "/sbin", "/lib", "/usr/lib", "/usr/share", "/usr/local/lib")
+_PACKAGE_DATABASES = ("/var/lib/dnf", "/var/lib/rpm")
 _PATTERNS = (
     *(f"*.{suffix}" for suffix in DATABASE_SUFFIXES),
     *("*.aof", "*.rdb", "PG_VERSION", "ibdata1", "WiredTiger.wt", "MANIFEST-[0-9]*"),
@@ -21,8 +22,10 @@ _SCRIPT = """
 reference=$1 skipped=$2; shift 2
 report() {
     [ -f "$1" ] && [ ! -L "$1" ] || return 0
-    if [ ! -e "$reference" ] || [ "$1" -nt "$reference" ] || [ -s "$1-wal" ] || [ -s "$1.wal" ]
-    then echo "changed $1"; else echo "unchanged $1"; fi
+    state=unchanged
+    [ -e "$reference" ] && [ ! "$1" -nt "$reference" ] || state=changed
+    for log in "$1-wal" "$1.wal"; do [ -s "$log" ] && [ "$log" -nt "$reference" ] && state=changed; done
+    echo "$state $1"
 }
 walk() {
     for file in PATTERNS; do report "$file"; done
@@ -54,7 +57,7 @@ done
 
 def scan_command(paths: Sequence[str], skipped: Sequence[str], reference: str = _WRITTEN_AT_POD_START) -> list[str]:
     """Return the command that checks these files and searches these folders."""
-    folders = ":".join(folder.rstrip("/") for folder in (*_SYSTEM_FOLDERS, *skipped))
+    folders = ":".join(folder.rstrip("/") for folder in (*_SYSTEM_FOLDERS, *_PACKAGE_DATABASES, *skipped))
     return ["sh", "-c", f"{_SCRIPT}echo {_END}", "sh", reference, f":{folders}:", *paths]
 
 
@@ -70,12 +73,17 @@ def parse_scan(output: str) -> dict[str, bool] | None:
     return files
 
 
-def output_in(cluster: Cluster, namespace: str, pod: Json, container: str, command: Sequence[str]) -> str:
-    """Return a command's output. It is empty if the container does not run, has no shell, or exec is denied."""
+def output_in(cluster: Cluster, namespace: str, pod: Json, container: str, command: Sequence[str]) -> str | None:
+    """Return a command's output, or None if it timed out or its connection broke.
+
+    The output is empty if the container does not run, has no shell, or exec is denied.
+    """
     statuses = pod.get("status", {}).get("containerStatuses", [])
     if not any(status.get("name") == container and status.get("started") for status in statuses):
         return ""
     try:
         return cluster.exec(namespace, pod["metadata"]["name"], command, container=container, within=_TIMEOUT_S).stdout
+    except Unreachable:
+        return None
     except ApiError:
         return ""

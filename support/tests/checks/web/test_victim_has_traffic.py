@@ -16,6 +16,7 @@ from holdfast.checks.web.reach.routing import infer_routing
 from holdfast.checks.web.visitors import Visitors
 from holdfast.checks.workloads import replacement
 from holdfast.kube.workloads import ZONE
+from holdfast.observer.clock import ClockReading
 from support.tests.checks.web.test_any_website import PROFILE, SPACE, Home, world_of
 
 
@@ -25,7 +26,7 @@ class Website:
     def __init__(self, folder):
         self.cluster = Home()
         self.world = world_of(folder, self.cluster, PROFILE.replace("[front, server]", "[server]"))
-        run = SimpleNamespace(node="three", mark=lambda _: 0.0, wait_confirmed=lambda *_: 50)
+        run = SimpleNamespace(node="three", clock=ClockReading(0.0, 0.0), wait_confirmed=lambda *_: 50)
         self.world.traffic = Visitors(run, "", "looks", system=self.world.installation)
         self.service = self.cluster.objects["services", SPACE, "notes"]["spec"]
         self.endpoints = self.cluster.objects["endpointslices", SPACE, "notes-x"]["endpoints"]

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import secrets
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.checks.web.journeys.repeated import Journeys
 from holdfast.checks.web.reach.counters import COMMAND, TcpState, parse_tcp_state, proven_receivers
 from holdfast.checks.web.reach.routing import Routing, infer_routing
@@ -99,7 +98,7 @@ def _measure(world: World, system: Installation, name: str, pods: Sequence[Pod])
     if any(pod.name not in before for pod in pods):
         return {}, 0
     traffic = world.traffic
-    start = traffic.run.mark(f"counters-{secrets.token_hex(3)}")
+    start = SYSTEM_CLOCK.now() + traffic.run.clock.offset + traffic.run.clock.uncertainty
     try:
         requests = traffic.run.wait_confirmed(_SAMPLE, traffic.leading, world.suite.limits.warm_up, start)
     except Unknown:  # slow traffic: the comparison holds for any number of requests
@@ -113,7 +112,8 @@ def _measure(world: World, system: Installation, name: str, pods: Sequence[Pod])
 def _read_states(system: Installation, name: str) -> dict[str, TcpState]:
     def read(pod: Json) -> TcpState | None:
         for container in pod["spec"]["containers"]:  # they share one network, so any with `cat` will do
-            if state := parse_tcp_state(output_in(system.cluster, system.namespace, pod, container["name"], COMMAND)):
+            output = output_in(system.cluster, system.namespace, pod, container["name"], COMMAND)
+            if state := parse_tcp_state(output or ""):
                 return state
         return None
 
