@@ -6,6 +6,9 @@ import posixpath
 import re
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
+from pathlib import Path
+
+import yaml
 
 from holdfast.kube import Json
 
@@ -18,15 +21,14 @@ _WORD = re.compile(r"""[^\s"'`,;()\[\]<>]+""")
 _FILE_URL = re.compile(r"(?:sqlite3?(?:\+\w+)?|duckdb|h2:file):(?P<path>[\w./-]+)")
 _FILE_PATH = re.compile(rf"(?:^|=|file:)(?P<path>[\w./-]+\.(?:{'|'.join(DATABASE_SUFFIXES)}))(?:$|\?)")
 _READ_ONLY = re.compile(r"mode=(ro|memory)\b|immutable=(1|true)")
-_STORE_NAMES = "postgres|mysql|mariadb|mongo|redis|valkey|amqp|rabbit|kafka|cassandra|dynamo|elasticsearch|sqlserver"
+_HINTS = yaml.safe_load(Path(__file__).with_name("hints.yaml").read_text(encoding="utf-8"))
+_STORE_NAMES, _STORE_PORTS = _HINTS["products"], _HINTS["ports"]
 _STORE_VARIABLE = re.compile(
     rf"{_STORE_NAMES}|bucket|^pg(host|password|service)|connection_?string"
     r"|(^|_)(db|database|datasource|sql|s3|etcd)_*(url|uri|dsn|host|addr|server|endpoint|user|pass)",
     re.IGNORECASE,
 )
-_STORE_ADDRESS = re.compile(
-    rf"({_STORE_NAMES}|s3)[\w+]{{0,20}}://|:(5432|3306|6379|27017|5672|9092|1433|2379)\b|backends\.(postgres|mysql)"
-)
+_STORE_ADDRESS = re.compile(rf"({_STORE_NAMES}|s3)[\w+]{{0,20}}://|:({_STORE_PORTS})\b|backends\.({_STORE_NAMES})")
 _BACKEND = re.compile(
     r"(proxy|fastcgi|uwsgi|grpc)_pass|reverse_proxy|ProxyPass|default_backend"
     r"|(API|BACKEND|UPSTREAM|SERVICE)_(URL|HOST|ADDR)"
