@@ -115,7 +115,7 @@ def test_a_new_dump_of_old_data_is_inconclusive(shop: Shop, since: list[str], ev
 def test_one_missing_row_beyond_the_limit_is_proof_and_needs_no_scan(shop: Shop, schema: str) -> None:
     shop.run(schema, GRANT, insert(5000, "9 days"))
     shop.dump()
-    shop.run(insert(1, "3 days"), "ANALYZE orders")
+    shop.run(insert(1, "3 days"), insert(1), "ANALYZE orders")
     scanned = "SELECT sum(seq_tup_read) FROM pg_stat_user_tables"
     before = shop.members.do(scanned, database="app")
     restored = shop.drill()
@@ -123,6 +123,15 @@ def test_one_missing_row_beyond_the_limit_is_proof_and_needs_no_scan(shop: Shop,
     assert "lacks a row of public.orders whose placed is more than" in str(restored.judge(RPO_S))
     assert isinstance(restored.judge(10 * RPO_S), Unknown)
     assert shop.members.do(scanned, database="app") == before
+
+
+def test_dates_slightly_out_of_order_are_proof_unless_the_table_may_be_an_archive(shop: Shop) -> None:
+    shop.run(ORDERS, GRANT, insert(5000, "3 days"))
+    shop.dump()
+    shop.run("INSERT INTO orders (placed) SELECT max(placed) - interval '20 ms' FROM orders")
+    assert isinstance(shop.drill().judge(RPO_S), Unknown)
+    shop.run(insert(1))
+    assert isinstance(shop.drill().judge(RPO_S), Broken)
 
 
 HEALTHY = {

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from holdfast.base.inferred import mark_inferred
 from holdfast.verdicts.restore import span
 
-_COMMIT_DELAY_S = 300.0  # a row is dated when its transaction begins, and a backup has it only after the commit
+COMMIT_DELAY_S = 300.0  # a row is dated when its transaction begins, and a backup has it only after the commit
 _TIME_ZONE_S = 14 * 3600.0  # the largest offset from UTC
 _CLOCK_SKEW_S = 5.0
 # A copy is suspect if it has less than this share of the rows, and lacks at least this many.
@@ -31,11 +31,12 @@ class MissingRow:
     written_at: float
     set_by_server: bool  # whether the column's default is the server's clock
     has_time_zone: bool
+    newest_live_at: float  # the date of the live table's newest row
 
     @property
     def committed_by(self) -> float:
         """The latest time at which the row is taken to have been committed."""
-        return self.written_at + _COMMIT_DELAY_S + (0.0 if self.has_time_zone else _TIME_ZONE_S)
+        return self.written_at + COMMIT_DELAY_S + (0.0 if self.has_time_zone else _TIME_ZONE_S)
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +85,9 @@ def find_shortfalls(
         if row and row.committed_by < backup_at and not has_test_writes:
             age = pinned_at - row.committed_by
             evidence = f"the copy lacks a row of {table.name} whose {row.column} is more than {span(age)} old"
-            shortfalls.append(Shortfall(table, evidence, age if row.set_by_server else 0.0))
+            # A table without any recent date may be an archive, which receives rows long after they were dated.
+            is_proof = row.set_by_server and row.newest_live_at > backup_at
+            shortfalls.append(Shortfall(table, evidence, age if is_proof else 0.0))
         elif _was_larger_before(table, backup_at):
             evidence = f"{table}, and the live table had about {table.rows_since_analysis:,} before the backup"
             shortfalls.append(Shortfall(table, evidence))

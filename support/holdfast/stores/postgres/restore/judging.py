@@ -111,7 +111,8 @@ class Restored:
             return None
         remedy = (
             "Check that the backup reads the live database, and not an old one or a replica that has stopped. "
-            "If the rows were loaded after the backup, take a new backup and run the drill again."
+            "If the rows were loaded after the backup, take a new backup and run the drill again. "
+            "To leave out a table that receives old rows, such as an archive, name only the others in `tables`."
         )
         unreadable = [shortfall.table.name for shortfall in shortfalls if not shortfall.table.readable]
         if unreadable:

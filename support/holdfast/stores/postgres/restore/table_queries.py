@@ -1,6 +1,6 @@
 """Reads the sizes and the newest rows of the team's tables, in the live database and in a restored copy.
 
-Every statement is a SELECT with a timeout. On the live server it reads the catalog, one row through an index,
+Every statement is a SELECT with a timeout. On the live server it reads the catalog, two rows through an index,
 or a small table.
 """
 
@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 
 from holdfast.clients.sql import QuestionFailed
-from holdfast.stores.postgres.restore.freshness import MissingRow, TableComparison
+from holdfast.stores.postgres.restore.freshness import COMMIT_DELAY_S, MissingRow, TableComparison
 from holdfast.stores.postgres.restore.server import Server
 
 _TIMEOUT_S = 10.0
@@ -167,6 +167,11 @@ def _first_missing_row(live: Server, copy: Server, table: str) -> MissingRow | N
     if not following or following[0]["written_at"] is None:
         return None
     written_at = float(following[0]["written_at"])
-    if written_at < float(newest[0]["written_at"]):  # an import of older records, whose dates say nothing
+    # Concurrent writers date their rows slightly out of order. A much older date is an import's, and says nothing.
+    if written_at < float(newest[0]["written_at"]) - COMMIT_DELAY_S:
         return None
-    return MissingRow(column["date_column"], written_at, column["set_by_server"], column["has_time_zone"])
+    newest_live = live.sql.ask(live.address, _NEWEST_ROW.format(**escaped), [1], _TIMEOUT_S)
+    newest_live_at = float(newest_live[0]["written_at"] or 0.0) if newest_live else 0.0
+    return MissingRow(
+        column["date_column"], written_at, column["set_by_server"], column["has_time_zone"], newest_live_at
+    )
