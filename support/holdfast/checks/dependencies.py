@@ -96,6 +96,8 @@ def fail_over(world: World, name: str, noun: str) -> None:
 def _write_beside(world: World, noun: str, event: str = "crashed") -> None:
     injector(world)  # nothing is written where nothing may be broken
     store = any_store_of(world.installation, noun)
+    if (traffic := world.find_traffic()) and (traffic.run.read().is_slow or traffic.run.journal.is_ramping):
+        guard_of(world).warm_up()  # first, because it may take longer than the writer runs
     with limit_writers(light=True):
         writer = store.begin_writing()
     world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))

@@ -6,13 +6,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from typing import Any, Literal, Protocol
 
-from holdfast.observer.agent.ledger_ids import KEY_LIFE_S
 from holdfast.observer.writer_limits import WriterLimits, current_limits
 
 LONGEST_S = 900.0  # a run ends by itself then, also when the suite has died; the longest watch takes ten minutes
-# Slow traffic outlasts the `seconds` of its plan while the suite reads its journal, up to these times.
+# Slow traffic to a website outlasts the `seconds` of its plan while the suite reads its journal, up to this time.
+# A store's writers never do: after LONGEST_S, their data may expire or be removed as a leftover.
 _LONGEST_SLOW_S = 12 * 3600.0
-_LONGEST_SLOW_WRITES_S = KEY_LIFE_S - 600.0  # a store's writes must be read back before they expire
 
 Spec = dict[str, Any]
 Spares = Literal["never", "until_fault", "always"]
@@ -151,9 +150,8 @@ class ProbePlan:
             "slow_start": self.yields or writes_to_store if self.slow_start is None else self.slow_start,
             "connections": self.limits.connections,
         }
-        if self.seconds >= LONGEST_S:  # a shorter plan is meant to end at its deadline
-            is_read_back = writes_to_store and not self.limits.light
-            pacing["longest_s"] = _LONGEST_SLOW_WRITES_S if is_read_back else _LONGEST_SLOW_S
+        if self.yields and self.seconds >= LONGEST_S:  # a shorter plan is meant to end at its deadline
+            pacing["longest_s"] = _LONGEST_SLOW_S
         how = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded), "most": self.most}
         what = {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}
         return {**what, **how, **pacing, "spares": self.spares}

@@ -11,7 +11,7 @@ from holdfast.clients.sql import QuestionFailed
 from holdfast.findings.finding import Finding, Rule
 from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.observer.agent.pace import FEWEST_CONNECTIONS_FOR_EXTRAS
-from holdfast.observer.observer import RespError
+from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.blame import with_changes
 
@@ -67,11 +67,19 @@ def connections_for_writers(store: str, read_limits: ReadLimits) -> int:
     return allowed
 
 
+def connections_for_further_writer(read_limits: ReadLimits) -> int:
+    """Return how many connections a writer may use beside those that run already, or 0 if no limit is known."""
+    limits, findings = _assess(read_limits)
+    if findings:
+        return 1
+    return min((max(1, limit.free // 4) for limit in limits), default=0)
+
+
 def _assess(read_limits: ReadLimits) -> tuple[Sequence[ConnectionLimit], list[Finding]]:
     """Read the limits. A server that hides them stops nothing, and other checks report one that is down."""
     try:
         limits = read_limits()
-    except (QuestionFailed, RespError, Unknown) as error:
+    except (ObserverError, QuestionFailed, RespError, Unknown) as error:
         setting = exhausted_setting(str(error))
         return [], [FEW_CONNECTIONS.found(f"{setting} is reached: {error}")] if setting else []
     findings = []

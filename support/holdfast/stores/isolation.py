@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown
+from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import member_of
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
@@ -18,6 +19,7 @@ from holdfast.scenario.incident import incident_of, wait_until
 from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.base import any_store_of
+from holdfast.stores.connections import connections_for_further_writer
 from holdfast.stores.failover import Failover
 from holdfast.stores.store import store_of
 from holdfast.verdicts.attempts import Attempt
@@ -68,7 +70,8 @@ def keep_connection_to_one(world: World, noun: str) -> None:
 
 def _connect(world: World, noun: str, pod: Pod) -> None:
     store, traffic = any_store_of(world.installation, noun), world.traffic
-    probe = store.write_beside(traffic, pod)
+    with limit_writers(connections=connections_for_further_writer(store.connection_limits)):
+        probe = store.write_beside(traffic, pod)
     traffic.others[-1].wait_confirmed(_SHOW_IT_WORKS, probe, world.suite.limits.warm_up)
     world.things.put(Beside(probe, pod.name, about(store.name, store.confirms_alone(pod))))
 

@@ -104,6 +104,12 @@ def test_websites_and_stores_ramp_up_but_a_deliberate_load_does_not():
     assert [plan.body("run")["slow_start"] for plan in plans] == [True, True, False]
 
 
+def test_only_traffic_to_a_website_may_outlast_its_deadline():
+    page = HttpProbe(PAGE, 1, ["http://127.0.0.1/"])
+    assert ProbePlan([page], LONGEST_S, yields=True).body("run")["longest_s"] > LONGEST_S
+    assert "longest_s" not in ProbePlan([WRITER], LONGEST_S).body("run")
+
+
 def test_a_writer_that_only_detects_uptime_is_light_and_patient():
     with limit_writers(light=True), limit_writers(connections=2):
         body = ProbePlan([WRITER], LONGEST_S).body("run")

@@ -8,7 +8,7 @@ import pytest
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import Deadline
 from holdfast.observer.agent.connection_errors import exhausted_setting
-from holdfast.stores.connections import FEW_CONNECTIONS, connection_findings
+from holdfast.stores.connections import FEW_CONNECTIONS, connection_findings, connections_for_further_writer
 from support.tests.stores import mongodb_lab, mysql_lab, redis_lab
 from support.tests.stores.lab import ADDRESSES, NearObserver, until
 
@@ -35,6 +35,7 @@ def test_postgres_writers_share_the_last_connections_or_do_not_start(members, tm
         leave_free(6)
         database.begin_writing()
         assert plans[0].limits.connections in (1, 2)
+        assert connections_for_further_writer(database.connection_limits) == 1
         world.clean_ups.run()
         leave_free(2)
         with pytest.raises(Refusal, match=rf"max_connections of \S+ is {most}, with \d+ in use and 3 reserved"):
