@@ -236,3 +236,23 @@ def test_a_database_on_a_claim_is_not_scaled(kind, reason):
     (change,) = findings(install(CLAIM, kind, command=SQLITE))["single-replica"].changes
     assert reason in change.text
     assert not change.copy
+
+
+@pytest.mark.process
+@pytest.mark.parametrize(
+    ("file", "refused"), [("team/contacts/1.vcf", True), (".cache/index", False), ("server.pid", False)]
+)
+def test_plain_files_in_a_data_folder_are_evidence(tmp_path, monkeypatch, file, refused):
+    (tmp_path / file).parent.mkdir(parents=True, exist_ok=True)
+    (tmp_path / file).write_text("content")
+
+    def run_here(_cluster, _namespace, _pod, command, **_):
+        words = [str(tmp_path) if word == "/data" else word for word in command]
+        output = subprocess.run(words, capture_output=True, text=True, check=True).stdout
+        return ExecResult(output.replace(str(tmp_path), "/data"), "", 0)
+
+    api = install(EMPTY_DIR, securityContext={"readOnlyRootFilesystem": True})
+    api.get("pods", POD, NS)["status"]["containerStatuses"] = [{"name": "books", "started": True}]
+    monkeypatch.setattr(Cluster, "exec", run_here)
+    assert ("/data holds files" in refusal(api)) is refused
+    assert ("files-in-pod" in findings(api)) is refused

@@ -13,16 +13,18 @@ from holdfast.kube.meshes import own_containers
 from holdfast.kube.workloads import mount_under
 from holdfast.profiles import Profile
 from holdfast.profiles.website import Web
+from holdfast.scenario.pod_data.data_folders import filled_folders_command, is_meant_for_data
 from holdfast.scenario.pod_data.scan import output_in, parse_scan, scan_command
 from holdfast.scenario.pod_data.settings import ContainerSettings, ReadData, read_settings
 
 _OPT_OUT = 'add `stateless: "<reason>"` to the workload in the profile.'
 _MOVE_DATA = (
     "Copy the data out of the running pod first, because any change to the pod template erases it. Then move it to "
-    f"a PersistentVolumeClaim or a database server. If the file is only a cache or a copy, {_OPT_OUT}"
+    f"a PersistentVolumeClaim or a database server. If it is only a cache or a copy, {_OPT_OUT}"
 )
 DATABASE_IN_POD = Rule("database-in-pod", _MOVE_DATA, Stops.REPLACEMENT)
 DATABASE_IN_CONTAINER = Rule("database-in-container", _MOVE_DATA, Stops.RESTART)
+FILES_IN_POD = Rule("files-in-pod", _MOVE_DATA, Stops.REPLACEMENT)
 WRITES_WITHOUT_STORE = Rule(
     "writes-without-store",
     "If the data is in the pod, export it, and then move it to a PersistentVolumeClaim or a database server. "
@@ -78,6 +80,11 @@ class Application:
             if container is self.main_container or not (container.get("securityContext") or {}).get("privileged"):
                 containers.append(container)
         return containers
+
+    @property
+    def oldest_pods(self) -> list[Json]:
+        """The pods to search. The oldest have had the most time to collect data."""
+        return sorted(self.pods, key=lambda pod: pod["metadata"].get("creationTimestamp", ""))[:_SCANNED_PODS]
 
     def mounts(self, container: Json, *kinds: Storage) -> list[str]:
         """Return the paths at which a container mounts these kinds of storage."""
@@ -141,7 +148,8 @@ class Assessor:
         for container in application.spec["containers"]:
             files |= self._database_files(application, container, unfinished)
         persistent = [path for path, storage in files.items() if storage is Storage.PERSISTENT]
-        findings = _file_findings(files) or self._journey_findings(name, application) or _warnings(application)
+        findings = _file_findings(files) or self._journey_findings(name, application)
+        findings = findings or self._folder_findings(application, unfinished) or _warnings(application)
         return PodData(findings, application.has_persistent_volume, persistent, unfinished)
 
     def _database_files(self, application: Application, container: Json, unfinished: set[str]) -> dict[str, Storage]:
@@ -176,10 +184,9 @@ class Assessor:
         if not paths:
             return {}
         command = scan_command(paths, application.mounts(container, Storage.PERSISTENT, Storage.READ_ONLY))
-        pods = sorted(application.pods, key=lambda pod: pod["metadata"].get("creationTimestamp", ""))
         files: dict[str, bool] = {}
         any_scanned = False
-        for pod in pods[:_SCANNED_PODS]:
+        for pod in application.oldest_pods:
             output = output_in(self.cluster, self.namespace, pod, container["name"], command)
             if output is None:
                 unfinished.add(pod["metadata"]["name"])
@@ -189,6 +196,34 @@ class Assessor:
             for path, changed in (scanned or {}).items():
                 files[path] = changed or files.get(path, False)
         return files if any_scanned else None
+
+    def _folder_findings(self, application: Application, unfinished: set[str]) -> list[Finding]:
+        """Report ephemeral volumes that are meant for data, and that hold files in a running pod."""
+        if self.cluster is None or (self.profile and self.profile.lacks.exec):
+            return []
+        container = application.main_container
+        folders: dict[str, Storage] = {}
+        for mount in container.get("volumeMounts", []):
+            path = mount["mountPath"]
+            storage = storage_of(application.spec, container, path)
+            if storage in POD_VOLUMES and is_meant_for_data(mount) and not _TEMPORARY_FOLDER.search(path):
+                folders[path] = storage
+        if not folders:
+            return []
+        command = filled_folders_command(list(folders))
+        filled: set[str] = set()
+        for pod in application.oldest_pods:
+            output = output_in(self.cluster, self.namespace, pod, container["name"], command)
+            if output is None:
+                unfinished.add(pod["metadata"]["name"])
+                break
+            filled.update(output.splitlines())
+        findings = []
+        for path, storage in folders.items():
+            if path in filled:
+                message = f"the data folder {path} holds files and is {storage.value}, which is erased with the pod"
+                findings.append(FILES_IN_POD.found(message, _NOTHING_LOST))
+        return findings
 
     def _journey_findings(self, name: str, application: Application) -> list[Finding]:
         """Report a website that confirms writes although nothing outside its pods seems to keep them."""
