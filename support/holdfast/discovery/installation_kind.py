@@ -3,11 +3,18 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from functools import cache
+from pathlib import Path
+
+import yaml
 
 from holdfast.discovery.workload import Found
 from holdfast.findings.change import Change
 
-_MANAGER_KEYS = ("patroni", "cnpg", "sentinel", "cluster")
+
+@cache
+def _traits() -> dict[str, dict[str, list[str]]]:
+    return dict(yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text(encoding="utf-8")))
 
 
 def kind_of(found: Found) -> str:
@@ -15,7 +22,8 @@ def kind_of(found: Found) -> str:
     if not found.covers:
         return f"external {found.section}"
     workload = found.covers[0]
-    managers = [key for key in _MANAGER_KEYS if key in found.entry]
+    traits = _traits().get(found.section, {})
+    managers = [key for key in traits.get("managers", ()) if key in found.entry]
     if found.section == "workloads":
         kind = f"application {workload.kind}"
     elif managers:
@@ -25,8 +33,9 @@ def kind_of(found: Found) -> str:
     else:
         kind = f"replicated {found.section}"
     images = " ".join(container.get("image", "") for container in workload.containers)
-    if found.section == "postgres" and "bitnami" in images:  # its psql signs in differently
-        kind += " from Bitnami"
+    for vendor in traits.get("vendors", ()):
+        if vendor in images:
+            kind += f" from {vendor}"
     if owners := workload.body["metadata"].get("ownerReferences"):
         kind += f" owned by {owners[0]['kind']}"
     return kind

@@ -77,14 +77,15 @@ def _by_known_values(
 ) -> Change:
     """Build the change from an entry of charts.yaml."""
     values = entry["values"][rule.code]
+    installation = f"{entry['name']}, {workload.kind}"
     into = f"Add this to {keeper}, keep what a text or list has there, and upgrade:"
     return Change(
         f"{text} {into}",
         as_yaml(values),
         into,
-        _before_recreate(workload, values),
+        _before_recreate(workload, values, installation),
         recipe=rule.code,
-        installation=f"{entry['name']}, {workload.kind}",
+        installation=installation,
         in_words=f"{text} In {keeper}, look at {setting_names(values)}.",
     )
 
@@ -109,7 +110,7 @@ def _in_scaffold(workload: DeclaredWorkload, text: str, keeper: str, manifest: J
     )
 
 
-def _before_recreate(one: DeclaredWorkload, values: Json) -> tuple[Change, ...]:
+def _before_recreate(one: DeclaredWorkload, values: Json, installation: str) -> tuple[Change, ...]:
     """Server-side apply keeps the default `rollingUpdate`, which nobody owns and `Recreate` forbids."""
     there = one.body["spec"].get("strategy", {}).get("type")
     if one.kind != "Deployment" or "Recreate" not in values.values() or there == "Recreate":
@@ -118,7 +119,8 @@ def _before_recreate(one: DeclaredWorkload, values: Json) -> tuple[Change, ...]:
     text = (
         f"Before the upgrade, switch {one.name} to `Recreate`, or Helm's server-side apply fails. No pod is replaced:"
     )
-    return (Change(text, patch(one.around.name, f"deployment/{one.name}", body), recipe="recreate-strategy"),)
+    command = patch(one.around.name, f"deployment/{one.name}", body)
+    return (Change(text, command, recipe="recreate-strategy", installation=installation),)
 
 
 def _in_template(pod: Json) -> str:

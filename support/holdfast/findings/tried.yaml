@@ -54,13 +54,19 @@
   installations: [chart from helm create]
   test: acceptance/test_c_website_fixes.py::test_fixes_of_a_chart_from_helm_create
 - recipes: [scale-up, autoscaler-minimum, new-budget, budget-of-one, readiness-page, readiness-times, liveness-times,
-            grace-period]
+            grace-period, rolling-update, spread-over-nodes, spread-over-zones]
   installations: [application Deployment]
   test: acceptance/test_c_website_fixes.py::test_fixes_of_a_deployment
-- recipes: [scale-up, slow-failover-live, redis-writes-without-replica-lasting]
+- recipes: [scale-up, new-budget, budget-of-one, slow-failover-live, redis-writes-without-replica-lasting]
   installations: [redis with sentinel]
   test: acceptance/test_c_store_fixes.py::test_fixes_under_sentinel
 - recipes: [scale-up, resume, slow-failover, session-commit, postgres-early-commit, postgres-unbounded-slot,
             postgres-async-replicas, postgres-writes-reach-replicas]
   installations: [postgres with patroni]
   test: acceptance/test_c_store_fixes.py::test_fixes_under_patroni
+- recipes: [redis-no-aof, redis-aof-not-on-volume, data-not-on-volume, no-readiness-probe, recreate-strategy]
+  installations: ["valkey chart, Deployment"]
+  software: valkey-io/valkey-helm 0.11.0 (dbcf6a6), with Valkey 9.1.0 in a locally built image, and Helm 4.2
+  trial: >-
+    From the default values, the save, the patch, the values and the restore were pasted in order. RD-108 then passed
+    its check of the settings and its kill, and all 200 keys had their values.

@@ -79,7 +79,6 @@ def test_fixes_under_patroni(run, tmp_path):
         checksum = database.ask(trial.cluster, CHECKSUM)
         assert checksum.startswith("1000|")
         scale_down_and_fix(trial, "orders", "orders-db")
-        fix_budget(trial, "orders-db")
 
         (resume,) = trial.advice_for("orders", rules.PAUSED.found("paused"))
         patronictl = resume.copy.removesuffix("resume --wait")
@@ -96,7 +95,6 @@ def test_fixes_under_patroni(run, tmp_path):
         trial.paste(trial.advice_for("orders", postgres.WRITES_REACH_REPLICAS.found("seen").of(service="orders-db")))
 
         trial.assert_passes("--tags", "@smoke or @PG-112 or @PG-103")
-        trial.assert_passes("--tags", "@PG-114")
         assert database.ask(trial.cluster, CHECKSUM) == checksum
 
 

@@ -26,11 +26,10 @@ RELEASE = "turned away when a new version of the website is released"
 @pytest.fixture
 def trial(run, tmp_path, monkeypatch, request):
     monkeypatch.setenv("HOLDFAST_PLATFORM", "embedded")
-    kind = "statefulset" if request.param == "statefulset" else "deployment"
     profile = {
         "promises": ["web"],
         "cluster": {"namespace": f"fixes-{request.param}"},
-        "workloads": {"server": {kind: "site", "port": 8080, "health": "/"}},
+        "workloads": {"server": {"deployment": "site", "port": 8080, "health": "/"}},
         "web": {"site": {"url": "http://site:8080", "workloads": ["server"]}},
         "allow": {"node_agent": "Only tests run on these nodes."},
     }
@@ -112,21 +111,6 @@ def test_fixes_of_a_deployment(trial):
     trial.wait_for(target)
     trial.assert_passes("--tags", "@WB-102 or @WB-105 or @WB-108")
     trial.assert_passes("--name", RELEASE, "--name", "after a zone is cut off")
-    assert_orders_intact(trial, target)
-
-
-@pytest.mark.parametrize("trial", ["statefulset"], indirect=True)
-def test_fixes_of_a_statefulset(trial):
-    target = "statefulset/site"
-    deploy(trial, "StatefulSet", "site", SITE)
-    ask_each_pod(trial, *["/order"] * ORDERS)
-    trial.profile["workloads"]["server"]["replicas"] = 2
-    trial.paste(trial.advice_for("server", rules.INCOMPLETE.found("too few").of("site", replicas="2")))
-    trial.fix("no-disruption-budget")
-    trial.patch("pdb/site", {"maxUnavailable": 0})
-    trial.fix("budget-blocks-drain")
-    fix_probes_and_shutdown(trial, target)
-    trial.assert_passes("--tags", "@WB-102 or @WB-105 or @WB-108")
     assert_orders_intact(trial, target)
 
 

@@ -26,12 +26,6 @@ from support.tests.fakes.api_fake import FakeApi
 VALKEY = {"labels": {"helm.sh/chart": "valkey-0.9.0"}, "annotations": {"meta.helm.sh/release-name": "store"}}
 
 
-@pytest.fixture(autouse=True)
-def _all_tried(monkeypatch):
-    """These tests are about the order and content of the steps. test_tried_advice.py tests which are printed."""
-    monkeypatch.setattr("holdfast.findings.tried.was_tried", lambda _: True)
-
-
 def steps(api, *codes):
     found = (one for its in discover(api.cluster(), NS, "").found for one in its.findings)
     return changes_of(one for one in found if one.rule.code in codes)
