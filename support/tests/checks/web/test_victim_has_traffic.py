@@ -126,3 +126,62 @@ def test_real_connections_are_found_in_the_kernels_tables():
             activity = {"served": read().since(before), "busy": TcpState(1000, frozenset())}
     assert activity["served"].segments >= 2
     assert list(proven_receivers(activity, 2, ["127.0.0.77"])) == ["served"]
+
+
+def ingress(annotations, name="notes"):
+    path = {"path": "/", "backend": {"service": {"name": "notes", "port": {"number": 8000}}}}
+    rule = {"host": f"{name}.example.test", "http": {"paths": [path]}}
+    return "ingresses", {"metadata": {"name": name, "annotations": annotations}, "spec": {"rules": [rule]}}
+
+
+def ingress_route(**settings):
+    rule = {"match": "Host(`notes.example.test`)", "services": [{"name": "notes", "port": 8000, **settings}]}
+    return "ingressroutes", {"metadata": {"name": "notes"}, "spec": {"routes": [rule]}}
+
+
+def passthrough_route(annotations):
+    spec = {"host": "notes.example.test", "to": {"name": "notes"}, "tls": {"termination": "passthrough"}}
+    return "routes", {"metadata": {"name": "notes", "annotations": annotations}, "spec": spec}
+
+
+def routing_behind(site, folder, *routes, cookies=False):
+    for kind, body in routes:
+        site.cluster.put(kind, body, SPACE)
+    system = world_of(folder, site.cluster, PROFILE.replace("notes:8000", "notes.example.test")).installation
+    return infer_routing(system, "server", "three", sends_cookies=cookies)
+
+
+@pytest.mark.parametrize(
+    ("route", "reason"),
+    [
+        (ingress({"nginx.ingress.kubernetes.io/service-upstream": "True"}), "ClientIP"),
+        (ingress({"haproxy.org/load-balance": "url_param user"}), "hash"),
+        (ingress_route(nativeLB=True), "ClientIP"),
+        (ingress_route(strategy="hrw"), "hash"),
+        (ingress_route(nativeLB=False), ""),
+        (passthrough_route({}), "hash"),
+        (passthrough_route({"haproxy.router.openshift.io/balance": "roundrobin"}), ""),
+    ],
+)
+def test_a_route_can_pin_a_client_without_cookies(site, tmp_path, route, reason):
+    site.service["sessionAffinity"] = "ClientIP"
+    pinned_by = routing_behind(site, tmp_path, route).pinned_by
+    assert reason in pinned_by if reason else not pinned_by
+
+
+@pytest.mark.parametrize(("key", "value"), [("sticky.cookie.name", "pod"), ("strategy", "hrw")])
+def test_traefik_pins_a_client_by_the_annotations_of_the_service(site, tmp_path, key, value):
+    metadata = site.cluster.objects["services", SPACE, "notes"]["metadata"]
+    metadata["annotations"] = {f"traefik.ingress.kubernetes.io/service.{key}": value}
+    assert routing_behind(site, tmp_path, ingress({}), cookies=True).pinned_by
+
+
+def test_a_hash_on_another_ingress_of_the_service_is_checked_by_a_measurement(site, tmp_path):
+    assert not routing_behind(site, tmp_path, ingress({})).is_uneven
+    other = ingress({"nginx.ingress.kubernetes.io/upstream-hash-by": "$remote_addr"}, "admin")
+    assert routing_behind(site, tmp_path, other).is_uneven
+
+
+def test_a_kong_policy_is_checked_by_a_measurement(site, tmp_path):
+    site.cluster.objects["services", SPACE, "notes"]["metadata"]["annotations"] = {"konghq.com/upstream-policy": "ip"}
+    assert routing_behind(site, tmp_path, ingress({})).is_uneven

@@ -15,12 +15,18 @@ from holdfast.scenario.installation import Installation
 from holdfast.scenario.workloads import Pod
 
 _ROUTE_KINDS = ("ingresses", "httproutes", "ingressroutes", "routes")
-# These match an annotation as "key=value".
-_HASHING = re.compile(r"upstream-hash-by=.|(balance|balance-algorithm|lb-method)=(source|uri|ip_hash|hash|hdr|first)")
-_COOKIES = re.compile(
-    r"affinity=(cookie|true)|sticky\.cookie=true|sticky-cookie|cookie-persist|stickiness.enabled=true"
+# These match the text that _settings returns.
+_TRUE = r"(true|t|1)\b"  # as Go parses a boolean
+_HASHING = re.compile(
+    r"(balance|balance-algorithm|lb-method)=(source|uri|url_param|ip_hash|hash|hdr|first)"
+    r'|upstream-hash-by=.|strategy(=|": ")hrw'
 )
-_VIA_CLUSTER_IP = re.compile(r"(service-upstream|nativelb|use-cluster-ip)=true")
+_COOKIES = re.compile(
+    rf"affinity=(cookie|{_TRUE})|sticky\.cookie(=true|\.)|sticky-cookie|cookie-persist|stickiness.enabled=true"
+    r'|"(sticky|sessionpersistence)":'
+)
+_VIA_CLUSTER_IP = re.compile(rf'(service-upstream|nativelb|use-cluster-ip)(=|": ){_TRUE}')
+_MAY_HASH = re.compile(r"upstream-hash-by=.|konghq\.com/upstream-policy=.")
 
 
 @dataclass(slots=True)
@@ -40,7 +46,8 @@ def infer_routing(system: Installation, part: str, observer_node: str, *, sends_
     """Return which ready pods of a workload can receive requests that come from the observer's node."""
     site, pods = system.profile.site, system.parts.ready_pods(part)
     names = system.addresses.in_front_of(part)
-    routes = _routes_to(system, names)
+    all_routes = _routes_to(system, names)
+    routes = serving(all_routes, site.hostname, site.page) or of_host(all_routes, site.hostname)
     addressed = {site.service, *(route.service for route in routes)}
     names = [name for name in names if name in addressed] or names
     services = list(filter(None, (find(system.cluster, "services", name, system.namespace) for name in names)))
@@ -60,6 +67,9 @@ def infer_routing(system: Installation, part: str, observer_node: str, *, sends_
         routing.pinned_by = routing.pinned_by or _pinning(service, routes, sends_cookies=sends_cookies)
         if favours_near_pods or routing.pinned_by or _has_affinity(service) or _is_headless(service):
             routing.is_uneven = True
+        # ingress-nginx shares one upstream among all Ingresses of a Service. Kong's algorithm is in another object.
+        if any(_MAY_HASH.search(_settings(service, route)) for route in all_routes):
+            routing.is_uneven = True
     return routing
 
 
@@ -70,12 +80,10 @@ def _proxies_before(system: Installation, part: str) -> list[Pod]:
 
 
 def _routes_to(system: Installation, services: Collection[str]) -> list[Route]:
-    site = system.profile.site
-    if site.service:
+    if system.profile.site.service:
         return []
     routes = routes_in({kind: try_list(system.cluster, kind, system.namespace) or [] for kind in _ROUTE_KINDS})
-    routes = [route for route in of_host(routes, site.hostname) if route.service in services]
-    return serving(routes, site.hostname, site.page) or routes
+    return [route for route in routes if route.service in services]
 
 
 def _ready_endpoints(system: Installation, service: Json) -> list[Json]:
@@ -122,18 +130,25 @@ def _pinning(service: Json, routes: Sequence[Route], *, sends_cookies: bool) -> 
     # Ingress controllers connect to the pods directly, unless they are configured to use the cluster IP.
     uses_cluster_ip = not routes
     for route in routes:
-        annotations = (service["metadata"].get("annotations") or {}) | (route.body["metadata"].get("annotations") or {})
-        settings = "\n".join(f"{key}={value}" for key, value in annotations.items() if "last-applied" not in key)
-        if _HASHING.search(settings):
+        settings = _settings(service, route)
+        # OpenShift's router cannot set a cookie in TLS that it passes through, and hashes the client's address.
+        passes_through = '"termination": "passthrough"' in settings
+        if _HASHING.search(settings) or (passes_through and "openshift.io/balance=" not in settings):
             return f"{route.source} balances by a hash"
-        sticky_spec = re.search(r'"(sticky|sessionPersistence)":', json.dumps(route.body["spec"]))
-        sticky_by_default = route.kind == "Route" and "disable_cookies=true" not in settings
-        if sends_cookies and (_COOKIES.search(settings) or sticky_spec or sticky_by_default):
+        sticky_by_default = route.kind == "Route" and not passes_through and "disable_cookies=true" not in settings
+        if sends_cookies and (_COOKIES.search(settings) or sticky_by_default):
             return f"{route.source} has sticky cookies"
         uses_cluster_ip |= bool(_VIA_CLUSTER_IP.search(settings))
     if uses_cluster_ip and _has_affinity(service):
         return f"the Service {name} has `sessionAffinity: ClientIP`"
     return ""
+
+
+def _settings(service: Json, route: Route) -> str:
+    """Return the annotations of both as lines of "key=value", and the route's spec as JSON, all in lower case."""
+    annotations = (service["metadata"].get("annotations") or {}) | (route.body["metadata"].get("annotations") or {})
+    lines = [f"{key}={value}" for key, value in annotations.items() if "last-applied" not in key]
+    return "\n".join([*lines, json.dumps(route.body["spec"])]).lower()
 
 
 def _has_affinity(service: Json) -> bool:
