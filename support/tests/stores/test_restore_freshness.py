@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
+import psycopg
 import pytest
 
 from holdfast.base.waiting import Broken, Unknown
@@ -76,7 +77,7 @@ def shop(members: Members, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> I
     monkeypatch.setattr(freshness, "_CLOCK_SKEW_S", 0.0)  # there is only one clock here
     yield Shop(members, members.scenario(tmp_path).installation.observer)
     for database in ("app", "postgres"):
-        members.do("DROP TABLE IF EXISTS orders", database=database)
+        members.do("DROP TABLE IF EXISTS orders CASCADE", database=database)
 
 
 @pytest.mark.parametrize(
@@ -165,3 +166,33 @@ def test_test_writes_in_the_copy_measure_its_age_whatever_was_loaded_since(shop:
     restored = replace(shop.drill(), loss=Loss(100, 10, Bounds(5, 6), 0, 0, 0))
     assert restored.judge(RPO_S) is None
     assert restored.age_inferred_from == ""
+
+
+@pytest.mark.parametrize(("rows", "verdict"), [(0, Broken), (100, Unknown), (5000, type(None))])
+def test_the_rows_of_child_tables_count_for_their_parent(shop: Shop, rows: int, verdict: type) -> None:
+    shop.run(ORDERS, "CREATE TABLE orders_1 () INHERITS (orders)", insert(rows).replace("orders", "orders_1"))
+    shop.dump()
+    shop.run(insert(5000 - rows).replace("orders", "orders_1"))
+    shop.run_job_on_old_data()
+    restored = shop.drill()
+    assert isinstance(restored.judge(RPO_S), verdict)
+    assert restored.live.named == {"orders": True}
+
+
+def test_a_lock_on_another_table_does_not_prevent_the_verdict(shop: Shop) -> None:
+    shop.run(ORDERS, insert(100), "CREATE TABLE reports AS SELECT 1 AS total")
+    shop.dump()
+    try:
+        with psycopg.connect(shop.members.socket("app")) as migration:
+            migration.execute("LOCK reports")
+            assert shop.drill().judge(RPO_S) is None
+    finally:
+        shop.run("DROP TABLE reports")
+
+
+def test_a_named_unlogged_table_is_found_in_the_copy(shop: Shop) -> None:
+    shop.run(ORDERS.replace("TABLE", "UNLOGGED TABLE"), insert(100))
+    shop.dump()
+    assert shop.drill().judge(RPO_S) is None
+    shop.members.do("TRUNCATE orders", database="postgres")
+    assert isinstance(shop.drill().judge(RPO_S), Broken)

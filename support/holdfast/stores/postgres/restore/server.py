@@ -26,21 +26,30 @@ _SCHEMA = "CREATE SCHEMA holdfast_{mark}"
 _ROW = "INSERT INTO {table} (ledger_id, client, seq, payload, checksum) VALUES ('{mark}', 'copy', 0, '', '')"
 _ROWS = "SELECT client, seq, payload, checksum FROM {table} WHERE ledger_id = %s"
 _REPLAYED = "SELECT extract(epoch FROM pg_last_xact_replay_timestamp())::float"
+# The table `c` and all below it. pg_partition_tree omits children by inheritance, such as a hypertable's chunks.
+TABLE_AND_CHILDREN = """CASE WHEN c.relhassubclass THEN ARRAY(
+  WITH RECURSIVE tree (relid) AS (SELECT c.oid UNION SELECT inhrelid FROM pg_inherits JOIN tree ON inhparent = relid)
+  SELECT relid FROM tree) ELSE ARRAY[c.oid] END"""
 # By sizes and statistics, which every account may read. A table that was emptied keeps its size until a vacuum.
-_TABLES = """
-WITH known AS (
+# Reading the size of a locked table would wait for the lock. An unlogged table counts only if the profile names it.
+_TABLES = f"""
+WITH locked AS (
+  SELECT relation FROM pg_locks JOIN pg_database ON pg_database.oid = database
+  WHERE mode = 'AccessExclusiveLock' AND datname = current_database() AND NOT %s
+), known AS (
   SELECT ARRAY[c.relname::text, n.nspname || '.' || c.relname, c.oid::regclass::text] AS names, EXISTS (
     SELECT FROM pg_class part
-    WHERE part.oid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)) || c.oid)
-      AND pg_relation_size(part.oid) > 0 AND (%s OR pg_stat_get_live_tuples(part.oid) > 0 OR part.reltuples > 0)
-  ) AS filled
+    WHERE part.oid = ANY ({TABLE_AND_CHILDREN})
+      AND CASE WHEN part.oid IN (SELECT relation FROM locked) THEN true ELSE pg_relation_size(part.oid) > 0 END
+      AND (%s OR pg_stat_get_live_tuples(part.oid) > 0 OR part.reltuples > 0)
+  ) AS filled, c.relpersistence = 'p' AS logged
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-  WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p' AND NOT c.relispartition
+  WHERE c.relkind IN ('r', 'p') AND c.relpersistence <> 't' AND NOT c.relispartition
     AND n.nspname NOT IN ('pg_catalog', 'information_schema') AND n.nspname || '.' || c.relname <> %s
     AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e'))
-SELECT names[2] AS name, NULL AS has_rows FROM known WHERE filled
+SELECT names[2] AS name, NULL AS has_rows FROM known WHERE filled AND (logged OR names && %s::text[])
 UNION ALL SELECT name, bool_or(filled) FROM unnest(%s::text[]) AS wanted (name)
-JOIN known ON names && ARRAY[name, lower(name)] GROUP BY name"""
+JOIN known ON names && ARRAY[name, lower(name)] GROUP BY name"""  # noqa: S608 - constants
 _NO_TABLE = ("42P01", "3F000")  # SQLSTATEs undefined_table and invalid_schema_name
 _SLACK_S = 5.0  # of a server's age against the drill's
 
@@ -99,6 +108,6 @@ class Server:
 
     def contents(self, named: Collection[str], *, restored: bool) -> Contents:
         """`restored`: it has no statistics yet."""
-        rows = self.sql.ask(self.address, _TABLES, [restored, self.table, list(named)], _READ_S)
+        rows = self.sql.ask(self.address, _TABLES, [restored, restored, self.table, list(named), list(named)], _READ_S)
         wanted = {str(row["name"]): bool(row["has_rows"]) for row in rows if row["has_rows"] is not None}
         return Contents({str(row["name"]) for row in rows if row["has_rows"] is None}, wanted)

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from holdfast.clients.sql import QuestionFailed
 from holdfast.stores.postgres.restore.freshness import COMMIT_DELAY_S, MissingRow, TableComparison
-from holdfast.stores.postgres.restore.server import Server
+from holdfast.stores.postgres.restore.server import TABLE_AND_CHILDREN, Server
 
 _TIMEOUT_S = 10.0
 _LARGEST_TABLES = 10  # how many are compared if the profile names none
@@ -20,7 +20,7 @@ _SMALL_LIVE_BYTES = 8 * 2**20  # a larger live table is never counted
 _SMALL_COPY_BYTES = 256 * 2**20
 
 # Every account may read these statistics. A crash resets the counters, but not reltuples.
-_STATISTICS = """
+_STATISTICS = f"""
 SELECT format('%%I.%%I', n.nspname, c.relname) AS name,
   has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT') AND NOT row_security_active(c.oid)
     AND (c.relkind = 'p' OR NOT c.relhassubclass) AS readable,
@@ -38,15 +38,16 @@ FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace, LATERAL (
       pg_stat_get_mod_since_analyze(part.oid) AS changed,
       greatest(pg_stat_get_last_analyze_time(part.oid), pg_stat_get_last_autoanalyze_time(part.oid)) AS analyzed
     FROM pg_class part
-    WHERE part.relkind = 'r' AND part.oid = ANY (ARRAY(SELECT relid::oid FROM pg_partition_tree(c.oid)) || c.oid)
+    WHERE part.relkind = 'r' AND part.oid = ANY ({TABLE_AND_CHILDREN})
   ) parts
 ) totals
-WHERE c.relkind IN ('r', 'p') AND c.relpersistence = 'p' AND NOT c.relispartition AND totals.size_bytes > 0
+WHERE c.relkind IN ('r', 'p') AND NOT c.relispartition AND totals.size_bytes > 0
+  AND (c.relpersistence = 'p' OR c.relpersistence = 'u' AND %s)
   AND n.nspname NOT IN ('pg_catalog', 'information_schema') AND n.nspname || '.' || c.relname <> %s
   AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
   AND (%s OR %s::text[] && ARRAY[
     c.relname::text, n.nspname || '.' || c.relname, c.oid::regclass::text, format('%%I.%%I', n.nspname, c.relname)])
-ORDER BY totals.size_bytes DESC, name LIMIT %s"""
+ORDER BY totals.size_bytes DESC, name LIMIT %s"""  # noqa: S608 - constants
 
 # A column that says when a row was written, and an indexed column that sorts the rows by age:
 # the same one, or else an integer primary key.
@@ -95,7 +96,8 @@ def read_statistics(server: Server, tables: Collection[str]) -> dict[str, TableS
     """Return the statistics of the named tables, or of the largest if none is named. Raises QuestionFailed."""
     names = [*tables, *(name.lower() for name in tables)]
     limit = None if tables else _LARGEST_TABLES
-    rows = server.sql.ask(server.address, _STATISTICS, [server.table, not tables, names, limit], 3 * _TIMEOUT_S)
+    parameters = [bool(tables), server.table, not tables, names, limit]
+    rows = server.sql.ask(server.address, _STATISTICS, parameters, 3 * _TIMEOUT_S)
     return {row["name"]: TableStatistics(**row) for row in rows}
 
 
