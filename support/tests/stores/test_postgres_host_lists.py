@@ -107,6 +107,16 @@ def test_the_observer_chooses_the_same_host_as_libpq(members: Members) -> None:
         until(lambda: host_chosen_by_libpq([REPLICA, PRIMARY], members.port), "the replica accepts the login")
 
 
+def test_a_damaged_server_ends_the_host_list_as_it_does_for_libpq(members: Members) -> None:
+    catalog_map = members.folder / "1/global/pg_filenode.map"
+    hidden = catalog_map.rename(catalog_map.with_suffix(".hidden"))
+    try:
+        assert host_chosen_by_libpq([REPLICA, PRIMARY], members.port) is None
+        assert asyncio.run(host_chosen_by_observer([REPLICA, PRIMARY], members.port)) is None
+    finally:
+        hidden.rename(catalog_map)
+
+
 def test_a_host_that_hangs_leaves_time_for_the_next(members: Members) -> None:
     def reaches_primary() -> bool:
         return asyncio.run(host_chosen_by_observer([SPARE, PRIMARY], members.port, host_timeout=1)) == PRIMARY

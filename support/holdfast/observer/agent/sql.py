@@ -26,6 +26,7 @@ _BOILERPLATE = re.compile(r"connection failed: |connection to server at .*? fail
 _ENDS_HOST_LIST = re.compile(
     "authentication failed|no password supplied|pg_hba.conf|does not exist|permission denied for|not permitted to log"
     "|too many (clients|connections)|connection slots|server closed the connection|certificate|does not support SSL"
+    "|(FATAL|PANIC): could not "
 )
 
 
