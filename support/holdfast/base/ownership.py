@@ -1,6 +1,6 @@
 """The rule of ownership: apart from a recorded fault, holdfast deletes or overwrites only what it has created.
 
-A name is no proof of that. This module defines the marks that are, and callers read them from the object.
+A name is no proof of that. This module defines the labels, comments and values that count as proof.
 `docs/ownership.md` lists the proof for each kind of object.
 """
 
@@ -24,7 +24,7 @@ class NotOwned(Refusal):
     """Somebody else's object has a name that holdfast needs."""
 
     def __init__(self, what: str, remedy: str = "Rename it, or delete it if nobody needs it.") -> None:
-        sentence = f"{what} already exists, and has no mark that shows that holdfast created it."
+        sentence = f"{what} already exists, and nothing shows that holdfast created it."
         super().__init__(sentence, f"It was not changed. {remedy}", ExitCode.UNSAFE_TARGET)
 
 

@@ -24,7 +24,7 @@ def auxiliary_workloads(programs: Sequence[DeclaredWorkload], stores: Sequence[F
         for workload in store.covers:
             store_owners.setdefault(_owner_or_self(workload), []).append(workload)
     exposed = _exposed(programs)
-    # An application's operator may own its database, too. A route to one of its other workloads gives it away.
+    # An application's operator may own its database, too. In that case another of its workloads has a route.
     application_owners = {_owner_or_self(program) for program in exposed}
 
     found: dict[DeclaredWorkload, Found] = {}

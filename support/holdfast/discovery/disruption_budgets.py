@@ -36,7 +36,7 @@ def budget_findings(
 
 
 def _count_other_pods(namespace: Namespace, selector: Json, workload_pods: Sequence[Json]) -> int:
-    """Count the pods outside the workload that the selector matches, leaving out those that are only passing."""
+    """Count the pods outside the workload that the selector matches, except Job, finished and terminating pods."""
     workload_names = {pod["metadata"]["name"] for pod in workload_pods}
     count = 0
     for pod in namespace.index("pods").selected(selector):

@@ -15,7 +15,7 @@ class Change:
 
     text: str
     copy: str = ""  # a command that is harmless as it stands, or YAML; never a secret
-    into: str = ""  # the end of `text`, which says where the YAML belongs; all for one place becomes one block
+    into: str = ""  # the end of `text`, which says where the YAML belongs; YAML for the same place is merged
     before: tuple[Change, ...] = ()  # what must be done first
     after: tuple[Change, ...] = ()
     recipe: str = field(default="", compare=False, kw_only=True)

@@ -10,7 +10,7 @@ _UNMARKED_TEXT = "guess"  # key in the facts of a finding
 
 
 def as_guess(finding: Finding, *, unless: bool = False) -> Finding:
-    """Return the finding marked as inferred from the manifests. With `unless`, it was read and stays as it is."""
+    """Return the finding marked as inferred from the manifests. If `unless` is true, return it unchanged."""
     if unless:
         return finding
     marked = type(finding)(mark_inferred(finding, MANIFESTS))

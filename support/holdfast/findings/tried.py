@@ -47,8 +47,8 @@ def was_tried(change: Change) -> bool:
 def printable(changes: Sequence[Change]) -> list[Change]:
     """Return the changes of one finding, with everything that is untested labelled and put into words.
 
-    Once a command is withheld, so are the changes that follow it. They may be safe only after that command, as a
-    restart is only after the data was saved.
+    Once a command is withheld, so are the changes that follow it. They may depend on it: for example, a restart
+    is safe only after the data has been saved.
     """
     result = []
     step_is_missing = False
@@ -59,12 +59,12 @@ def printable(changes: Sequence[Change]) -> list[Change]:
         if step_is_missing or not was_tried(change):
             shown = _as_suggestion(change)
             step_is_missing = step_is_missing or bool(change.copy)
-        result.append(replace(shown, before=_side_steps(change.before), after=_side_steps(change.after)))
+        result.append(replace(shown, before=_gate_steps(change.before), after=_gate_steps(change.after)))
     return result
 
 
-def _side_steps(steps: Sequence[Change]) -> tuple[Change, ...]:
-    """Gate the steps before or after a change. A step with nothing to paste is a warning, and gets no label."""
+def _gate_steps(steps: Sequence[Change]) -> tuple[Change, ...]:
+    """Turn untested commands before or after a change into suggestions. Plain warnings stay as they are."""
     return tuple(_as_suggestion(step) if step.copy and not was_tried(step) else step for step in steps)
 
 

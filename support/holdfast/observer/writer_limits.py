@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import Any
 
 _LIGHT_RATE = 2.0  # writes a second
-_PATIENT_S = 5.0  # to connect, and again to get a confirmation
+_LIGHT_TIMEOUT_S = 5.0  # to connect, and again to get a confirmation
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,7 +27,7 @@ class WriterLimits:
         """Return a probe's spec with the rate and the timeouts of a light writer, if this is one."""
         if not self.light:
             return spec
-        timeouts = {"connect_s": _PATIENT_S, "statement_s": _PATIENT_S, "within": 2 * _PATIENT_S}
+        timeouts = {"connect_s": _LIGHT_TIMEOUT_S, "statement_s": _LIGHT_TIMEOUT_S, "within": 2 * _LIGHT_TIMEOUT_S}
         return {**spec, **timeouts, "rate": min(spec["rate"], _LIGHT_RATE)}
 
 

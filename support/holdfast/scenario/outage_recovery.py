@@ -1,6 +1,6 @@
-"""Decides whether a fault may take all members of a store, or its quorum.
+"""Decides whether a fault may stop all members of a store, or break its quorum.
 
-Neither `holdfast halt` nor the janitor can start a cluster that waits for a person. So such a fault runs only on a kind
+Neither `holdfast halt` nor the janitor can bootstrap a store that stays down. So such a fault runs only on a kind
 of installation that has been shown to recover automatically, or if the profile opts in with `recovered_by`.
 A run and `holdfast profile check` both ask this module.
 """
@@ -21,7 +21,7 @@ _STOPPING = {*_DELETING, *means.CRASH.kinds, *means.POWER.kinds}
 # The servers keep running, unless a liveness probe restarts them or their group expels them.
 _SUSPENDING = {*means.FREEZE.kinds, *means.CUT_NODE.kinds}
 
-_OPT_IN = "if it recovers without a person, name what does that in its entry of the profile (`recovered_by`)"
+_OPT_IN = "if an operator or a script recovers it, name that in the store's entry of the profile (`recovered_by`)"
 
 
 def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod]) -> None:

@@ -13,7 +13,7 @@ from holdfast.verdicts.own_load import REMEDY
 
 _SHORTEST_WINDOW_S = 2.0  # a fault counts as in effect for at least this long
 _FEWEST_IN_WINDOW = 2
-_EXTENSION_S = 30.0  # holds several requests at the lowest rate that a profile may set
+_EXTENSION_S = 30.0  # long enough for several requests at the lowest rate that a profile may set
 _LONGEST_STREAK = 1000  # no verdict needs more successes in a row
 
 
@@ -58,7 +58,7 @@ class StreakProgress:
 def requests_needed_in_window(journal: Journal, usual: int) -> int:
     """Return how many requests must fall into the time in which a fault is in effect.
 
-    A longer run does not lengthen that time, so slow traffic must only have kept its rate during it.
+    A longer run does not lengthen that time, so slow traffic needs only as many requests as its rate allows.
     """
     if not journal.is_slow:
         return usual
@@ -82,7 +82,7 @@ def describe_low_rate(journal: Journal, probe: str, target: str) -> str:
     rate = journal.planned_rates.get(probe)
     if not rate or not (journal.safe_concurrency or rate < 1):
         return ""
-    reason = ", because it had no capacity for more" if journal.safe_concurrency else ""
+    reason = ", because the target had no capacity for more" if journal.safe_concurrency else ""
     return (
         f"holdfast's steady traffic to {target} ran at {rate:.2g} a second{reason}. "
         f"An outage shorter than {1 / rate:.2g} s may have been missed."

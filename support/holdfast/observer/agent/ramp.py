@@ -16,7 +16,7 @@ PEAK_SHARE = 0.7  # of the measured capacity: the most that holdfast uses
 STEADY_SHARE = 0.4  # of a slow target's capacity, so that the traffic still fits when one of two pods is lost
 _ROUNDS = 3  # their median counts, so one cold cache or one stall decides nothing
 _LEAST_GAIN = 1.25  # factor by which a doubled batch must raise the throughput
-_CONFIRM_S = 2.0  # for which a batch size must bring no gain before the target counts as saturated
+_CONFIRM_S = 2.0  # how long a batch size must bring no gain before the target counts as saturated
 _TOLERATED_FAILURES = 1  # failed rounds at one batch size
 _LARGEST_BATCH = 64
 

@@ -11,7 +11,7 @@ from holdfast.scenario.outage_recovery import require_recovery
 from holdfast.scenario.store_workload import StoreWorkload
 from holdfast.scenario.workloads import Pod
 
-# How many members a hit takes, if not one. A successor is hit while the former primary is still down.
+# The members that a fault hits (default: one). A successor is hit while the former primary is still down.
 _MEMBERS_HIT = {
     Whom.ALL: slice(None),
     Whom.REPLICAS: slice(1, None),

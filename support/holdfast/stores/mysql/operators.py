@@ -30,7 +30,7 @@ class RecoverySwitch:
         state = "cannot be read" if self.enabled is None else "is off"
         return (
             f"{self.field} of the {self.resource} {state}, so Galera may wait for a person after a total outage; "
-            f"when you know that it is on, set `recovered_by: {self.recovered_by}`"
+            f"once that setting is on, set `recovered_by: {self.recovered_by}`"
         )
 
 

@@ -47,8 +47,8 @@ def refusals_without_replica(attempts: Sequence[Attempt], since: float) -> list[
         return []
     first = min(attempt.start for attempt in refused) - since
     last = max(attempt.end for attempt in refused) - since
-    seen = (
+    message = (
         f"min-replicas-to-write made a master without a replica refuse {len(refused)} of the writes ({NO_REPLICAS}), "
         f"from {first:.1f} to {last:.1f} s after the fault"
     )
-    return [rules.WAITS_FOR_REPLICA.found(seen)]
+    return [rules.WAITS_FOR_REPLICA.found(message)]

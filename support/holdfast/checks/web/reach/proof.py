@@ -49,7 +49,7 @@ def pods_with_traffic(world: World, workload: Workload) -> list[Pod]:
         if receivers := proven_receivers(activity, requests, observers_on(system, [world.traffic.run.node])):
             attach_text("Pods that receive the test traffic", "\n".join(receivers.values()))
             return [pod for pod in pods if pod.name in receivers]
-        candidates = _without_proof(name, routing, activity, requests)
+        candidates = _inferred_receivers(name, routing, activity, requests)
     attach_inference(f'The chosen pod of "{name}" received test requests', "its readiness and EndpointSlices")
     return candidates
 
@@ -68,7 +68,7 @@ def has_website_traffic(world: World) -> bool:
     return bool(system and system.profile.site.workloads)
 
 
-def _without_proof(name: str, routing: Routing, activity: dict[str, TcpState], requests: int) -> list[Pod]:
+def _inferred_receivers(name: str, routing: Routing, activity: dict[str, TcpState], requests: int) -> list[Pod]:
     """Return the candidates that the configuration and the counters still support. Raises Unknown if there is none."""
     candidates = routing.candidates
     if len(candidates) > 1 and (routing.pinned_by or (routing.unclear and not activity)):
@@ -83,9 +83,9 @@ def _without_proof(name: str, routing: Routing, activity: dict[str, TcpState], r
     if activity:
         remedy = "Run it while the website has no other traffic, or set its `url` in the profile to its Service."
     else:
-        remedy = "holdfast can measure it if it may run `cat` in the pods. Allow that, or test without this setting."
+        remedy = "Make sure that holdfast may run `cat` in the pods, or test without this routing setting."
     raise Unknown(
-        f'holdfast cannot show which pod of "{name}" receives its requests, so it hit none: {reason}\n'
+        f'holdfast cannot show which pod of "{name}" receives its requests, so no pod was disrupted: {reason}\n'
         f"Remedy:    {remedy}"
     )
 

@@ -72,7 +72,7 @@ class Shortfall:
 def find_shortfalls(
     tables: Sequence[TableComparison], pinned_at: float, backup_age: float, *, named: bool, has_test_writes: bool
 ) -> list[Shortfall]:
-    """Return what speaks against a copy that should have everything older than `backup_age`, the strongest first.
+    """Return evidence that the copy lacks rows older than `backup_age`, the strongest first.
 
     `named` says that the profile names these tables. `has_test_writes` says that the copy has rows of this drill:
     it is then known to be recent, and can only be incomplete.
