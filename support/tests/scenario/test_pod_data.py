@@ -24,6 +24,7 @@ from holdfast.profiles.live import completed
 from holdfast.runner.fault_plan.listing import with_faults
 from holdfast.runner.profile_check import check
 from holdfast.scenario.installation import Installation
+from holdfast.scenario.pod_data.data_folders import is_meant_for_data
 from holdfast.scenario.pod_data.guard import restart_erases_store
 from holdfast.scenario.pod_data.scan import parse_scan, scan_command
 from holdfast.scenario.pod_data.settings import read_settings
@@ -256,3 +257,11 @@ def test_plain_files_in_a_data_folder_are_evidence(tmp_path, monkeypatch, file, 
     monkeypatch.setattr(Cluster, "exec", run_here)
     assert ("/data holds files" in refusal(api)) is refused
     assert ("files-in-pod" in findings(api)) is refused
+
+
+@pytest.mark.parametrize(
+    ("name", "path", "expected"),
+    [("storage-volume", "/prometheus", True), ("extra", "/app/uploads", True), ("shared-data", "/var/www/html", False)],
+)
+def test_a_data_folder_is_recognised_by_its_name_or_path(name, path, expected):
+    assert is_meant_for_data({"name": name, "mountPath": path}) is expected

@@ -8,7 +8,8 @@ from collections.abc import Sequence
 from holdfast.kube import Json
 
 _DATA_PATH = re.compile(r"[/._-](data|storage|uploads?|media|attachments|files|db)($|[/._-])")
-_DATA_VOLUMES = ("data", "storage", "persistence")  # as charts name the volume that `persistence.enabled` controls
+# How charts name the volume that `persistence.enabled` controls. "shared-data" usually holds code, so it is left out.
+_DATA_VOLUME = re.compile(r"^data$|storage|persistence|-db$")
 # Prints no file names, because they may be personal data.
 _SCRIPT = """
 has_files() {
@@ -33,7 +34,7 @@ done
 
 def is_meant_for_data(mount: Json) -> bool:
     """Return whether the path or the name of a volume mount says that it holds data."""
-    return mount["name"] in _DATA_VOLUMES or bool(_DATA_PATH.search(mount["mountPath"]))
+    return bool(_DATA_VOLUME.search(mount["name"]) or _DATA_PATH.search(mount["mountPath"]))
 
 
 def filled_folders_command(folders: Sequence[str]) -> list[str]:
