@@ -37,6 +37,7 @@ AGAIN = "again"  # label of a red result: the command that runs it again, with i
 LINE = 1000  # characters of one line of a message that summaries show; the result has all of it
 _AGREED = re.compile(r"\*\*Agreed for this platform \((\S+)\): (.*?)\.\*\*")  # as runner/agreed_limits.py writes it
 _SHAPE = re.compile(r"needs\.\w+\.(no_)?(leader|failover)")  # the tags of which a store has one of each pair
+_RECOVERY_STEP = "is complete again"  # the wait for all members, before their data is read
 _SEVERAL = {"is": "are", "was": "were", "has": "have"}
 
 
@@ -336,8 +337,21 @@ def _apart(steps: Sequence[Mapping[str, Any]]) -> dict[str, tuple[str, str]]:
             own.setdefault(promise, []).append(step)
     found = {}
     for promise, judging in own.items():
-        if red := [one for status in RED for one in judging if one.get("status") == status]:
+        decisive = judging[-1:] if _is_unread_after_outage(judging, steps) else judging
+        if red := [step for status in RED for step in decisive if step.get("status") == status]:
             found[promise] = (str(red[0]["status"]), str(red[0].get("statusDetails", {}).get("message", "")))
         elif all(one.get("status") == "passed" for one in judging):
             found[promise] = ("passed", "")
     return found
+
+
+def _is_unread_after_outage(judging: Sequence[Mapping[str, Any]], steps: Sequence[Mapping[str, Any]]) -> bool:
+    """Return whether a promise's data could not be read because of an outage that has broken another promise.
+
+    The failed wait for recovery then repeats that outage, and is no evidence of lost data.
+    """
+    failed = [step for step in judging if step.get("status") == "failed"]
+    if len(failed) != 1 or _RECOVERY_STEP not in failed[0].get("name", "") or judging[-1].get("status") != "broken":
+        return False
+    earlier = steps[: steps.index(failed[0])]
+    return any(step.get("status") == "failed" and promises_of_step(step) for step in earlier)
