@@ -10,6 +10,7 @@ import pytest
 from holdfast.base.waiting import Deadline
 from holdfast.checks.advice import logs_to_read
 from holdfast.scenario.blame import Blamed
+from holdfast.stores.redis import keys
 from holdfast.stores.redis.failover import MasterFailover
 from support.tests.stores.lab import ADDRESSES, address, until, write
 from support.tests.stores.redis_lab import namespace
@@ -30,6 +31,10 @@ def with_sidecar(servers, settings="", **container):
     world = servers.within(namespace(ALONE), sentinel=sentinel)
     until(lambda: world.installation.cache.watchers()[0].usable_sentinels < 2, "a dead peer is marked as down")
     return world
+
+
+def ongoing_outage(traffic):
+    return SimpleNamespace(probe=traffic.leading, bounds=SimpleNamespace(recovered=False))
 
 
 def failover_of(world, traffic=None):
@@ -67,7 +72,7 @@ def test_writes_refused_for_want_of_a_replica_are_a_cause(servers, monkeypatch):
     world = with_sidecar(servers)
     traffic = world.installation.cache.write()
     monkeypatch.setattr(MasterFailover, "fault", 0.0)
-    failover, measurement = failover_of(world, traffic), SimpleNamespace(probe=traffic.leading)
+    failover, measurement = failover_of(world, traffic), ongoing_outage(traffic)
     write(traffic)
     assert "NOREPLICAS" not in str(failover.explain(measurement, 30))
     servers.do(ALONE[0], "CONFIG", "SET", "min-replicas-to-write", "1")
@@ -80,3 +85,29 @@ def test_writes_refused_for_want_of_a_replica_are_a_cause(servers, monkeypatch):
 def test_the_logs_of_shared_pods_are_not_named_twice(servers, container, count):
     texts = [item.text for item in logs_to_read(with_sidecar(servers, **container), datetime.now(UTC))]
     assert len(texts) == len(set(texts)) == count
+
+
+def test_a_second_master_is_blamed_instead_of_the_missing_replica(servers, monkeypatch):
+    pair = ADDRESSES[:2]
+    servers.replicate(addresses=pair)
+    # The Sentinels cannot repair the split, because they send a command that does not exist.
+    servers.watch("sentinel rename-command mymaster SLAVEOF DISABLED\n", at=pair)
+    world = servers.within(namespace(pair), sentinel={"statefulset": "redis", "replicas": 2, "port": servers.sentinel})
+    traffic = world.installation.cache.write()
+    monkeypatch.setattr(MasterFailover, "fault", 0.0)
+    failover = failover_of(world, traffic)
+    servers.do(pair[1], "REPLICAOF", "NO", "ONE")
+    servers.do(pair[0], "CONFIG", "SET", "min-replicas-to-write", "2")
+    write(traffic)
+    assert "2 masters, and most Sentinels name redis-0" in str(failover.explain(ongoing_outage(traffic), 300))
+    assert [finding.rule.code for finding in world.things.get(Blamed).findings] == ["redis-several-masters"]
+
+
+def test_keys_that_cannot_be_removed_are_named_by_their_run(servers, monkeypatch):
+    caveats = []
+    monkeypatch.setattr(keys, "attach_caveat", caveats.append)
+    world = with_sidecar(servers)
+    write(world.installation.cache.write())
+    servers.do(ALONE[0], "CONFIG", "SET", "min-replicas-to-write", "1")
+    world.clean_ups.run()
+    assert f"begin with hf:{world.installation.run}- stay" in caveats[0]

@@ -11,6 +11,7 @@ from holdfast.base.english import plainly
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
+from holdfast.findings.finding import Finding
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table, attach_text
 from holdfast.scenario.blame import about, blamed
@@ -19,6 +20,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.failover import Failover, demand_writes
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.failover_causes import NO_REPLICAS, dead_members, refusals_without_replica
+from holdfast.stores.redis.rules import SEVERAL_MASTERS
 from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, sentinels_without_replicas
 from holdfast.stores.redis.writer import read_at
 from holdfast.stores.store import LOOK_S
@@ -57,9 +59,10 @@ class MasterFailover(Failover):
         return [*Failover.blame(self, limit), *blamed(self.world, remembered)]
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """Add the writes that were refused because the master had no replica."""
-        refusals = refusals_without_replica(self.traffic.attempts(seen.probe), self.fault)
-        return [*Failover.explain(self, seen, limit), *blamed(self.world, about(self.store.name, refusals))]
+        """Add a second master, or else the writes that were refused because the master had no replica."""
+        causes = [] if seen.bounds.recovered else _several_masters(redis_of(self.system).view())
+        causes = causes or refusals_without_replica(self.traffic.attempts(seen.probe), self.fault)
+        return [*Failover.explain(self, seen, limit), *blamed(self.world, about(self.store.name, causes))]
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
         """Every Sentinel names the same other server. The servers are not queried: a frozen one would delay it."""
@@ -113,6 +116,15 @@ class MasterFailover(Failover):
         allowed = f"{len(verdict.lost)} writes of the last {_UNSYNCED_S:g} s are lost, as appendfsync {policy} allows"
         attach_text("Loss that the settings allow", f"{verdict.place}: {allowed}")
         return replace(verdict, lost=[])
+
+
+def _several_masters(view: CacheView) -> list[Finding]:
+    """Report a failover by Sentinels that has left more than one master."""
+    masters = [server for server in view.servers if server.role == "master"]
+    if not view.watchers or len(masters) <= 1:
+        return []
+    chosen = view.master.pod.name if view.master else "none of them"
+    return [SEVERAL_MASTERS.found(f"the fault has left {len(masters)} masters, and most Sentinels name {chosen}")]
 
 
 def _that_switched(incident: Incident) -> list[str]:

@@ -141,7 +141,8 @@ class OutsideRedis(OutsideStore, Answering):
         run = system.observer.start(ProbePlan([probe], LONGEST_S))
         writers = writer.CacheWriters(run, ledger, DIRECT, members=self, most=self.most, dense=False)
         remove = partial(self._remove, writers)
-        system.clean_up("remove the keys of the writers", partial(keys.clean_up, remove, self.name, prefix, noted))
+        run_prefix = f"{prefix}{system.run}-"
+        system.clean_up("remove the keys of the writers", partial(keys.clean_up, remove, self.name, run_prefix, noted))
         return writers
 
     def _remove(self, traffic: Traffic) -> None:

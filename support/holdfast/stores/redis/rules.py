@@ -43,6 +43,13 @@ DEAD_MEMBERS = Rule(
     "again. To prevent it, let servers and Sentinels announce stable host names instead of pod addresses.",
     explains=IF_BLAMED,
 )
+SEVERAL_MASTERS = Rule(
+    "redis-several-masters",
+    "If this lasts, a person must choose one master, normally the one that the Sentinels name, and make the others "
+    "its replicas with REPLICAOF. That erases their data, so first save what only they have. Look for the cause in "
+    "the logs of the Sentinels and of any operator, which may have interfered with the failover.",
+    explains=IF_BLAMED,
+)
 WAITS_FOR_REPLICA = Rule(
     "redis-waits-for-replica",
     "Find out in the replicas' logs why none followed the master sooner, or agree on a longer time under `limits`. "

@@ -92,7 +92,7 @@ def write_copied(system: Installation) -> Traffic:
 
 def remove(redis: Redis, keys: Sequence[str], noted: Share) -> None:
     """Where that fails they expire by themselves, so it changes no verdict."""
-    own_keys.clean_up(partial(redis.remove, keys), redis.name, redis.key(""), noted)
+    own_keys.clean_up(partial(redis.remove, keys), redis.name, redis.key(f"{redis.system.run}-"), noted)
 
 
 def _keys(redis: Redis) -> dict[str, Any]:
