@@ -20,6 +20,7 @@ from holdfast.faults.stop import Stopped
 from holdfast.findings.finding import Finding
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_text
+from holdfast.report.caveats import attach_caveat
 from holdfast.scenario import safety
 from holdfast.scenario.blame import with_changes
 from holdfast.scenario.comeback import Comeback
@@ -70,6 +71,7 @@ class Injector:
     stated: list[Injection] = field(default_factory=list)  # those that must last as long as their steps say
     calm: float = 0.0  # seconds for which full strength must hold
     struck: bool = False  # whether anything may have been broken
+    last_problems: Sequence[str] = field(default=(), init=False)  # of the latest check for recovery
     injected: list[Injected] = field(default_factory=list)
     comeback: Comeback = field(init=False)
 
@@ -149,7 +151,15 @@ class Injector:
         self.comeback.glance(look)
 
     def _see_full_strength(self) -> None:
-        self.demand_full_strength(max(FULL_STRENGTH_S, self.comeback.overdue))
+        try:
+            self.demand_full_strength(max(FULL_STRENGTH_S, self.comeback.overdue))
+        except Broken:
+            if self.last_problems:
+                attach_caveat(
+                    f"The system in {self.system.namespace} had NOT recovered when its scenario ended: "
+                    f"{'; '.join(self.last_problems)}. Check it now, because it may need a person to repair it."
+                )
+            raise
 
     def demand_full_strength(self, within: float = FULL_STRENGTH_S) -> None:
         """Raises Broken unless everything has recovered in the promised time and nothing restarted without cause."""
@@ -161,7 +171,9 @@ class Injector:
         impatience = Impatience(self.system)
 
         def look(deadline: Deadline) -> SystemHealth:
-            return impatience.check(read_strength(self.system, deadline, self.sizes), deadline)
+            health = read_strength(self.system, deadline, self.sizes)
+            self.last_problems = health.problems
+            return impatience.check(health, deadline)
 
         reason = self._told("The system has not returned to full strength by itself")
         if not self.comeback.stays_calm(look, self.calm):

@@ -224,6 +224,16 @@ def without_a_member(story: Story) -> None:
         story.complete()
 
 
+def test_a_system_that_is_left_unhealthy_is_named_in_the_summary(story: Story, monkeypatch: pytest.MonkeyPatch) -> None:
+    caveats: list[str] = []
+    monkeypatch.setattr(fault_injection, "attach_caveat", caveats.append)
+    without_a_member(story)
+    with pytest.raises(Broken):
+        story.clean_up()
+    (caveat,) = caveats
+    assert f"{SPACE} had NOT recovered" in caveat
+
+
 def test_a_loss_is_found_although_a_member_stays_away(story: Story) -> None:
     story.lost = 3
     without_a_member(story)
