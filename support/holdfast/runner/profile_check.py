@@ -342,11 +342,16 @@ def _victims(profile: Profile, subject: Subject) -> Iterable[str]:
     return [name, *profile.stores[name].companions(name)] if name else profile.entries
 
 
+def pods_line(entry: str, workload: str) -> str:
+    """Return a workload's line in the list of what a run would stop."""
+    return f"{entry}: pods of {workload}"
+
+
 def _hit(states: Mapping[str, PartState | ApiError], chosen: Sequence[Scenario], *, machines: bool) -> Iterator[str]:
     """The workloads and nodes that a full run may stop. `machines`: whether the platform can make nodes fail."""
     there = {word: one for word, one in states.items() if isinstance(one, PartState) and one.exists}
     if any(tags & _BREAKING for _, tags in chosen):
-        yield from (f"{word}: pods of {one.name}" for word, one in there.items())
+        yield from (pods_line(word, state.name) for word, state in there.items())
     if machines and any(tags & _OF_MACHINES for _, tags in chosen):
         nodes = sorted({pod.node for one in there.values() for pod in one.pods if pod.node})
         which = ", ".join(nodes) or "those on which they will run"

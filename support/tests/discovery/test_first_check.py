@@ -22,7 +22,7 @@ from holdfast.runner.reading import selection
 from holdfast.stores.mongodb.store import MongoDB
 from holdfast.stores.mysql import rules
 from holdfast.stores.mysql.shapes import Galera
-from support.tests.discovery.arrangements import NS
+from support.tests.discovery.arrangements import NS, QUICK, watched_redis
 from support.tests.discovery.test_fault_list import answer, row
 from support.tests.discovery.test_mongodb import _bitnami
 from support.tests.discovery.test_mysql import FLUSH, NOT_FLUSHED, _galera
@@ -121,3 +121,20 @@ def test_a_fault_is_chosen_as_the_list_words_it() -> None:
 def test_a_name_that_fits_a_scenario_chooses_no_more_by_the_words_of_faults() -> None:
     leading = "Data can be saved again soon after the leading database crashes"
     assert chosen("the leading database crashes") == chosen("the leading database crashes", CRASH) == {leading}
+
+
+@pytest.mark.parametrize("opt_in", [{}, {"recovered_by": "an operator"}], ids=["skipped", "allowed"])
+def test_a_skipped_outage_spares_the_sentinels_too(opt_in: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
+    answer(monkeypatch, scripts.PROCESS_1)
+    api = watched_redis(more=QUICK)
+    api.put("namespaces", NS)
+    api.get("pods", "sessions-0", NS)["metadata"]["finalizers"] = ["example.org/member"]
+    sentinel = {"deployment": "sessions-sentinel", "replicas": 3}
+    entry = {"statefulset": "sessions", "replicas": 3, "sentinel": sentinel, **opt_in}
+    profile = Profile.model_validate({"promises": ["redis"], "cluster": {"namespace": NS}, "redis": {"store": entry}})
+    platform = ExistingProvider([], "")
+    checked = with_faults(check(api.cluster(), platform, "mine.yaml", profile), platform, "no observer")
+    (line,) = [line for line in checked.faults if "all pods of sessions-sentinel" in line]
+    assert ("SIGKILL" in line) is bool(opt_in)
+    assert ("store watcher: pods of sessions-sentinel" in checked.hit) is bool(opt_in), "\n".join(checked.lines())
+    assert "store: pods of sessions" in checked.hit

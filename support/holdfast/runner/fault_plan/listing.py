@@ -32,7 +32,7 @@ from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.installations import installation_for
 from holdfast.runner.own_steps import registry
 from holdfast.runner.profile_admission import without
-from holdfast.runner.profile_check import Checked
+from holdfast.runner.profile_check import Checked, pods_line
 from holdfast.runner.reading.spelling import respelt
 from holdfast.runner.subjects import Subject, worded_for
 from holdfast.runner.tags import promise_ids
@@ -108,7 +108,30 @@ def with_faults(
     of_faults = (next(denials.get(subject.entry, iter(())), "") for subject, _ in checked.breaking)
     reasons = [next(of_faults) if tags & sentences.BREAKING else "" for _, tags in checked.chosen]
     checked = without(checked, reasons) if any(reasons) else checked
-    return replace(checked, faults=lines, hindered=hindered, open=[*checked.open, *doubts])
+    spared = set() if rest else _spared_workloads(list(plans.values()))
+    spared_lines = {pods_line(name, entry.name) for name, entry in profile.entries.items() if entry.name in spared}
+    stopped_lines = [line for line in checked.hit if line not in spared_lines]
+    return replace(checked, hit=stopped_lines, faults=lines, hindered=hindered, open=[*checked.open, *doubts])
+
+
+def _spared_workloads(plans: Sequence[_Plan]) -> set[str]:
+    """Return the workloads that only skipped faults aim at, or none if some fault could reach any pod."""
+    skipped: set[str] = set()
+    reached: set[str] = set()
+    for plan in plans:
+        if plan.undescribed or plan.mechanisms is None:
+            return set()
+        entries = plan.world.installation.profile.entries
+        for hits in plan.hits:
+            for hit in hits:
+                if hit.whom in (*PLACES, Whom.OTHER):
+                    return set()
+                workloads = {entries[name].name for name in hit.entries if name in entries}
+                if hits[0] in plan.mechanisms.denied and not hits[0].only and hits[0].whom is not Whom.IN_TURN:
+                    skipped.update(workloads)
+                else:
+                    reached.update(workloads)
+    return skipped - reached
 
 
 def _denials(plan: _Plan) -> list[str]:

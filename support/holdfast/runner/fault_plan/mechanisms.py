@@ -24,7 +24,7 @@ from holdfast.profiles.stores import Server
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.fault_plan.admission import Admission
 from holdfast.runner.fault_plan.outages import predict_skip
-from holdfast.scenario.hits import Hit
+from holdfast.scenario.hits import Hit, Whom
 from holdfast.scenario.installation import Installation
 from holdfast.scenario.store_workload import StoreWorkload
 from holdfast.scenario.workloads import Pod, Workload
@@ -56,7 +56,9 @@ class Mechanisms:
 
     def of(self, hit: Hit, name: str) -> str:
         """For one of the hit's workloads."""
-        if self._might_not_recover(hit, name):
+        # A kill of all pods is one fault, so a skip spares every workload that it names.
+        together = hit.entries if hit.means is means.KILL and hit.whom is Whom.ALL else (name,)
+        if any(self._might_not_recover(hit, workload) for workload in together):
             return f"{_SKIPPED}it might not start again"
         if hit.means is means.SWITCHOVER and not hit.only and self._declines(hit, name):
             return f"{_SKIPPED}it cannot be asked"
