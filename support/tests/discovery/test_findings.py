@@ -37,7 +37,7 @@ def rules_in(*files: Path) -> list[Rule]:
 
 def rules() -> list[Rule]:
     of_stores = [one for one in package_dir().glob("stores/*/rules.py") if one.parent.name not in APART]
-    return rules_in(package_dir() / "findings/rules.py", *of_stores)
+    return rules_in(package_dir() / "findings/rules.py", package_dir() / "scenario/pod_data/evidence.py", *of_stores)
 
 
 @pytest.mark.parametrize("key", APART)

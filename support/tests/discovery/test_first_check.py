@@ -92,8 +92,8 @@ def test_a_switchover_that_the_account_may_not_ask_for_is_skipped(
 
 def test_no_value_is_promised_that_is_not_known(trial: Trial) -> None:
     changes = {one.rule.code: one.changes[0].text for one in trial.seen.found[0].findings}
-    assert "the chart may have none" in changes["no-readiness-probe"]
-    assert "may have none" not in changes[NOT_FLUSHED]
+    assert "helm show values" in changes["no-readiness-probe"]
+    assert "helm show values" not in changes[NOT_FLUSHED]
 
 
 @pytest.mark.parametrize(("live", "number"), [("none", 1), ("lasting", 1), ("passing", 2)])

@@ -39,6 +39,7 @@ from support.tests.controls.customers import (
 def seen_by(incident: Any) -> Any:
     """The incident in a world of its own, whose Redis is not whole."""
     system = MagicMock()
+    system.cache.entry.least = system.cache.entry.sentinel.least = 3
     system.cache.view.return_value = CACHE
     system.cache.unsettled.return_value = ["redis-0 has 0 online replicas instead of 2"]
     incident.world = fake(installation=system, suite=fake(limits=Limits()), things=Things())

@@ -141,7 +141,7 @@ def test_a_primary_that_misses_one_question_is_not_taken_for_safe(world: World) 
         return fake(error="time is over", sqlstate="") if missed else answer(host, *question, **more)
 
     members.ask_sql = forgetful  # type: ignore[method-assign,assignment]
-    with pytest.raises(Unknown, match="did not tell its settings"):
+    with pytest.raises(Unknown, match="no primary of orders could be asked"):
         database.risks(Deadline(1))
 
 
