@@ -257,6 +257,9 @@ def test_plain_files_in_a_data_folder_are_evidence(tmp_path, monkeypatch, file, 
     monkeypatch.setattr(Cluster, "exec", run_here)
     assert ("/data holds files" in refusal(api)) is refused
     assert ("files-in-pod" in findings(api)) is refused
+    first_evidence, journey, _ = refusal(api, site=WRITE).partition("a journey writes")
+    assert journey
+    assert ("/data holds files" in first_evidence) is refused
 
 
 @pytest.mark.parametrize(

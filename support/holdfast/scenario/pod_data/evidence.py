@@ -148,8 +148,11 @@ class Assessor:
         for container in application.spec["containers"]:
             files |= self._database_files(application, container, unfinished)
         persistent = [path for path, storage in files.items() if storage is Storage.PERSISTENT]
-        findings = _file_findings(files) or self._journey_findings(name, application)
-        findings = findings or self._folder_findings(application, unfinished) or _warnings(application)
+        findings = _file_findings(files)
+        if not findings:
+            # Files in a folder do not prove that the journey writes there, so its finding still guards a restart.
+            findings = [*self._folder_findings(application, unfinished), *self._journey_findings(name, application)]
+        findings = findings or _warnings(application)
         return PodData(findings, application.has_persistent_volume, persistent, unfinished)
 
     def _database_files(self, application: Application, container: Json, unfinished: set[str]) -> dict[str, Storage]:
