@@ -107,7 +107,9 @@ class Performer:
                 confirmed = done.step < 0 and write in step["confirms"]
                 if write in sent or confirmed or (done.step >= 0 and 400 <= done.status < 500):
                     needed: dict[str, Any] = {"values": done.values}
-                    if mine or (not self.sign_in.steps and _cookies(done) != cookies):  # a guest's cart is a cookie
+                    # Without a sign-in, a record is reached by a guest's cookie or by the write's own `basic`.
+                    has_credentials = _cookies(done) != cookies or any(request["basic"] for request in steps)
+                    if mine or (not self.sign_in.steps and has_credentials):
                         needed |= {"cookies": done.cookies, "headers": done.headers}
                     outcome = "ok" if confirmed else "info" if write in sent else "fail"
                     done.writes[str(write)] = {"outcome": outcome, "session": copy.deepcopy(needed), "answer": said}

@@ -69,6 +69,14 @@ def test_a_sign_in_that_the_website_fails_at_is_broken(lab: Lab) -> None:
         lab.scenario(API).does("a customer", "signs in")
 
 
+def test_repeated_writes_are_read_and_removed_with_their_basic_authentication(lab: Lab) -> None:
+    scenario = lab.scenario(changed(API, "orders {pieces} ring(s)", basic="clerk:{secret:clerk/password}"))
+    scenario.repeats("customers", "orders 2 rings")
+    scenario.served()
+    assert not scenario.ledger().lost
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
 def test_a_write_with_basic_authentication_is_no_sign_in(lab: Lab) -> None:
     actions = changed(API, "orders {pieces} ring(s)", basic="clerk:{secret:clerk/password}")
     lab.shop.pages["POST /api/orders"] = Told(409, {"error": "out of stock"})
