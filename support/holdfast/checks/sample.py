@@ -11,6 +11,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown, briskly
 from holdfast.checks.workloads.replacement import Taken
 from holdfast.observer.run import LOOK_S
+from holdfast.observer.sample_progress import sample_progress
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import unwatched
@@ -44,15 +45,23 @@ def await_requests(world: World, taken: Taken, *, dense_count: bool, unless: Cal
     if taken.by_fault:
         autoscaled = any(entry.autoscaler for entry in world.installation.profile.entries.values())
         traffic.hurry(_AUTOSCALED * sum(journal.planned_rates.values()) if autoscaled else inf)
-    while True:
-        rate, slowed, reason = usual(), len(journal.slow_phases), "The customers did not make enough requests"
-        try:
-            within = needed / rate + world.suite.limits.settle
-            world.eventually(count, enough, within, reason, pause=briskly(LOOK_S), must_take_it=True)
-            break
-        except Broken as few:
-            if (usual(), len(journal.slow_phases)) == (rate, slowed):  # else they were slowed down
-                raise Unknown("; ".join([str(few), *traffic.rate_limit()])) from few
+    with sample_progress(needed) as show:
+        while True:
+            rate, slowed, reason = usual(), len(journal.slow_phases), "The customers did not make enough requests"
+            try:
+                within = needed / rate + world.suite.limits.settle
+                world.eventually(
+                    lambda deadline: show(count(deadline)),
+                    enough,
+                    within,
+                    reason,
+                    pause=briskly(LOOK_S),
+                    must_take_it=True,
+                )
+                break
+            except Broken as few:
+                if (usual(), len(journal.slow_phases)) == (rate, slowed):  # else they were slowed down
+                    raise Unknown("; ".join([str(few), *traffic.rate_limit()])) from few
     traffic.thin_out()
 
 

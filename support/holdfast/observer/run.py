@@ -11,6 +11,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Unknown, eventually, steadily
 from holdfast.observer.clock import ClockReading
 from holdfast.observer.private import FetchedFacts
+from holdfast.observer.sample_progress import sample_progress
 from holdfast.verdicts.attempts import Attempt, Journal
 
 LOOK_S = 0.25  # seconds between two reads of a journal while something is waited for
@@ -159,13 +160,14 @@ class ProbeRun:
             f"at least {count}", lambda seen: [] if seen >= count or unless() else [f"was {seen}"]
         )
         confirmed = 0
-        while True:
-            try:
-                return int(self._wait(lambda: self.confirmed(probe, since), enough, within, reason))
-            except Unknown:
-                previous, confirmed = confirmed, sum(attempt.ok for attempt in self._journal.attempts(probe))
-                if confirmed == previous or not (self._journal.is_slow or self._journal.is_ramping):
-                    raise
+        with sample_progress(count) as show:
+            while True:
+                try:
+                    return int(self._wait(lambda: show(self.confirmed(probe, since)), enough, within, reason))
+                except Unknown:
+                    previous, confirmed = confirmed, sum(attempt.ok for attempt in self._journal.attempts(probe))
+                    if confirmed == previous or not (self._journal.is_slow or self._journal.is_ramping):
+                        raise
 
     def wait_ramped(self, within: float, unless: Callable[[], bool] = bool) -> None:
         """Wait until the ramp has ended, or `unless` holds. Raise Unknown after `within` seconds without a success."""

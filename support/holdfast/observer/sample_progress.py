@@ -1,0 +1,35 @@
+"""Shows on the console how far a long wait for requests has come."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
+from time import monotonic
+
+from holdfast.base.terminal import activity, words
+
+_QUIET_S = 10.0  # a shorter wait needs no explanation, and gives no reliable rate
+
+
+@contextmanager
+def sample_progress(needed: int) -> Iterator[Callable[[int], int]]:
+    """Yield a function that shows a count of requests with the time remaining, and returns that count."""
+    started = monotonic()
+    first_count: int | None = None
+
+    def show(count: int) -> int:
+        nonlocal first_count
+        if first_count is None:
+            first_count = count
+        shown.close()
+        elapsed = monotonic() - started
+        if elapsed >= _QUIET_S and count < needed:
+            text = f"{count} of the {needed} requests that a verdict needs"
+            rate = (count - first_count) / elapsed
+            if rate > 0:
+                text += f"; about {words((needed - count) / rate)} more at {rate:.1f} a second"
+            shown.enter_context(activity(text))
+        return count
+
+    with ExitStack() as shown:
+        yield show
