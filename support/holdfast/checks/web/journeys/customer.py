@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from holdfast.base import interrupts
+from holdfast.base.terminal import activity
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.journeys import script
 from holdfast.checks.web.journeys.destination import site_for
@@ -195,7 +196,8 @@ class Customer:
             hasty = interrupts.is_stopping()
             how = {"sessions": [sessions[place] for place in left], "at_once": at_once, "look": look, "each_s": each_s}
             how |= {"steps": [_hasty(step) for step in told["steps"]]} if hasty else {}
-            answers = self.system.observer.ask({"kind": "actions_for_each", **told, **how}, each_s + _BEGUN_S)
+            with activity(f"{'reading' if look else 'removing'} test records: {len(found)} of {len(sessions)} done"):
+                answers = self.system.observer.ask({"kind": "actions_for_each", **told, **how}, each_s + _BEGUN_S)
             ends = {place: _read(one, ()) for place, one in zip(left, answers["done"], strict=True) if one}
             found |= ends
             size = max(_BATCH, min(most, 2 * len(ends)))

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.terminal import current_activity
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.observer.agent.cookies import cookie_header, store_cookie
 from support.tests.journeys.lab import API, FORMS, Lab, changed
@@ -75,6 +76,20 @@ def test_repeated_writes_are_read_and_removed_with_their_basic_authentication(la
     scenario.served()
     assert not scenario.ledger().lost
     assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
+def test_the_clean_up_shows_its_progress(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    scenario = lab.scenario(API)
+    scenario.does("the customer", "signs in and orders 2 rings")
+    shown, proxy = [], lab.cluster.proxy
+
+    def recording_proxy(*call: Any) -> Any:
+        shown.append(current_activity())
+        return proxy(*call)
+
+    monkeypatch.setattr(lab.cluster, "proxy", recording_proxy)
+    assert scenario.ends() == []
+    assert "removing test records: 0 of 1 done" in shown
 
 
 def test_a_write_with_basic_authentication_is_no_sign_in(lab: Lab) -> None:
