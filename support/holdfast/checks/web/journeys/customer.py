@@ -196,7 +196,8 @@ class Customer:
             hasty = interrupts.is_stopping()
             how = {"sessions": [sessions[place] for place in left], "at_once": at_once, "look": look, "each_s": each_s}
             how |= {"steps": [_hasty(step) for step in told["steps"]]} if hasty else {}
-            with activity(f"{'reading' if look else 'removing'} test records: {len(found)} of {len(sessions)} done"):
+            progress = f"{'reading' if look else 'removing'} test records: {len(found)} of {len(sessions)} done"
+            with activity(progress if len(sessions) > 1 else ""):
                 answers = self.system.observer.ask({"kind": "actions_for_each", **told, **how}, each_s + _BEGUN_S)
             ends = {place: _read(one, ()) for place, one in zip(left, answers["done"], strict=True) if one}
             found |= ends

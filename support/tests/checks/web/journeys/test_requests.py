@@ -80,7 +80,9 @@ def test_repeated_writes_are_read_and_removed_with_their_basic_authentication(la
 
 def test_the_clean_up_shows_its_progress(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     scenario = lab.scenario(API)
-    scenario.does("the customer", "signs in and orders 2 rings")
+    scenario.does("the customer", "signs in")
+    scenario.repeats("the customer", "orders 2 rings")
+    scenario.served()
     shown, proxy = [], lab.cluster.proxy
 
     def recording_proxy(*call: Any) -> Any:
@@ -89,7 +91,7 @@ def test_the_clean_up_shows_its_progress(lab: Lab, monkeypatch: pytest.MonkeyPat
 
     monkeypatch.setattr(lab.cluster, "proxy", recording_proxy)
     assert scenario.ends() == []
-    assert "removing test records: 0 of 1 done" in shown
+    assert any(text.startswith("removing test records: 0 of ") for text in shown)
 
 
 def test_a_write_with_basic_authentication_is_no_sign_in(lab: Lab) -> None:
