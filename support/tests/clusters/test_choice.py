@@ -21,6 +21,7 @@ import yaml
 
 from holdfast import cli, profiles
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.ownership import MANAGED
 from holdfast.base.paths import project_dir
 from holdfast.clusters import choice
 from holdfast.clusters.base import Need
@@ -41,7 +42,8 @@ class _Api(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         self.server.asked.append(self.path)  # type: ignore[attr-defined]
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        body = json.dumps({"items": [], "metadata": {}, "status": {"allowed": True}, "gitVersion": "v1"}).encode()
+        metadata = {"labels": MANAGED} if "/namespaces/holdfast/" in self.path else {}
+        body = json.dumps({"items": [], "metadata": metadata, "status": {"allowed": True}, "gitVersion": "v1"}).encode()
         self.send_response(404 if "/namespaces/jewelry-shop" in self.path else 200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()

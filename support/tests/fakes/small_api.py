@@ -22,6 +22,8 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
+from holdfast.base.ownership import MANAGED
+
 Json = dict[str, Any]
 Frame = tuple[int, bytes]  # channel and what comes on it
 
@@ -118,7 +120,14 @@ class _Handler(BaseHTTPRequestHandler):
             elif self.path.endswith("/drip"):
                 self._drip()
             else:
-                self._answer(200, self.server.api.body)  # type: ignore[attr-defined]
+                self._answer(200, self._object())
+
+    def _object(self) -> Json:
+        """Return the one object that this server has. In holdfast's namespace it carries holdfast's label."""
+        body: Json = self.server.api.body  # type: ignore[attr-defined]
+        if "/namespaces/holdfast/" not in self.path or "metadata" not in body:
+            return body
+        return body | {"metadata": body["metadata"] | {"labels": MANAGED}}
 
     def do_POST(self) -> None:
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
