@@ -85,5 +85,5 @@ def describe_low_rate(journal: Journal, probe: str, target: str) -> str:
     reason = ", because the target had no capacity for more" if journal.safe_concurrency else ""
     return (
         f"holdfast's steady traffic to {target} ran at {rate:.2g} a second{reason}. "
-        f"An outage shorter than {1 / rate:.2g} s may have been missed."
+        "An outage between two requests may have been missed."
     )
