@@ -298,4 +298,4 @@ def test_the_vote_of_a_deleted_arbiter_is_reported_until_it_is_removed(mongo):
     mongo.admin(0, {"replSetReconfig": config})
     assert not {rules.VOTER_WITHOUT_POD, rules.NEEDS_EVERY_MEMBER} & set(codes(store.other_risks()))
     mongo.signal(2, SIGKILL)
-    until(lambda: attempts(mongo.store((0, 1)))[0].outcome == "ok", "a write is confirmed without one secondary")
+    until(lambda: attempts(store)[0].outcome == "ok", "a write is confirmed without one secondary")
