@@ -50,15 +50,20 @@ def owns_container(ledger: str, first_value: str | None, recorded_runs: Collecti
     return owns_value(first_value, ledger)
 
 
-def owns_object(kind: str, metadata: Mapping[str, Any]) -> bool:
-    """Return whether holdfast created a Kubernetes object. `kind` is the lower-case plural."""
+def has_label(kind: str, metadata: Mapping[str, Any]) -> bool:
+    """Return whether a label marks a Kubernetes object as holdfast's. `kind` is the lower-case plural."""
     labels = metadata.get("labels") or {}
     if MANAGED.items() <= labels.items():
         return True
     if kind == "namespaces":  # teams put holdfast.dev/ labels on their own namespaces, to allow faults there
         return False
-    if any(key.startswith(_LABEL_PREFIX) for key in labels):
+    return any(key.startswith(_LABEL_PREFIX) for key in labels)
+
+
+def owns_object(kind: str, metadata: Mapping[str, Any]) -> bool:
+    """Return whether holdfast created a Kubernetes object that has one of holdfast's fixed names."""
+    if has_label(kind, metadata):
         return True
     # Earlier releases left some objects without a label. The API server has recorded who wrote their fields.
     managers = {entry.get("manager") for entry in metadata.get("managedFields") or []}
-    return managers == {_FIELD_MANAGER}
+    return kind != "namespaces" and managers == {_FIELD_MANAGER}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from holdfast.base.ownership import NO_PROOF
+from holdfast.base.ownership import NO_PROOF, has_label
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.clusters import fault_log
 from holdfast.faults import janitor
 from holdfast.kube import ApiError, Cluster, Json, NotFound
 from holdfast.kube.owned import delete_owned, is_foreign
@@ -15,8 +16,14 @@ from holdfast.runner.uninstall import lingering
 from holdfast.runner.uninstall.own import OF_ADMINISTRATORS, OLD_RIGHTS, RBAC_KINDS
 from holdfast.runner.uninstall.removal import Removal
 from holdfast.runner.uninstall.teams import MANAGED_BY
+from holdfast.runner.uninstall.workloads import EARLIER
 
 _KINDS = ("daemonsets", "deployments", "jobs", "leases", "configmaps", "secrets", *RBAC_KINDS[:2], "serviceaccounts")
+_UNLABELLED = {  # what earlier releases created without a label
+    *(key for objects in EARLIER for key in objects),
+    ("configmaps", fault_log.CONFIG_MAP),
+    ("serviceaccounts", "janitor"),
+}
 _IN_EVERY_NAMESPACE = {  # by Kubernetes, Istio and OpenShift
     *(("serviceaccounts", one) for one in ("default", "builder", "deployer")),
     *(("configmaps", one) for one in ("kube-root-ca.crt", "istio-ca-root-cert", "istio-ca-crl")),
@@ -37,7 +44,7 @@ def remove_shared(removal: Removal, *, namespace: bool) -> None:
         removal.say(line)
     for kind in _KINDS if namespace else ():
         for body in removal.find(kind, NAMESPACE):
-            if removal.is_ours(kind, body["metadata"]) and not _is_the_lock(kind, body):
+            if _is_marked(removal, kind, body["metadata"]) and not _is_the_lock(kind, body):
                 removal.delete(kind, body["metadata"]["name"])
     for kind in RBAC_KINDS:
         found = [one for one in removal.find(kind, None, MANAGED_BY) if _role_of(one) in _ROLES]
@@ -115,7 +122,17 @@ def _is_ours(removal: Removal, kind: str, body: Json) -> bool:
     """Return whether an object has holdfast's mark, or goes with a temporary namespace of probe pods anyway."""
     owners = body["metadata"].get("ownerReferences") or []
     is_probe = any(owner["name"].startswith("holdfast-strangers-") for owner in owners)
-    return is_probe or removal.is_ours(kind, body["metadata"])
+    return is_probe or _is_marked(removal, kind, body["metadata"])
+
+
+def _is_marked(removal: Removal, kind: str, metadata: Json) -> bool:
+    """Return whether an object that a listing has found is holdfast's.
+
+    The field manager counts only together with a known name, because a team's steps use holdfast's client too.
+    """
+    if (kind, metadata["name"]) in _UNLABELLED:
+        return removal.is_ours(kind, metadata)
+    return has_label(kind, metadata)
 
 
 def _is_the_lock(kind: str, body: Json) -> bool:
