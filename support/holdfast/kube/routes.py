@@ -101,11 +101,14 @@ def _through_gateway(route: Route, parents: Sequence[Json], gateway: Gateway) ->
     found = []
     for parent in parents:
         listeners, address = _listeners_and_address(parent, gateway)
-        for one in listeners:
-            meant = parent.get("sectionName", one["name"]) == one["name"] and parent.get("port") in (None, one["port"])
-            host, secure = route.host or one.get("hostname", ""), one["protocol"] == "HTTPS"
-            if meant and one["protocol"] in ("HTTP", "HTTPS") and fnmatchcase(host, one.get("hostname", "*")):
-                port = 0 if one["port"] == (443 if secure else 80) else one["port"]
+        for listener in listeners:
+            if parent.get("sectionName") not in (None, listener["name"]):
+                continue
+            if parent.get("port") not in (None, listener["port"]):
+                continue
+            host, secure = route.host or listener.get("hostname", ""), listener["protocol"] == "HTTPS"
+            if listener["protocol"] in ("HTTP", "HTTPS") and fnmatchcase(host, listener.get("hostname", "*")):
+                port = 0 if listener["port"] == (443 if secure else 80) else listener["port"]
                 found.append(replace(route, host=host, secure=secure, address=address, public_port=port))
     return max(found, key=lambda one: one.secure, default=route)
 

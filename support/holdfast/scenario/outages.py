@@ -136,9 +136,9 @@ def _outage(
     for probe in probes:
         attempts.extend(_attempts(traffic, probe, since))
     titles = dict.fromkeys(traffic.all_titles.get(probe, traffic.who) for probe in probes)
-    later = [one for one in attempts if one.start >= since]
-    failed = max((one.start for one in later if not one.ok), default=-inf)
-    row = [] if another else [one.start for one in later if one.start > failed]
+    later = [attempt for attempt in attempts if attempt.start >= since]
+    failed = max((attempt.start for attempt in later if not attempt.ok), default=-inf)
+    row = [] if another else [attempt.start for attempt in later if attempt.start > failed]
     in_all = failures(attempts, since)
     return PublishedOutage(
         who=" and ".join(titles),
