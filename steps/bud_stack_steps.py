@@ -13,8 +13,8 @@ from holdfast.checks import served
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
-from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import is_refused_because
+from holdfast.scenario.judging.inspection_results import Requests
+from holdfast.scenario.judging.refusals import is_refused_because
 from holdfast.scenario.world import BehaveContext
 from holdfast_examples.bud_stack.binding import checks, customers, health
 from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, secrecy, sessions, signing_up

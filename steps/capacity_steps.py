@@ -10,7 +10,7 @@ from holdfast.faults import means
 from holdfast.faults.guards import LONGEST_S
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.hits import calls_to
+from holdfast.scenario.injection.hits import calls_to
 from holdfast.scenario.world import BehaveContext
 
 

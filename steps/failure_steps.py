@@ -10,15 +10,15 @@ from holdfast.checks import dependencies, silence
 from holdfast.checks.calls import proxy_faults
 from holdfast.runner.grammar import given, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario import disturbances
-from holdfast.scenario.hits import (
+from holdfast.scenario.incident import lasting
+from holdfast.scenario.injection import disturbances
+from holdfast.scenario.injection.hits import (
     Hits,
     calls_to,
     hits_of,
 )
-from holdfast.scenario.incident import lasting
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.victim import Victim, hits_of_words
+from holdfast.scenario.injection.victim import Victim, hits_of_words
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import BehaveContext, World
 
 

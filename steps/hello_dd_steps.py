@@ -7,7 +7,8 @@ from decimal import Decimal
 from holdfast.base.expect import expect
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario import incident, refusals
+from holdfast.scenario import incident
+from holdfast.scenario.judging import refusals
 from holdfast.scenario.world import BehaveContext
 from holdfast_examples.common.binding import sales
 from holdfast_examples.hello_dd.binding import busy_day, health, orders, pages, reasons, reports, request_numbers

@@ -8,7 +8,7 @@ from decimal import Decimal
 from holdfast.base.expect import expect
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.comparison import has_no_differences
+from holdfast.scenario.judging.comparison import has_no_differences
 from holdfast.scenario.world import BehaveContext, World
 from holdfast_examples.jewelry_shop.binding.answers import answered_within
 from holdfast_examples.jewelry_shop.binding.sales import books, concurrent_sales, goods, opening, prices, selling

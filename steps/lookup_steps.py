@@ -5,12 +5,12 @@ from __future__ import annotations
 from holdfast.base.expect import expect
 from holdfast.checks.calls import backoff, call_counts, order, traces
 from holdfast.checks.inspections import LookUp
+from holdfast.failover import leaders, outside
 from holdfast.report.attach import attach_text
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.inspection_results import Agreement, is_as_agreed
+from holdfast.scenario.judging.inspection_results import Agreement, is_as_agreed
 from holdfast.scenario.world import BehaveContext
-from holdfast.stores import leaders, outside
 
 
 @when("{subject:Subject} is looked up")

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.refusals import RefusalAttempt
+from holdfast.scenario.judging.refusals import RefusalAttempt
 from holdfast.scenario.world import BehaveContext, World
 from holdfast_examples.persys_cloud.binding.access import certificates, decoys, github, signatures, turned_down
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of

@@ -9,7 +9,7 @@ from holdfast.checks.web import request_logs
 from holdfast.checks.workloads import readiness, restarts
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario import services, workloads
+from holdfast.scenario.platform import services, workloads
 from holdfast.scenario.world import BehaveContext
 
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Deadline
+from holdfast.failover.failover import Failover
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
-from holdfast.stores.failover import Failover
 from holdfast.stores.postgres import rejoin, replication_at_rest, slots, writer
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.restore import drill

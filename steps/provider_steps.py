@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from holdfast.checks import dependencies
+from holdfast.failover import provider
 from holdfast.runner.grammar import then, when
-from holdfast.scenario.hits import Hits
+from holdfast.scenario.injection.hits import Hits
 from holdfast.scenario.world import BehaveContext, World
-from holdfast.stores import provider
 
 
 def _hits(world: World, store: str) -> Hits:

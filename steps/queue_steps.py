@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+from holdfast.failover import failover, isolation, readers
+from holdfast.failover.base import any_store_of
 from holdfast.runner.grammar import given, then
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario import traffic_guard
+from holdfast.scenario.traffic import guard as traffic_guard
 from holdfast.scenario.world import BehaveContext
-from holdfast.stores import failover, isolation, readers
-from holdfast.stores.base import any_store_of
 
 
 @given("messages are being sent to the {store:Store} all the time")

@@ -8,13 +8,13 @@ from holdfast.base.expect import expect
 from holdfast.checks import completeness, dependencies, maintenance, nodes, served
 from holdfast.checks.web import read_back
 from holdfast.checks.workloads import hung_instance
+from holdfast.failover import failover, isolation, ledger, split_brain
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario import fault_injection
-from holdfast.scenario.comparison import Compared, has_no_differences
 from holdfast.scenario.incident import incident_of, keeps_the_promise
+from holdfast.scenario.injection import injector as fault_injection
+from holdfast.scenario.judging.comparison import Compared, has_no_differences
 from holdfast.scenario.world import BehaveContext, World
-from holdfast.stores import failover, isolation, ledger, split_brain
 
 
 @then("customers {are_back:Back} again within {limit:Duration}")

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from holdfast.base.expect import expect
+from holdfast.failover import leaders
 from holdfast.runner.grammar import given, then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
-from holdfast.stores import leaders
 from holdfast.stores.redis import durability, failover, memory, outside
 
 

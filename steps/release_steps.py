@@ -9,8 +9,8 @@ from holdfast.checks.workloads import hung_instance, replacement, rollout
 from holdfast.faults import means
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.hits import Hit, Whom
-from holdfast.scenario.victim import hits_of_words
+from holdfast.scenario.injection.hits import Hit, Whom
+from holdfast.scenario.injection.victim import hits_of_words
 from holdfast.scenario.world import BehaveContext, World
 
 

@@ -7,13 +7,13 @@ from decimal import Decimal
 from holdfast.base.expect import expect
 from holdfast.checks import served, silence, turned_away
 from holdfast.checks.web import endurance
+from holdfast.failover import isolation
+from holdfast.failover.base import any_store_of
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario import traffic_guard
 from holdfast.scenario.incident import incident_of
+from holdfast.scenario.traffic import guard as traffic_guard
 from holdfast.scenario.world import BehaveContext
-from holdfast.stores import isolation
-from holdfast.stores.base import any_store_of
 
 
 @given("customers are {doing:Doing}")

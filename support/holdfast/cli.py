@@ -11,12 +11,12 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
-from holdfast import cluster_commands
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.loading import loading
 from holdfast.base.paths import feature_dirs, shipped_dir, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.clusters import lab
+from holdfast.commands import cluster_commands
 from holdfast.programs.commands import CommandFailed
 from holdfast.report.console import print_anything
 
@@ -29,11 +29,11 @@ _NOTIFY = "HOLDFAST_NOTIFY"
 
 def _test(options: argparse.Namespace) -> int:
     with loading():
-        from holdfast.runner import run
+        from holdfast.commands.test import run
 
     os.environ.pop(_NOTIFY, None)  # a secret that child processes must not inherit
     if {"--dry-run", "-d"} & set(options.behave) and not options.failed:
-        from holdfast import profile_commands
+        from holdfast.commands import profile_commands
 
         profile_commands.check_files(Steps().say)
         Steps().say("A dry run asks no cluster.")
@@ -43,31 +43,31 @@ def _test(options: argparse.Namespace) -> int:
 
 
 def _report(_: argparse.Namespace) -> int:
-    from holdfast.runner import run
+    from holdfast.commands.test import run
 
     return run.report_again()
 
 
 def _catalogue(_: argparse.Namespace) -> int:
-    from holdfast.runner import run
+    from holdfast.commands.test import run
 
     return run.show_catalogue()
 
 
 def _halt(_: argparse.Namespace) -> int:
-    from holdfast import profile_commands
+    from holdfast.commands import profile_commands
 
     return profile_commands.halt(print, Steps().say)
 
 
 def _uninstall(options: argparse.Namespace) -> int:
-    from holdfast.runner.uninstall.command import command
+    from holdfast.commands.uninstall.command import command
 
     return command(print, dry_run=options.dry_run)
 
 
 def _rights(options: argparse.Namespace) -> int:
-    from holdfast.runner.rights_command import print_rights
+    from holdfast.commands.rights import print_rights
 
     return print_rights(options.use, options.user)
 
@@ -110,7 +110,7 @@ def _discover(options: argparse.Namespace) -> int:
 
 def _init(options: argparse.Namespace) -> int:
     from holdfast.base.paths import PROFILE_FILE
-    from holdfast.init import init
+    from holdfast.commands.init import init
 
     # A recorded journey changes which advice is safe, so the findings wait until it is in the profile.
     withheld: list[str] = []
@@ -127,7 +127,7 @@ def _init(options: argparse.Namespace) -> int:
 
 
 def _profile(options: argparse.Namespace) -> int:
-    from holdfast import profile_commands
+    from holdfast.commands import profile_commands
 
     if options.file is not None:
         os.environ["HOLDFAST_PROFILE"] = options.file or ","  # an empty name must not mean holdfast.yaml
@@ -139,7 +139,7 @@ def _steps(options: argparse.Namespace) -> int:
     from holdfast.profiles.systems import SYSTEMS
     from holdfast.runner import workspace
 
-    formatter = "holdfast.runner.step_catalogue:StepCatalogue"
+    formatter = "holdfast.commands.step_catalogue:StepCatalogue"
     words = ["--dry-run", "--format", formatter, "--no-summary", "--no-snippets", "--no-source", workspace.RUNNER]
     # A team gets what fits its profile, unless it asks for a system by name.
     about = " ".join(options.about) or (options.profile if getattr(options, "profile", None) in SYSTEMS else "")
@@ -155,7 +155,7 @@ def _steps(options: argparse.Namespace) -> int:
 
 
 def _upgrade(options: argparse.Namespace) -> int:
-    from holdfast.upgrade import upgrade
+    from holdfast.commands.upgrade import upgrade
 
     return upgrade(options.paths, print, dry_run=options.dry_run)
 

@@ -19,11 +19,11 @@ from holdfast.base.progress import Steps
 from holdfast.base.seen import WHOLE
 from holdfast.clusters import choice
 from holdfast.clusters.existing import EXISTING
+from holdfast.commands.test import run
 from holdfast.profiles import load_profile
 from holdfast.report import folders
 from holdfast.report.proofs import keep_proof
 from holdfast.report.verdict import result_of
-from holdfast.runner import run
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast_lab import bring_up, delivery, platforms, provision, reservation, systems
 from holdfast_lab.sabotage import Sabotage, Saboteur, catalogue, together

@@ -13,6 +13,7 @@ from typing import Generic, Protocol, TypeVar
 
 from hamcrest.core.matcher import Matcher
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers.base import ComplaintMatcher, Final, PlainDescription
 from holdfast.base.seen import SEEN, TIMELINE, shortened
 
@@ -143,10 +144,11 @@ class Broken(AssertionError):
     Its text is the short form of the message. `whole` is the message where that has more, and else empty.
     """
 
-    def __init__(self, message: str, timeline: Timeline | None = None) -> None:
-        short, cut = shortened(message)
+    def __init__(self, message: str | Explanation, timeline: Timeline | None = None) -> None:
+        self.explanation = message if isinstance(message, Explanation) else Explanation(message)
+        short, cut = shortened(str(message))
         super().__init__(short)
-        self.whole = message if cut else ""
+        self.whole = str(message) if cut else ""
         self.timeline = timeline or Timeline()
 
 
@@ -162,6 +164,13 @@ def whole_of(error: BaseException | None) -> str:
 class Unknown(Exception):
     """Nothing could be observed, so nothing is known: behave says "error", the report "broken", never green."""
 
+    @property
+    def explanation(self) -> Explanation:
+        """Why the result is inconclusive."""
+        if self.args and isinstance(self.args[0], Explanation):
+            return self.args[0]
+        return Explanation(str(self))
+
 
 class OwnTrouble(Exception):
     """The suite's own way to the cluster is slow, busy or broken. That says nothing about the platform."""
@@ -175,7 +184,7 @@ def is_own_trouble(error: BaseException | None) -> bool:
 class AccessDenied(Unknown):
     """A server rejects the suite's credentials. `certain`: it said so explicitly, so retrying is useless."""
 
-    def __init__(self, message: str, *, certain: bool) -> None:
+    def __init__(self, message: str | Explanation, *, certain: bool) -> None:
         super().__init__(message)
         self.certain = certain
 

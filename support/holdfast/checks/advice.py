@@ -15,16 +15,16 @@ from holdfast.discovery.changes import mended
 from holdfast.discovery.declared import declared_in, entries_in
 from holdfast.discovery.discover import described
 from holdfast.discovery.workload import workloads
+from holdfast.failover.base import BaseStore
+from holdfast.failover.led import LedStore
 from holdfast.findings import rules
 from holdfast.findings.commands import kubectl
 from holdfast.findings.finding import Finding
 from holdfast.report.advice import Item
-from holdfast.scenario.fault_injection import Injector
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.safety import LOOK_S
+from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.injection.injector import Injector
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
-from holdfast.stores.base import BaseStore
-from holdfast.stores.led import LedStore
 
 _TIMED = (rules.SLOW_READINESS_PROBE, rules.SLOW_PROXY)  # they go by the shipped limits
 _WITH_TWO = (rules.NO_PRE_STOP, rules.NO_READINESS_PROBE)  # a second replica would uncover them

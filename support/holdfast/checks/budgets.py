@@ -10,8 +10,8 @@ from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.kube.lookups import try_list
 from holdfast.kube.selectors import selects
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 
 
 def covering(budgets: Sequence[Json], pods: Sequence[Pod]) -> list[Json]:

@@ -10,18 +10,18 @@ from hamcrest import equal_to
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.failover.failover import Failover, begin
+from holdfast.failover.store import store_of
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.observer.run import ProbeRun
 from holdfast.profiles.stores import DATABASE
-from holdfast.scenario.fault_injection import injector, node_faults
+from holdfast.scenario.cleanup.recovery import SystemHealth, read_strength
 from holdfast.scenario.incident import wait_until
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.recovery import SystemHealth, read_strength
-from holdfast.scenario.workloads import all_pods
+from holdfast.scenario.injection.injector import injector, node_faults
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import all_pods
 from holdfast.scenario.world import World
-from holdfast.stores.failover import Failover, begin
-from holdfast.stores.store import store_of
 from holdfast.verdicts import recovery_budget
 
 POWER_BACK_S = 120.0  # seconds until every node is powered on again, even if holdfast has died

@@ -8,12 +8,12 @@ from holdfast.base.english import the
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline
 from holdfast.checks import cold_start
 from holdfast.checks.workloads import hung_instance, liveness, replacement
+from holdfast.failover.base import BaseStore
 from holdfast.report.inferences import attach_inference
-from holdfast.scenario import fault_injection
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.workloads import Workload, are_complete
+from holdfast.scenario.injection import injector as fault_injection
+from holdfast.scenario.platform.workloads import Workload, are_complete
 from holdfast.scenario.world import World
-from holdfast.stores.base import BaseStore
 
 WHOLE_SYSTEM, WEBSITE = "whole system", "website"
 _LAST_CHECK_S = 2.0  # for which a store is still polled when its limit has already passed

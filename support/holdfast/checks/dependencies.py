@@ -13,20 +13,20 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks import served
 from holdfast.checks.web.visitors import Visitors
+from holdfast.failover import failover, failures, provider
+from holdfast.failover.base import any_store_of
+from holdfast.failover.provider import ProviderFailover
 from holdfast.faults import means
 from holdfast.kube import ApiError
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import NO_PODS
-from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector, unexplained_restarts
-from holdfast.scenario.hits import Hit, Whom
 from holdfast.scenario.incident import Incident, Judged, incident_of
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.injection.hits import Hit, Whom
+from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector, unexplained_restarts
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import OUTSIDE, Traffic
-from holdfast.scenario.traffic_guard import guard_of
+from holdfast.scenario.traffic.guard import guard_of
 from holdfast.scenario.world import World
-from holdfast.stores import failover, failures, provider
-from holdfast.stores.base import any_store_of
-from holdfast.stores.provider import ProviderFailover
 from holdfast.verdicts.downtime import Moment, downtime
 
 _SHOW_IT_WORKS = 10  # writes in a row that show that the store is back

@@ -12,6 +12,7 @@ from itertools import product
 
 from holdfast.base.english import the
 from holdfast.base.waiting import Deadline, Unknown
+from holdfast.failover.store import LOOK_S, Store
 from holdfast.faults import intents
 from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of
@@ -21,10 +22,9 @@ from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import redact
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.services import unheard
-from holdfast.scenario.workloads import Pod, all_pods
-from holdfast.stores.store import LOOK_S, Store
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.services import unheard
+from holdfast.scenario.platform.workloads import Pod, all_pods
 
 PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover
 _METRICS = "v1beta1.metrics.k8s.io"

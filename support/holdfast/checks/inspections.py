@@ -11,13 +11,13 @@ from holdfast.checks.autoscaler import autoscaler
 from holdfast.checks.configuration import configuration, in_use
 from holdfast.checks.quota import capacity, quota, usage
 from holdfast.checks.workloads import readiness, restarts
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Workload
+from holdfast.failover.base import BaseStore, any_store_of, no_leader
+from holdfast.failover.leaders import Leader, Servers
+from holdfast.failover.outside import OutsideStore
+from holdfast.failover.store import Store
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
-from holdfast.stores.base import BaseStore, any_store_of, no_leader
-from holdfast.stores.leaders import Leader, Servers
-from holdfast.stores.outside import OutsideStore
-from holdfast.stores.store import Store
 
 LookUp = Callable[[World], object]  # gives what the scenario's next sentences speak of
 

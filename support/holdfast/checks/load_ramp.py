@@ -14,7 +14,7 @@ from holdfast.clusters import load_generator
 from holdfast.faults.load import Rush
 from holdfast.observer.load import LoadResult, LoadRun
 from holdfast.report.attach import attach_table
-from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.traffic import NORMAL, answers_of
 from holdfast.scenario.world import World
 

@@ -12,6 +12,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, briskly
 from holdfast.checks import budgets, places
 from holdfast.checks.workloads.replacement import begin_to_count
+from holdfast.failover.base import BaseStore, any_store_of
+from holdfast.failover.failover import begin, begin_any
 from holdfast.faults import means
 from holdfast.faults.drain import NodeDrained, why_no_drain
 from holdfast.faults.node_agent.fault import JobSettings
@@ -20,15 +22,13 @@ from holdfast.kube.admission import is_deferred_eviction
 from holdfast.profiles.stores import member_of
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario import disturbances
-from holdfast.scenario.hits import Hit, Select, Whom, store, website
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.store_workload import StoreWorkload
-from holdfast.scenario.victim import Victim, VictimAction, strike
+from holdfast.scenario.injection import disturbances
+from holdfast.scenario.injection.hits import Hit, Select, Whom, store, website
+from holdfast.scenario.injection.victim import Victim, VictimAction, strike
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.world import World
-from holdfast.stores.base import BaseStore, any_store_of
-from holdfast.stores.failover import begin, begin_any
 
 EMPTIED = "is emptied for maintenance"
 LONGEST_S = 480.0  # of the cordon: the five minutes that are promised for the drain, and time to judge it

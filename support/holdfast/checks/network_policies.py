@@ -21,9 +21,9 @@ from holdfast.profiles.model import WorkloadSection
 from holdfast.profiles.stores import Server
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.inspection_results import Answers
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.judging.inspection_results import Answers
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 
 _TRIED_S = 5.0  # timeout of a needed connection; the promise is shorter, so that lateness is measured
 _SILENT_S = 5.0  # seconds without an answer after which a connection counts as blocked; an open one answers at once

@@ -11,6 +11,8 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.checks import places
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.checks.workloads.replacement import await_full_number
+from holdfast.failover import failures
+from holdfast.failover.store import Store
 from holdfast.faults import means
 from holdfast.findings import rules
 from holdfast.kube import Json, control_plane
@@ -18,19 +20,17 @@ from holdfast.kube.workloads import claims_of
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.stores import DATABASE, Server
 from holdfast.report.attach import attach_figures
-from holdfast.scenario.blame import blamed
-from holdfast.scenario.fault_injection import affected_by_loss_of, injector, warm_up
-from holdfast.scenario.hits import Hit, Hits, Select, Whom, everything, store, website
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.lost_nodes import node_lost
-from holdfast.scenario.measured_way import MeasuredWay
+from holdfast.scenario.injection.hits import Hit, Hits, Select, Whom, everything, store, website
+from holdfast.scenario.injection.injector import affected_by_loss_of, injector, warm_up
+from holdfast.scenario.injection.lost_nodes import node_lost
+from holdfast.scenario.injection.victim import VictimAction
+from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.judging.measured_way import MeasuredWay
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import PartState, Pod, Workload
 from holdfast.scenario.traffic import THROUGH, Traffic
-from holdfast.scenario.victim import VictimAction
-from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
-from holdfast.stores import failures
-from holdfast.stores.store import Store
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Measurement, measure

@@ -8,18 +8,18 @@ from dataclasses import dataclass
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
+from holdfast.failover.store import Store
 from holdfast.faults.base import reach_of
 from holdfast.findings import rules
 from holdfast.kube import Json
 from holdfast.kube.workloads import ZONE, is_schedulable
-from holdfast.scenario import disturbances, lost_nodes
-from holdfast.scenario.blame import blamed
-from holdfast.scenario.fault_injection import warm_up
 from holdfast.scenario.incident import WorkloadIncident
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import all_pods
+from holdfast.scenario.injection import disturbances, lost_nodes
+from holdfast.scenario.injection.injector import warm_up
+from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import all_pods
 from holdfast.scenario.world import World
-from holdfast.stores.store import Store
 from holdfast.verdicts.verdict import Measurement
 
 

@@ -16,12 +16,12 @@ from holdfast.checks.served_statistics import statistics_of, with_gaps
 from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads import fault_window, rollout
 from holdfast.checks.workloads.replacement import Deletion, Taken, await_full_number
+from holdfast.failover.failover import Failover
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.incident import Incident
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import INSTANCES, Traffic
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.failover import Failover
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import in_words
 from holdfast.verdicts.gaps import Unserved

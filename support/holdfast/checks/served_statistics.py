@@ -9,7 +9,7 @@ from math import inf
 
 from holdfast.base.waiting import Unknown
 from holdfast.checks.workloads import fault_window
-from holdfast.scenario.outages import longest_gaps
+from holdfast.scenario.judging.outages import longest_gaps
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.gaps import Unserved

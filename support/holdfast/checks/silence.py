@@ -14,11 +14,11 @@ from holdfast.checks.web.visitors import PATIENT, Visitors
 from holdfast.faults import means
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario import disturbances
-from holdfast.scenario.disturbances import NAME_SERVICE
-from holdfast.scenario.hits import Hit, Whom, website
 from holdfast.scenario.incident import incident_of, let_happen
-from holdfast.scenario.workloads import Workload
+from holdfast.scenario.injection import disturbances
+from holdfast.scenario.injection.disturbances import NAME_SERVICE
+from holdfast.scenario.injection.hits import Hit, Whom, website
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 

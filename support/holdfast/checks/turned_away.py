@@ -9,7 +9,7 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.checks import served
 from holdfast.checks.served import Served
-from holdfast.scenario.lost_writes import judge_again_after_a_loss
+from holdfast.scenario.judging.lost_writes import judge_again_after_a_loss
 from holdfast.scenario.world import World
 
 

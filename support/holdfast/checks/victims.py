@@ -16,13 +16,23 @@ from holdfast.checks.workloads import hung_instance, replacement, rollout
 from holdfast.faults import means
 from holdfast.faults.means import Means
 from holdfast.profiles.stores import CACHE, DATABASE
-from holdfast.scenario import disturbances
-from holdfast.scenario.disturbances import Maker
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.hits import Hit, Select, Whom, application, everything, website
 from holdfast.scenario.incident import let_happen
-from holdfast.scenario.victim import CRASHES, LOSS_BY, REMOVED, SHUT_DOWN, Victim, VictimAction, remember, run, strike
-from holdfast.scenario.workloads import Workload
+from holdfast.scenario.injection import disturbances
+from holdfast.scenario.injection.disturbances import Maker
+from holdfast.scenario.injection.hits import Hit, Select, Whom, application, everything, website
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.injection.victim import (
+    CRASHES,
+    LOSS_BY,
+    REMOVED,
+    SHUT_DOWN,
+    Victim,
+    VictimAction,
+    remember,
+    run,
+    strike,
+)
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 
 _STOPPED, _SILENT = "is stopped", "stops answering"

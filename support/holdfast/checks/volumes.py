@@ -9,6 +9,7 @@ from holdfast.base.english import the
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
+from holdfast.failover.base import any_store_of
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, is_finished
@@ -16,11 +17,10 @@ from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.model import Volume, WorkloadSection
 from holdfast.profiles.stores import DATABASE, Server
-from holdfast.scenario import workloads
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.mounts import mount_point
-from holdfast.scenario.workloads import Pod, read_pod
-from holdfast.stores.base import any_store_of
+from holdfast.scenario.platform import workloads
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.mounts import mount_point
+from holdfast.scenario.platform.workloads import Pod, read_pod
 
 
 @dataclass(frozen=True, slots=True)

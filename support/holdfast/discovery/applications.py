@@ -10,7 +10,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload, Found
 from holdfast.profiles import Profile
-from holdfast.scenario.pod_data.evidence import Application, Assessor, PodData
+from holdfast.scenario.guards.pod_data.evidence import Application, Assessor, PodData
 
 _CACHE_KEY = "pod data"
 _PARALLEL_SCANS = 8

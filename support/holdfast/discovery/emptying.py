@@ -10,7 +10,7 @@ from holdfast.discovery.workload import Data, DeclaredWorkload
 from holdfast.findings import rules
 from holdfast.findings.commands import all_of, kubectl
 from holdfast.findings.finding import Change, Rule
-from holdfast.scenario.pod_data.evidence import PodData
+from holdfast.scenario.guards.pod_data.evidence import PodData
 
 _BESIDE_ITS_PODS = (
     *(rules.NO_BUDGET, rules.BUDGET_ALLOWS_ALL, rules.BUDGET_BLOCKS_DRAIN),

@@ -12,7 +12,7 @@ from holdfast.profiles import stores
 
 
 class DiscoveringKind(stores.SectionKind, Protocol):
-    """`holdfast.stores.store.Kind` explains the fields."""
+    """`holdfast.failover.store.Kind` explains the fields."""
 
     promises: str
     runs: Callable[[DeclaredWorkload], object]

@@ -18,7 +18,7 @@ from holdfast.kube.routes import Route, routes_in
 from holdfast.kube.snapshot import Index, Selectors
 from holdfast.profiles.model import Web
 from holdfast.profiles.stores import KINDS
-from holdfast.scenario.installation import is_ingress_pod
+from holdfast.scenario.platform.installation import is_ingress_pod
 
 T = TypeVar("T")
 

@@ -57,6 +57,16 @@ class Finding(str):
     facts: Mapping[str, str] = MappingProxyType({})  # what its change needs to know
     _changes: Sequence[Change] = ()
 
+    @property
+    def code(self) -> str:
+        """The code of the finding's rule."""
+        return self.rule.code
+
+    @property
+    def text(self) -> str:
+        """What was observed, as a plain string."""
+        return str(self)
+
     def of(self, workload: str = "", **facts: str) -> Finding:
         """The same with these details."""
         finding = copy.copy(self)

@@ -14,8 +14,8 @@ from holdfast.faults.proof import FaultFailed
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, NotFound
 from holdfast.kube.rbac import Permission
-from holdfast.scenario.hits import Hit, Whom, store
-from holdfast.scenario.victim import Victim, remember, run, strike
+from holdfast.scenario.injection.hits import Hit, Whom, store
+from holdfast.scenario.injection.victim import Victim, remember, run, strike
 
 __all__ = [
     "ApiError",

@@ -8,7 +8,7 @@ with `entry_of`; a workload that no `Found` covers is described without a plugin
 """
 
 from holdfast.faults.scripts import Processes
-from holdfast.scenario.installation import Clients
+from holdfast.scenario.platform.installation import Clients
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.discovery import entry_of
 from holdfast.stores.postgres.manager import Manager, ManagerKind

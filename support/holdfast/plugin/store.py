@@ -23,9 +23,22 @@ For entries with `external`, set `outside_keys` of the section, and name an `Out
 
 from holdfast.base.english import the
 from holdfast.base.errors import Refusal, Skipped, unsafe_target
+from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import Final, without_complaints
 from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown, eventually
+from holdfast.failover.access import Access, access_denied, all_obstacles
+from holdfast.failover.base import BaseStore, ReadPlace
+from holdfast.failover.connections import ConnectionLimit
+from holdfast.failover.credentials import name_at, password_of, tls_of
+from holdfast.failover.failover import Failover
+from holdfast.failover.led import Leadership
+from holdfast.failover.outside import Identity, NoAnswer, OutsideStore
+from holdfast.failover.partitions import PartitionedStore
+from holdfast.failover.preparing import await_none
+from holdfast.failover.store import Kind, Store
+from holdfast.failover.switchover import Switchover
+from holdfast.failover.writers import WayWriters
 from holdfast.findings import rules
 from holdfast.findings.finding import Change, Finding, Rule, Stops
 from holdfast.kube.workloads import mounts_only_ephemeral
@@ -39,24 +52,12 @@ from holdfast.profiles.tls import ClientTls, switched
 from holdfast.profiles.values import Credential, Name, NameOrEmpty, SecretKey, SecretKeyOrEmpty
 from holdfast.profiles.ways import Way, WaysSection
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.blame import blamed
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.safety import LOOK_S
+from holdfast.scenario.guards.safety import LOOK_S
+from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, Writers, new_ledger
-from holdfast.scenario.workloads import Pod, Workload
 from holdfast.scenario.world import World
-from holdfast.stores.access import Access, access_denied, all_obstacles
-from holdfast.stores.base import BaseStore, ReadPlace
-from holdfast.stores.connections import ConnectionLimit
-from holdfast.stores.credentials import name_at, password_of, tls_of
-from holdfast.stores.failover import Failover
-from holdfast.stores.led import Leadership
-from holdfast.stores.outside import Identity, NoAnswer, OutsideStore
-from holdfast.stores.partitions import PartitionedStore
-from holdfast.stores.preparing import await_none
-from holdfast.stores.store import Kind, Store
-from holdfast.stores.switchover import Switchover
-from holdfast.stores.writers import WayWriters
 from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique
 from holdfast.verdicts.history import Checker, History, Operation, ReadBack, Reading
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, row_of_note, row_of_table
@@ -83,6 +84,7 @@ __all__ = [
     "Converged",
     "Credential",
     "Deadline",
+    "Explanation",
     "Failover",
     "Final",
     "Finding",

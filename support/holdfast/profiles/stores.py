@@ -176,7 +176,7 @@ class StoreSection(Server):
 
 
 class SectionKind(Protocol):
-    """What profiles, tags and namespaces need of a kind of store. `holdfast.stores.store.Kind` is the whole."""
+    """What profiles, tags and namespaces need of a kind of store. `holdfast.failover.store.Kind` is the whole."""
 
     title: str
     section: type[StoreSection]

@@ -10,9 +10,11 @@ Look at:   a sentence
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from collections.abc import Mapping
 from typing import Any
+
+from holdfast.base.explanation import Advice as Advice
+from holdfast.base.explanation import Suggestion
 
 CHANGE, PROVE, LOOK_AT = "Change:    ", "Prove:     ", "Look at:   "
 INDENT = " " * len(CHANGE)
@@ -20,37 +22,7 @@ _CODE = re.compile(r"(?:^|(?<=\] ))\[[a-z0-9-]+\]")
 _BLOCK = re.compile(rf"\n({CHANGE}|{PROVE}|{LOOK_AT})(.*)((?:\n{INDENT}.*)*)")
 
 
-@dataclass(frozen=True)
-class Item:
-    """A sentence, and what can be copied for it."""
-
-    text: str
-    copy: str = ""  # one or more lines, without the message's indentation
-
-    def lines(self, label: str) -> Iterator[str]:
-        """As they stand in a message."""
-        yield label + " ".join(self.text.split())
-        yield from (INDENT + line for line in self.copy.splitlines())
-
-
-@dataclass(frozen=True)
-class Advice:
-    """False when it says nothing, as for a green result or one of an earlier release."""
-
-    changes: tuple[Item, ...] = ()
-    prove: str = ""
-    look_at: tuple[Item, ...] = ()
-
-    def __bool__(self) -> bool:
-        return bool(self.changes or self.prove or self.look_at)
-
-    def lines(self) -> list[str]:
-        """As they stand at the end of a message."""
-        return [
-            *(line for one in self.changes for line in one.lines(CHANGE)),
-            *([PROVE + self.prove] if self.prove else []),
-            *(line for one in self.look_at for line in one.lines(LOOK_AT)),
-        ]
+Item = Suggestion
 
 
 def same_as(change: str, where: str) -> str:

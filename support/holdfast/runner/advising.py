@@ -19,7 +19,7 @@ from holdfast.report.attempts import settings_before
 from holdfast.report.labels import bare_name_of, promise_of
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.tags import promise_ids
-from holdfast.scenario.blame import Blamed, changes_of
+from holdfast.scenario.judging.blame import Blamed, changes_of
 from holdfast.scenario.world import World
 
 

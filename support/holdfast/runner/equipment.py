@@ -29,7 +29,7 @@ from holdfast.report.attach import attach_text
 from holdfast.report.chat import warning
 from holdfast.report.folders import results_dir
 from holdfast.runner.console.formatter import tell_stop
-from holdfast.scenario.stop_conditions import StopConditions
+from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession
 
 IMAGE_VARIABLE = "HOLDFAST_CHOSEN_IMAGE"  # set for a run in a pod, which cannot know who has made its cluster

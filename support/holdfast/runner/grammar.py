@@ -9,7 +9,7 @@ import behave
 from behave.matchers import ParseMatcher
 
 if TYPE_CHECKING:  # slow to import
-    from holdfast.scenario.hits import Description
+    from holdfast.scenario.injection.hits import Description
 
 Step = TypeVar("Step", bound=Callable[..., None])
 

@@ -8,13 +8,13 @@ from typing import Any
 from holdfast.base.errors import Refusal
 from holdfast.checks import maintenance
 from holdfast.runner import advising, context_state, lifecycle, needs, outline_rows, rerun, shared_faults, stopping
-from holdfast.runner.fault_plan import sentences
+from holdfast.runner import step_faults as sentences
 from holdfast.runner.handover import hand_over_from_default_runner
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.tags import is_requested_wip
 from holdfast.runner.team_hooks import not_repeated_by_team_hook
 from holdfast.runner.workspace import refuse_foreign_start
-from holdfast.scenario.hits import Announced
+from holdfast.scenario.injection.hits import Announced
 
 __all__ = [
     "after_all",

@@ -5,7 +5,7 @@ from __future__ import annotations
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.profiles.systems import resolved, systems_in
 from holdfast.runner import vocabulary
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 

@@ -53,13 +53,13 @@ from holdfast.runner.steal import CpuTicks
 from holdfast.runner.subjects import Subject, for_every_subject, subject_of
 from holdfast.runner.tags import needs, promise_ids, waived
 from holdfast.runner.versions import versions_of
-from holdfast.scenario import interrupted
-from holdfast.scenario.drift import arrangement, surroundings
-from holdfast.scenario.fault_injection import Injector, fault_lasts, unexplained_restarts
+from holdfast.scenario.cleanup import interrupted
+from holdfast.scenario.cleanup.drift import arrangement, surroundings
 from holdfast.scenario.incident import Incident, keep_durations
-from holdfast.scenario.outages import publish
+from holdfast.scenario.injection.injector import Injector, fault_lasts, unexplained_restarts
+from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
-from holdfast.scenario.traffic_guard import TrafficFails, guard_of
+from holdfast.scenario.traffic.guard import TrafficFails, guard_of
 from holdfast.scenario.world import World
 
 _NUMBERS = itertools.count(1)  # of the scenarios of this process

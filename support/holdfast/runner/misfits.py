@@ -19,13 +19,13 @@ from holdfast.profiles.subject import about
 from holdfast.profiles.systems import SYSTEMS, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner import vocabulary
-from holdfast.runner.fault_plan.sentences import undescribed
 from holdfast.runner.own_steps import registry
+from holdfast.runner.step_faults import undescribed
 from holdfast.runner.subjects import ANY_STORE, runs_for
 from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import Scope
-from holdfast.scenario.disturbances import out_of_range
-from holdfast.scenario.victim import Victim, fate_in
+from holdfast.scenario.injection.disturbances import out_of_range
+from holdfast.scenario.injection.victim import Victim, fate_in
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 

@@ -12,6 +12,8 @@ from holdfast.base.waiting import is_own_trouble
 from holdfast.checks.places import why_no_zones
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
+from holdfast.failover import provider_consent
+from holdfast.failover.store import KINDS
 from holdfast.faults import volumes
 from holdfast.faults.drain import why_no_drain
 from holdfast.faults.node_agent.fault import why_no_agent
@@ -26,9 +28,7 @@ from holdfast.programs import optional
 from holdfast.runner import netpol_preflight, rbac
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.tags import Tag
-from holdfast.scenario.store_workload import component_of
-from holdfast.stores import provider_consent
-from holdfast.stores.store import KINDS
+from holdfast.scenario.platform.store_workload import component_of
 
 T = TypeVar("T")
 

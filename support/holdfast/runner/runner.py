@@ -26,6 +26,7 @@ from holdfast.base.paths import is_own, shipped_dir, use_workspace_of, workspace
 from holdfast.base.stops import StopNote
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
+from holdfast.failover import provider_consent
 from holdfast.profiles import GENERAL, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import junit, result_files
@@ -47,7 +48,6 @@ from holdfast.runner.scenario_checks import (
 )
 from holdfast.runner.subjects import may_run, subject_of
 from holdfast.runner.workspace import refuse_foreign_start as refuse_foreign_start  # environment.py of release 0.1
-from holdfast.stores import provider_consent
 
 # behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
 parser.parse_file = lambda filename, language=None: read(Path(filename), language)

@@ -27,16 +27,18 @@ from holdfast.checks.web import visitors
 from holdfast.checks.web.journeys import doing
 from holdfast.checks.workloads import rollout
 from holdfast.clients import jwt
+from holdfast.failover import words as store_words
+from holdfast.failover.store import KINDS
 from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, profile_names
 from holdfast.profiles.stores import QUEUE, nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
 from holdfast.report.labels import system_of
 from holdfast.runner.own_steps import prefer_own_steps, registry
 from holdfast.runner.step_matchers import parse_matcher, team_types_kept
-from holdfast.scenario import disturbances, incident, refusals
-from holdfast.scenario.victim import Victim, merged
-from holdfast.stores import words as store_words
-from holdfast.stores.store import KINDS
+from holdfast.scenario import incident
+from holdfast.scenario.injection import disturbances
+from holdfast.scenario.injection.victim import Victim, merged
+from holdfast.scenario.judging import refusals
 
 
 class Duration(float):

@@ -14,18 +14,18 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Fault, Injection
 from holdfast.kube import ApiError
-from holdfast.scenario.blame import blamed
-from holdfast.scenario.fault_injection import Injector, after_a_loss, comeback_of, injector, warm_up
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.judgement import Figure as Figure
-from holdfast.scenario.judgement import Judged as Judged
-from holdfast.scenario.judgement import Judgement
-from holdfast.scenario.judgement import keeps_the_promise as keeps_the_promise
-from holdfast.scenario.measured_way import MeasuredWay
-from holdfast.scenario.outage_chart import Scene
-from holdfast.scenario.promised_return import PromisedReturn
+from holdfast.scenario.injection.injector import Injector, after_a_loss, comeback_of, injector, warm_up
+from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.judging.judgement import Figure as Figure
+from holdfast.scenario.judging.judgement import Judged as Judged
+from holdfast.scenario.judging.judgement import Judgement
+from holdfast.scenario.judging.judgement import keeps_the_promise as keeps_the_promise
+from holdfast.scenario.judging.measured_way import MeasuredWay
+from holdfast.scenario.judging.outage_chart import Scene
+from holdfast.scenario.judging.promised_return import PromisedReturn
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Moment

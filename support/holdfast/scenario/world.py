@@ -17,7 +17,7 @@ from holdfast.faults.base import Injection
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError
 from holdfast.report.attach import attach_text
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.suite import Component, Suite
 from holdfast.scenario.traffic import Traffic
 

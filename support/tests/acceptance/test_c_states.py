@@ -14,8 +14,8 @@ from holdfast.observer.observer import Observer
 from holdfast.observer.probe_pods import ProbePods, remove_left
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import OWN_IMAGE, Source
-from holdfast.scenario.services import Addresses, unheard
-from holdfast.scenario.workloads import Parts
+from holdfast.scenario.platform.services import Addresses, unheard
+from holdfast.scenario.platform.workloads import Parts
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import HOLDFAST, Run
 from support.tests.acceptance.guards_lab import deployment, pod

@@ -14,6 +14,8 @@ import yaml
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import state_dir
 from holdfast.clusters import fault_log
+from holdfast.commands.uninstall.own import RBAC_KINDS
+from holdfast.commands.uninstall.teams import Teams
 from holdfast.faults import intents, janitor
 from holdfast.kube import Cluster
 from holdfast.kube.workloads import is_ready
@@ -23,8 +25,6 @@ from holdfast.observer.instances import installed
 from holdfast.observer.observer import Observer
 from holdfast.profiles import load_profile
 from holdfast.profiles.observer import OWN_IMAGE, Source
-from holdfast.runner.uninstall.own import RBAC_KINDS
-from holdfast.runner.uninstall.teams import Teams
 from support.tests.acceptance import accounts
 from support.tests.acceptance.conftest import HOLDFAST, Ran, Run, within
 

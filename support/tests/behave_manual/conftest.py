@@ -10,7 +10,7 @@ from holdfast.base.paths import package_dir
 from support.tests import forked
 from support.tests.fakes.small_api import small_api
 
-SETTINGS = (package_dir() / "init/template/behave.ini").read_text()
+SETTINGS = (package_dir() / "commands/init/template/behave.ini").read_text()
 HOOKS = "from holdfast.runner.hooks import *\n"
 WORKERS = "--runner=holdfast.runner.parallel:ParallelRunner --jobs 2"
 FEATURE = """\

@@ -21,7 +21,7 @@ from holdfast.kube import control_plane
 from holdfast.observer.load import LoadPlan, LoadResult, read_lines
 from holdfast.report.charts import FAIL, OK, ChartPoint, ChartSeries
 from holdfast.report.growth_chart import GrowthChart, SizePoint, growth_chart
-from holdfast.scenario.workloads import PartState, Pod
+from holdfast.scenario.platform.workloads import PartState, Pod
 from holdfast.verdicts.attempts import Attempt
 from support.tests.fakes.shop_profile import SHOP
 

@@ -10,8 +10,8 @@ import pytest
 
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks.configuration import configuration, in_use
-from holdfast.scenario.inspection_results import is_as_agreed
-from holdfast.scenario.installation import Versions
+from holdfast.scenario.judging.inspection_results import is_as_agreed
+from holdfast.scenario.platform.installation import Versions
 from support.tests.fakes.shop_profile import SHOP as PROFILE
 
 AGREED = PROFILE.configuration

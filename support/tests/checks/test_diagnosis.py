@@ -15,9 +15,9 @@ from holdfast.checks import diagnosis
 from holdfast.checks.diagnosis import AreaDiagnosis
 from holdfast.kube.errors import NotFound, error_for
 from holdfast.report.outcome import BROKEN, FAILED, PASSED, Outcome, explained
-from holdfast.scenario.installation import Clients
-from holdfast.scenario.services import Addresses
-from holdfast.scenario.workloads import Parts
+from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.services import Addresses
+from holdfast.scenario.platform.workloads import Parts
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast_examples.jewelry_shop.binding.settings import Own

@@ -12,9 +12,9 @@ from holdfast.base.waiting import Unknown
 from holdfast.checks import maintenance, silence
 from holdfast.checks.silence import Silent
 from holdfast.checks.web.visitors import Visitors
+from holdfast.failover import isolation
 from holdfast.kube import ApiError
 from holdfast.scenario.traffic import DIRECT, MINORITY
-from holdfast.stores import isolation
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.customers import IN_EFFECT, attempts, failover
 from support.tests.controls.table_disturbances import BESIDE, cut_off, drain, waited

@@ -19,12 +19,13 @@ from holdfast.faults.nodes import NodeFault
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.faults.volumes import VolumeFull
 from holdfast.kube import Json
-from holdfast.scenario import disturbances, lost_nodes, workloads
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.hits import Hit, Whom, website
+from holdfast.scenario.injection import disturbances, lost_nodes
+from holdfast.scenario.injection.hits import Hit, Whom, website
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.platform import workloads
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.suite import Lazy
 from holdfast.scenario.traffic import MINORITY
-from holdfast.scenario.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.redis.kind import RedisStore
 from support.tests.checks.web.test_any_website import SPACE, VICTIMS, Home, watch, world_of

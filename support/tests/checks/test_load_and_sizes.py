@@ -33,7 +33,7 @@ from holdfast.observer.load import Generator, LoadPlan, LoadResult, LoadRun, tog
 from holdfast.profiles import load_profile
 from holdfast.profiles.observer import Source
 from holdfast.programs import go_build
-from holdfast.scenario.workloads import Workload, read_pod
+from holdfast.scenario.platform.workloads import Workload, read_pod
 from support.tests.checks.test_autoscaler import BUSIER, GROWN, SAMPLE, attempt
 from support.tests.controls.table_growth import every_second, story
 from support.tests.fakes.faults_fakes import FakeCluster, machine

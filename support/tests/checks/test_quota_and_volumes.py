@@ -13,8 +13,8 @@ import pytest
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import volumes
 from holdfast.checks.quota import capacity, quota
-from holdfast.scenario.inspection_results import is_as_agreed
-from holdfast.scenario.refusals import TOO_MUCH, is_refused_because
+from holdfast.scenario.judging.inspection_results import is_as_agreed
+from holdfast.scenario.judging.refusals import TOO_MUCH, is_refused_because
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
 

@@ -14,7 +14,7 @@ from holdfast.checks.workloads import restarts
 from holdfast.faults import history
 from holdfast.kube import Json, NotFound
 from holdfast.profiles.model import WorkloadSection
-from holdfast.scenario.workloads import Parts
+from holdfast.scenario.platform.workloads import Parts
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 

@@ -11,9 +11,9 @@ import pytest
 from holdfast.base.waiting import mismatch
 from holdfast.kube import Json, NotFound
 from holdfast.kube.workloads import not_started
-from holdfast.scenario.installation import Clients
-from holdfast.scenario.services import Address, Arrival, lead_to_living_parts
-from holdfast.scenario.workloads import Parts, PartState, Pod, are_complete, read_pod
+from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.services import Address, Arrival, lead_to_living_parts
+from holdfast.scenario.platform.workloads import Parts, PartState, Pod, are_complete, read_pod
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
 from holdfast.stores.redis.view import CacheView, SentinelView, Server, agrees_on_one_master

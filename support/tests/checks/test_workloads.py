@@ -11,7 +11,7 @@ from holdfast.base.waiting import Broken, Unknown, mismatch
 from holdfast.checks.budgets import covering
 from holdfast.checks.workloads import hung_instance, replacement, rollout
 from holdfast.clients.http import Answer
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.verdicts.verdict import Service
 from holdfast_examples.jewelry_shop.binding.sales import exports
 from support.tests.fakes.shop_profile import SHOP

@@ -15,7 +15,7 @@ from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Call
 from holdfast.observer.agent.queries import ask
 from holdfast.observer.observer import Observer
-from holdfast.scenario import grpc_health
+from holdfast.scenario.platform import grpc_health
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.grpc import GrpcService
 

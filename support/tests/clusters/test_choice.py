@@ -25,10 +25,11 @@ from holdfast.base.ownership import MANAGED
 from holdfast.base.paths import project_dir
 from holdfast.clusters import choice
 from holdfast.clusters.base import Need
+from holdfast.commands.test import run
 from holdfast.kube.kubeconfig import read
 from holdfast.profiles import files, load_profile
 from holdfast.report import folders
-from holdfast.runner import lifecycle, run
+from holdfast.runner import lifecycle
 from holdfast.runner.reading import selection
 from holdfast_lab import commands, delivery, hooks, kubectl, provision, systems
 from holdfast_lab.docker import DockerProvider

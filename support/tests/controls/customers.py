@@ -8,9 +8,9 @@ from typing import Any, TypeVar
 
 from holdfast.faults.base import Injection
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.installation import Clients
+from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.budgets import takeover
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.settings import failover_settings

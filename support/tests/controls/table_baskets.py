@@ -6,8 +6,8 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
+from holdfast.failover.ledger import ReadBack
 from holdfast.faults.base import Injection
-from holdfast.stores.ledger import ReadBack
 from holdfast.stores.redis.durability import ServerLoss
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.verdicts.attempts import Attempt
@@ -61,7 +61,7 @@ _AT_REST: dict[str, Any] = {"installation.cache.view": CACHE}
 
 CONTROLS: dict[str, Control] = {
     "copied writes": Control(
-        "stores/ledger.read_everywhere",
+        "failover/ledger.read_everywhere",
         lambda: ReadBack([LEDGER] * 3),
         lambda: ReadBack([replace(LEDGER, lost=["x"])] * 3),
     ),

@@ -6,7 +6,7 @@ from dataclasses import replace
 from decimal import Decimal
 
 from holdfast.checks.quota.capacity import Line, ResourceNeed
-from holdfast.scenario.installation import Versions
+from holdfast.scenario.platform.installation import Versions
 from support.tests.checks.test_configuration import KEPT, SECRETS, USED, changed, kept
 from support.tests.checks.test_quota_and_volumes import newcomer, without_sizes
 from support.tests.controls.control import Control, thing

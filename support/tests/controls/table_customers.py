@@ -10,9 +10,9 @@ from holdfast.checks.web.certificates import Certificates, Shown
 from holdfast.checks.web.ingress_nodes import Visits
 from holdfast.checks.workloads.replacement import Taken
 from holdfast.clients.http import Answer
+from holdfast.failover.ledger import ReadBack
 from holdfast.profiles.model import Web
 from holdfast.scenario.incident import Judged
-from holdfast.stores.ledger import ReadBack
 from holdfast.verdicts.verdict import Verdict
 from holdfast_examples.jewelry_shop.binding.customers import LOOKS, SALES
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import LEDGER, LOST, SERVED
@@ -43,8 +43,8 @@ def looks(away: float = 0.0) -> Any:
 
 _ALL, _ONE_LACKS = ReadBack([LEDGER, LEDGER, LEDGER]), ReadBack([LEDGER, LEDGER, LOST])
 _READ: dict[str, Any] = {
-    "stores/ledger.read_everywhere": _ALL,
-    "stores/ledger.read_at": ReadBack([LEDGER]),
+    "failover/ledger.read_everywhere": _ALL,
+    "failover/ledger.read_at": ReadBack([LEDGER]),
     "installation.damage": (),
     "customers._listed": [],
 }
@@ -83,7 +83,7 @@ CONTROLS: dict[str, Control] = {
     "interruption": interrupted(),
     "interruption of the cache": interrupted(),
     "interruption of the database": interrupted(),
-    "writes in every database": sales("stores/ledger.read_everywhere", _ALL, _ONE_LACKS),
+    "writes in every database": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS),
     "customers turned away": thing(SERVED, replace(SERVED, failed=1, told=["1 x no answer"])),
     "help of another instance": thing(SERVED, replace(SERVED, hidden=["django-9 was in service too early"])),
     "customers during a failure": Control(
@@ -93,8 +93,8 @@ CONTROLS: dict[str, Control] = {
     "share of customers turned away": thing(replace(SERVED, failed=30), replace(SERVED, failed=31)),
     "speed of the answers": thing(SERVED, replace(SERVED, p95=2.5)),
     "longest time without an answer": thing(SERVED, replace(SERVED, gap=1.2)),
-    "sales in every database": sales("stores/ledger.read_everywhere", _ALL, _ONE_LACKS),
-    "shop's own list of sales": sales("stores/ledger.read_at", ReadBack([LEDGER]), ReadBack([LOST])),
-    "sales after the loss of power": sales("stores/ledger.read_everywhere", _ALL, _ONE_LACKS, failover([])),
+    "sales in every database": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS),
+    "shop's own list of sales": sales("failover/ledger.read_at", ReadBack([LEDGER]), ReadBack([LOST])),
+    "sales after the loss of power": sales("failover/ledger.read_everywhere", _ALL, _ONE_LACKS, failover([])),
     "state of the stored data": sales("installation.damage", (), ["an index is not sound"]),
 }

@@ -7,13 +7,13 @@ from dataclasses import replace
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.maintenance import Drain
+from holdfast.failover.isolation import Beside
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube import ApiError
 from holdfast.profiles.observer import Source
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, MINORITY
-from holdfast.stores.isolation import Beside
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.binding.customers import SALES

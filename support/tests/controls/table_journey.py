@@ -7,7 +7,7 @@ from typing import Any
 
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.clients.http import Answer
-from holdfast.scenario.comparison import Compared
+from holdfast.scenario.judging.comparison import Compared
 from holdfast_examples.common.binding.sales import Remaining
 from holdfast_examples.jewelry_shop.binding.sales.concurrent_sales import Rush
 from holdfast_examples.jewelry_shop.binding.sales.goods import Search

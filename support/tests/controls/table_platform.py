@@ -9,7 +9,7 @@ from holdfast.checks.volumes import Claims, DataFolder
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.checks.workloads.readiness import InternalAddresses, WorkloadsReadiness
 from holdfast.checks.workloads.restarts import End
-from holdfast.scenario.installation import Versions
+from holdfast.scenario.platform.installation import Versions
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import CASES, OK
 from support.tests.checks.test_network_policies import OK as CONNECTED
 from support.tests.checks.test_network_policies import OUTSIDER, SILENT, attempt

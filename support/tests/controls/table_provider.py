@@ -6,10 +6,10 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any
 
+from holdfast.failover.base import ReadPlace
+from holdfast.failover.outside import Identity
+from holdfast.failover.provider import ProviderFailover
 from holdfast.scenario.traffic import DIRECT, Writers
-from holdfast.stores.base import ReadPlace
-from holdfast.stores.outside import Identity
-from holdfast.stores.provider import ProviderFailover
 from holdfast.verdicts.ledger import StoredRow
 from support.tests.controls.control import Control, fake, looked_at, thing
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, happened

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+from holdfast.failover.leaders import Servers
 from holdfast.observer.agent.ledger_ids import note
 from holdfast.observer.agent.result import Consumed
 from holdfast.scenario.traffic import DIRECT
-from holdfast.stores.leaders import Servers
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.history import History, ReadBack, Reading, Seen

@@ -11,10 +11,10 @@ from holdfast.checks.cold_start import ColdStart
 from holdfast.checks.nodes import DoomedNode, LostNode
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import Answer
-from holdfast.scenario.fault_injection import Injector
-from holdfast.scenario.recovery import Restarts, SystemHealth
+from holdfast.failover.failover import SecondFailure
+from holdfast.scenario.cleanup.recovery import Restarts, SystemHealth
+from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.traffic import DIRECT, THROUGH
-from holdfast.stores.failover import SecondFailure
 from holdfast.stores.redis.durability import Value
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Moment

@@ -6,8 +6,8 @@ import json
 from typing import Any
 
 from holdfast.clients.http import Answer
-from holdfast.scenario.comparison import Compared
-from holdfast.scenario.refusals import Reason, RefusalAttempt, Tried
+from holdfast.scenario.judging.comparison import Compared
+from holdfast.scenario.judging.refusals import Reason, RefusalAttempt, Tried
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sales.goods import Adding
 from holdfast_examples.jewelry_shop.binding.sales.opening import Opening

@@ -11,7 +11,7 @@ from holdfast.checks.workloads.hung_instance import Hanging
 from holdfast.checks.workloads.replacement import Maintenance
 from holdfast.checks.workloads.rollout import Release, Rollout
 from holdfast.clients.http import Answer
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast_examples.jewelry_shop.binding.customers import LOOKS
 from holdfast_examples.jewelry_shop.binding.sales.exports import LongRequests
 from support.tests.checks.test_workloads import ASKED, LONG, OTHER, PARTS, POD, system_of

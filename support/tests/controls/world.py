@@ -16,9 +16,9 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Deadline
 from holdfast.kube import ApiError
-from holdfast.scenario.comeback import Comeback
-from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.cleanup.comeback import Comeback
 from holdfast.scenario.incident import Incident
+from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.kind import PostgresStore

@@ -10,9 +10,9 @@ from behave.parser import parse_feature
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check import check as checking
+from holdfast.commands.profile_check.check import Checked, check
 from holdfast.profiles import Profile
-from holdfast.runner import profile_check as checking
-from holdfast.runner.profile_check import Checked, check
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.fakes.api_fake import FakeApi

@@ -20,7 +20,13 @@ CHANGING_COMMAND = re.compile(
     r"|rabbitmqctl \S|rabbitmq-queues (?!check)|rs\.(add|remove|reconfig)\([\"'{<]|db\.(adminCommand|getSiblingDB)\("
 )
 # These print commands that install or remove holdfast's own objects.
-OWN_OBJECTS = ("cli.py", "observer/observer.py", "runner/in_cluster/", "runner/uninstall/")
+OWN_OBJECTS = (
+    "cli.py",
+    "observer/observer.py",
+    "runner/in_cluster/",
+    "commands/test/in_cluster.py",
+    "commands/uninstall/",
+)
 
 
 def without_namespace(text):

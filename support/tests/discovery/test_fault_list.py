@@ -13,6 +13,8 @@ from behave.parser import parse_feature
 
 from holdfast.base.paths import workspace_dir
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check import check as profile_check
+from holdfast.commands.profile_check.fault_plan.listing import with_faults
 from holdfast.faults import scripts
 from holdfast.findings import rules
 from holdfast.findings.finding import Rule
@@ -20,8 +22,7 @@ from holdfast.kube import Cluster
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.workloads import ZONE
 from holdfast.profiles import Profile
-from holdfast.runner import profile_check, subjects
-from holdfast.runner.fault_plan.listing import with_faults
+from holdfast.runner import subjects
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.test_check import DATABASE, databases

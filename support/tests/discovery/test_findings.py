@@ -15,8 +15,8 @@ from holdfast.discovery.declared import declared_of
 from holdfast.discovery.discover import discover
 from holdfast.discovery.namespace import read_stores
 from holdfast.findings.finding import Rule, Stops
-from holdfast.scenario import fault_injection
-from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.injection import injector as fault_injection
+from holdfast.scenario.injection.injector import injector
 from support.tests.controls.control import fake
 from support.tests.discovery.arrangements import NS, under_cnpg, under_patroni
 from support.tests.discovery.controllers import installed, manifests
@@ -37,7 +37,9 @@ def rules_in(*files: Path) -> list[Rule]:
 
 def rules() -> list[Rule]:
     of_stores = [one for one in package_dir().glob("stores/*/rules.py") if one.parent.name not in APART]
-    return rules_in(package_dir() / "findings/rules.py", package_dir() / "scenario/pod_data/evidence.py", *of_stores)
+    return rules_in(
+        package_dir() / "findings/rules.py", package_dir() / "scenario/guards/pod_data/evidence.py", *of_stores
+    )
 
 
 @pytest.mark.parametrize("key", APART)

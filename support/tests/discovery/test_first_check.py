@@ -13,11 +13,11 @@ from holdfast.base.errors import Skipped
 from holdfast.base.feature_files import features_of
 from holdfast.base.waiting import Deadline
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check.check import check
+from holdfast.commands.profile_check.fault_plan.listing import with_faults
 from holdfast.faults import scripts
 from holdfast.profiles import Profile
 from holdfast.report.labels import bare_name_of
-from holdfast.runner.fault_plan.listing import with_faults
-from holdfast.runner.profile_check import check
 from holdfast.runner.reading import selection
 from holdfast.stores.mongodb.store import MongoDB
 from holdfast.stores.mysql import rules

@@ -1,8 +1,8 @@
 """`profile check` marks a fault that hits every server in turn as stopped by a finding about the primary."""
 
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check.fault_plan.listing import with_faults
 from holdfast.faults import scripts
-from holdfast.runner.fault_plan.listing import with_faults
 from support.tests.discovery.test_fault_list import answer
 from support.tests.discovery.test_findings import manifests
 from support.tests.discovery.trial import Trial

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
-from holdfast.runner.profile_ways import wrong_ways
+from holdfast.commands.profile_check.endpoints import wrong_ways
 from holdfast.stores.postgres import rules
 from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.redis.section import RedisSection

@@ -15,7 +15,7 @@ from holdfast.discovery.discover import discover
 from holdfast.findings import rules
 from holdfast.findings.values import as_one
 from holdfast.report.redaction import redact
-from holdfast.scenario.blame import changes_of
+from holdfast.scenario.judging.blame import changes_of
 from holdfast.stores.postgres import rules as postgres
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS

@@ -12,14 +12,14 @@ from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Unknown
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check.fault_plan.mechanisms import Mechanisms
 from holdfast.faults import means
 from holdfast.faults.crashes import PodsKilled
 from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.live import completed
-from holdfast.runner.fault_plan.mechanisms import Mechanisms
-from holdfast.scenario import safety
-from holdfast.scenario.hits import Hit, Whom
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.guards import safety
+from holdfast.scenario.injection.hits import Hit, Whom
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import World
 from holdfast.stores.mongodb.section import MongoSection

@@ -18,7 +18,7 @@ from holdfast.findings.finding import fixes
 from holdfast.findings.tried import UNTESTED, recorded_evidence
 from holdfast.plugin.store import Change, Rule
 from holdfast.profiles import Profile
-from holdfast.scenario.blame import changes_of
+from holdfast.scenario.judging.blame import changes_of
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.test_changes import _chosen, kept, redis  # noqa: F401 (a fixture)

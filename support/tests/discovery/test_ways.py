@@ -11,10 +11,10 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check.check import check
+from holdfast.commands.profile_check.trial import tried
 from holdfast.observer.observer import Observer
 from holdfast.profiles import load_profile
-from holdfast.runner.profile_check import check
-from holdfast.runner.profile_trial import tried
 from support.tests.discovery.controllers import manifests
 from support.tests.discovery.trial import Trial
 

@@ -7,9 +7,9 @@ from functools import cached_property
 from pathlib import Path
 
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check.check import Checked, check
 from holdfast.discovery.discover import discover
 from holdfast.profiles import load_profile
-from holdfast.runner.profile_check import Checked, check
 from holdfast.runner.tags import promise_ids
 from support.tests.discovery.arrangements import NS, Json
 from support.tests.discovery.controllers import installed

@@ -14,14 +14,14 @@ import pytest
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import Broken, Deadline, eventually
+from holdfast.failover import leaders
+from holdfast.failover.failover import begin
 from holdfast.faults import history
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
-from holdfast.scenario import fault_injection
-from holdfast.scenario.workloads import Parts
+from holdfast.scenario.injection import injector as fault_injection
+from holdfast.scenario.platform.workloads import Parts
 from holdfast.scenario.world import Things, World
-from holdfast.stores import leaders
-from holdfast.stores.failover import begin
 from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, shop
@@ -232,6 +232,6 @@ def test_looks_do_not_keep_step_with_a_label_that_goes_to_and_fro(monkeypatch: p
 
 def test_no_database_is_failed_over_while_its_label_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
-    monkeypatch.setattr("holdfast.stores.failover.LedStore", type(world.installation.database))
+    monkeypatch.setattr("holdfast.failover.failover.LedStore", type(world.installation.database))
     with pytest.raises(Broken, match="It is not certain who leads"):
         begin(world, "database")

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 
-from holdfast.init import init
+from holdfast.commands.init import init
 from holdfast.profiles import load_profile
 from support.tests.init.recordings import HOME, TOKEN, entry, of_har, sanitized
 from support.tests.init.test_har import API, form

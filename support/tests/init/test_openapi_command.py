@@ -9,7 +9,7 @@ import pytest
 
 from holdfast import cli
 from holdfast.base.errors import ExitCode
-from holdfast.init import init
+from holdfast.commands.init import init
 from holdfast.profiles import load_profile
 
 DOCUMENT = "openapi: 3.0.3\ninfo: {title: Till}\npaths: {/rings: {get: {responses: {200: {}}}}}\n"

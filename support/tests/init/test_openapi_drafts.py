@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 import yaml
 
-from holdfast.init.openapi import drafted
+from holdfast.commands.init.openapi import drafted
 from holdfast.observer.agent import templates
 from holdfast.profiles.actions import placeholders
 from support.tests.journeys.lab import Lab

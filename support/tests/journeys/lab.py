@@ -23,7 +23,7 @@ from holdfast.checks.web.journeys import doing, records, repeated
 from holdfast.observer import run
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
-from holdfast.scenario import traffic_guard
+from holdfast.scenario.traffic import guard as traffic_guard
 from holdfast.scenario.world import World
 from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.controls.control import fake

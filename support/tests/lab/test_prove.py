@@ -14,8 +14,8 @@ import pytest
 from holdfast.base.errors import Refusal
 from holdfast.cli import main
 from holdfast.clusters import choice
+from holdfast.commands.test import run
 from holdfast.report import folders
-from holdfast.runner import run
 from holdfast_lab import bring_up, delivery, platforms, prove, reservation, systems
 from holdfast_lab.plugin import LAB
 from holdfast_lab.prove import PromiseOutcome, judge, judge_harmless, outcomes, runs, variants

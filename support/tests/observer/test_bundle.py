@@ -12,8 +12,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast import profile_commands
 from holdfast.base.errors import Refusal
+from holdfast.commands import profile_commands
+from holdfast.commands.test.plugins import plugin_packages
 from holdfast.observer import agents, bundle, distributions
 from holdfast.observer.agent import TOKEN_HEADER
 from holdfast.observer.distributions import PodPython
@@ -24,7 +25,6 @@ from holdfast.observer.placement import Placement
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.profiles.observer import Source
 from holdfast.profiles.stores import KINDS
-from holdfast.runner.in_cluster.plugins import plugin_packages
 from support.tests.fakes.certificates import served
 from support.tests.fakes.kubelet_fake import _Forwarding, api_before
 from support.tests.observer.pod import TOKEN, container, unpacked

@@ -22,7 +22,8 @@ from holdfast.observer.agent.names import RecentNames
 from holdfast.observer.agent.pace import Pace
 from holdfast.observer.observer import Observer
 from holdfast.report.folders import RUN_DIR_VARIABLE
-from holdfast.scenario import traffic, traffic_guard
+from holdfast.scenario import traffic
+from holdfast.scenario.traffic import guard as traffic_guard
 from holdfast.verdicts.attempts import Attempt
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched

@@ -87,7 +87,7 @@ holdfast/faults/releases.py:
 holdfast/faults/volumes.py:
   operations: rm, rm
   fault: its precheck refuses a volume that already has such files
-holdfast/init/openapi/records.py:
+holdfast/commands/init/openapi/records.py:
   operations: delete
   harmless: reads a field of that name
 holdfast/kube/client.py:
@@ -138,28 +138,28 @@ holdfast/runner/dry_runs.py:
 holdfast/runner/in_cluster/job.py:
   operations: .delete
   own place: the Job that this run has created, and its pods
-holdfast/runner/in_cluster/run.py:
+holdfast/commands/test/in_cluster.py:
   operations: .delete
   own place: the Job that this run has created, and its pods
 holdfast/runner/rbac.py:
   operations: .evict
   harmless: reads a field of that name
-holdfast/runner/uninstall/lingering.py:
+holdfast/commands/uninstall/lingering.py:
   operations: .delete
   mark: pods that are listed by their label
-holdfast/runner/uninstall/own.py:
+holdfast/commands/uninstall/own.py:
   operations: .delete, .delete, .delete, .delete, .delete, .delete_all, .delete_all, .delete_all, delete
   mark: Removal.delete checks each object
   advice: names a checked object, or selects by the label
-holdfast/runner/uninstall/removal.py:
+holdfast/commands/uninstall/removal.py:
   operations: .delete, .delete, delete, delete
   mark: Removal.delete checks each object
   advice: names a checked object, or selects by the label
-holdfast/runner/uninstall/shared.py:
+holdfast/commands/uninstall/shared.py:
   operations: .delete, .delete, .delete_all
   mark: Removal.delete checks each object
   advice: names a checked object, or selects by the label
-holdfast/runner/uninstall/workloads.py:
+holdfast/commands/uninstall/workloads.py:
   operations: .delete, .delete
   mark: Removal.delete checks each object
   advice: names a checked object, or selects by the label

@@ -16,7 +16,7 @@ from support.tests.marks import marks_tests
 
 HOME = Path(__file__).parents[1] / "controls"
 FORMATTER = "holdfast.report.formatter:HoldfastFormatter"
-CATALOGUE = "holdfast.runner.step_catalogue:StepCatalogue"  # which lists no former wording
+CATALOGUE = "holdfast.commands.step_catalogue:StepCatalogue"  # which lists no former wording
 NEVER_FEWER = 202  # controls when this was written; the number may only grow
 
 

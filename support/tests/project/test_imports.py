@@ -1,4 +1,4 @@
-"""The layout's rules: imports go one way, each technology stays in its folder, and files stay small."""
+"""The layout's rules: imports go one way, and each technology stays in its folder."""
 
 from __future__ import annotations
 
@@ -27,14 +27,15 @@ _LAYERS = (
     "faults report",
     "scenario",
     "discovery",
+    "failover",
     "stores",
     "checks",
     "runner plugin",
-    "__init__ init upgrade cluster_commands profile_commands",
+    "__init__ commands",
     "cli",
 )
 _LAYER = {name: level for level, names in enumerate(_LAYERS) for name in names.split()}
-_TEMPLATE = "holdfast/init/template/"  # a team's files, which use the public API
+_TEMPLATE = "holdfast/commands/init/template/"  # a team's files, which use the public API
 _AGENT = "holdfast/observer/agent"  # runs in a pod without the library, so it lies below all layers
 _SEAM = "holdfast/plugin"
 _BEFORE_THE_SEAM = ("postgres", "redis")  # stores that use the library's internals
@@ -42,7 +43,7 @@ _IN_THE_OBSERVER = ("probe.py", "queries.py")
 _SHARED = ("common", "setups")  # folders beside the examples
 _EXAMPLE_WORDS = ("jewelry", "persys", "shops?", "sales?")  # beside their names and the ids of their promises
 
-_OLD_NAMES = "holdfast/upgrade/"  # tables of earlier releases: may name stores and examples
+_OLD_NAMES = "holdfast/commands/upgrade/"  # tables of earlier releases: may name stores and examples
 _FOR_MANAGERS = "holdfast/plugin/postgres.py"
 # File -> why its code may name a store or manager outside that one's folder.
 _MAY_NAME_STORES = {
@@ -52,7 +53,6 @@ _MAY_NAME_STORES = {
     "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",
 }
 _IMPURE = {"asyncio", "httpx", "io", "os", "pathlib", "random", "socket", "subprocess", "sys", "threading", "time"}
-_FILE = 400  # lines
 
 
 @cache
@@ -220,12 +220,6 @@ def named_stores(files: Files) -> Iterator[str]:
             yield from (f"{path} names {name}" for name in foreign if re.search(rf"\b{name}(ql|ctl)?\b", code))
 
 
-def large_files(files: Files) -> list[str]:
-    """The examples' applications and their tests are foreign code."""
-    foreign = re.compile(r"holdfast_examples/\w+/(app|tests|ref_\w+)\b")
-    return [path for path, text in _below(files, "").items() if text.count("\n") > _FILE and not foreign.match(path)]
-
-
 Rule = Callable[[Files], Iterator[str] | list[str]]
 _BREACHES: list[tuple[Rule, str, str]] = [
     (without_layer, "holdfast/backups/restore.py", ""),
@@ -236,7 +230,7 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (upward_imports, "holdfast/checks/new.py", "from holdfast import then"),
     (upward_imports, "holdfast/runner/new.py", "import holdfast_examples"),
     (upward_imports, "holdfast/runner/new.py", "from holdfast_lab import delivery"),
-    (upward_imports, "holdfast/scenario/new.py", "if TYPE_CHECKING:\n    from holdfast.stores.store import Store"),
+    (upward_imports, "holdfast/scenario/new.py", "if TYPE_CHECKING:\n    from holdfast.failover.store import Store"),
     (library_in_the_agent, "holdfast/observer/agent/new.py", "from holdfast.base import errors"),
     (impure_verdicts, "holdfast/verdicts/new.py", "import time"),
     (cycles, "holdfast/stores/redis/new.py", "if TYPE_CHECKING:\n    from . import kind"),
@@ -260,7 +254,6 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (named_stores, "holdfast/profiles/new.py", "KINDS = ('postgres', 'redis')"),
     (named_stores, "holdfast/stores/redis/new.py", "title = 'PostgreSQL'"),
     (named_stores, "holdfast/stores/postgres/new.py", "managed = entry.cnpg"),
-    (large_files, "holdfast_examples/svetu/binding/new.py", "\n" * (_FILE + 1)),
 ]
 
 

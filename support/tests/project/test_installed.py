@@ -16,7 +16,7 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.paths import examples_dir, shipped_dir
-from holdfast.runner.in_cluster import archives
+from holdfast.commands.test import archives
 from support.tests.fakes.small_api import small_api
 from support.tests.installed import shared
 

@@ -192,7 +192,7 @@ def test_the_answers_shown_are_those_of_a_run() -> None:
         assert judge(Downtime(float(lower), float(upper), [], 0), 30, good).reason in text
     owner = re.search(r"^(.+): away for ", text, re.MULTILINE)
     assert owner
-    source = (ROOT / "support/holdfast/stores/failover.py").read_text()
+    source = (ROOT / "support/holdfast/failover/failover.py").read_text()
     assert owner[1].replace("database", "{noun}").replace("new data", "{what}") in source
 
 

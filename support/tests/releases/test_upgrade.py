@@ -12,9 +12,9 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode
 from holdfast.base.feature_files import read
 from holdfast.base.releases import table
+from holdfast.commands.upgrade import upgrade
 from holdfast.old_names import module_today
 from holdfast.profiles import load_profile
-from holdfast.upgrade import upgrade
 from support.tests.releases.frozen import CHECKOUT, installed, python, unpack, with_todays_library
 
 OLD = """\

@@ -18,7 +18,7 @@ from holdfast.report import excerpt, first_page, outages, report
 from holdfast.report.outages import Failure, read_failures
 from holdfast.report.summary import summary
 from holdfast.runner import lifecycle
-from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal

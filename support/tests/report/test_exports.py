@@ -17,12 +17,13 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import shipped_dir
+from holdfast.commands.test import run
 from holdfast.report import folders
 from holdfast.report.advice import Advice, Item, advised
 from holdfast.report.exports.files import METRICS
 from holdfast.report.outages import PublishedOutage
 from holdfast.report.restores import RestoreFigure
-from holdfast.runner import conclusion, run
+from holdfast.runner import conclusion
 from support.tests.report.test_one_outcome import result, test  # noqa: F401 (a fixture)
 from support.tests.report.test_summary import chat  # noqa: F401 (a fixture)
 

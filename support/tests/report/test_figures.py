@@ -13,7 +13,7 @@ from holdfast.checks.quota.during_run import _added_up, use_measured
 from holdfast.kube import Cluster, Forbidden, NotFound
 from holdfast.profiles import Profile
 from holdfast.report.metrics import Answers, Used, read_answers, read_use
-from holdfast.scenario.response_times import attach_response_times
+from holdfast.scenario.traffic.response_times import attach_response_times
 from support.tests.controls.customers import FAULT, RATE, attempts, ended
 from support.tests.fakes.faults_fakes import FakeCluster
 from support.tests.fakes.shop_profile import SHOP

@@ -17,12 +17,13 @@ from hamcrest import is_
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import eventually
+from holdfast.commands.test import run
 from holdfast.report import changes, folders, report
 from holdfast.report.chat import messages
 from holdfast.report.environment import LEFT, write_environment
 from holdfast.report.outages import Failure
 from holdfast.report.summary import summary
-from holdfast.runner import conclusion, lifecycle, run
+from holdfast.runner import conclusion, lifecycle
 from support.tests.report.test_first_page import KEPT, LOST, WAITED, run_with, verdict
 from support.tests.report.test_summary import Chat, chat  # noqa: F401 (a fixture)
 

@@ -15,12 +15,12 @@ import pytest
 from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters import choice
+from holdfast.commands.test import run
 from holdfast.report import folders
 from holdfast.report.advice import advised
 from holdfast.report.outages import Failure
 from holdfast.report.summary import post, summary
 from holdfast.report.writes import Writes
-from holdfast.runner import run
 from support.tests.report.test_first_page import FIX, KEPT, LOST, PATCH, WAITED, run_with
 
 

@@ -16,6 +16,8 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import shipped_dir
 from holdfast.base.settings import settings_from
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check.fault_plan.listing import scope_of
+from holdfast.failover.store import Store
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
@@ -29,18 +31,16 @@ from holdfast.kube.workloads import ZONE
 from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.runner import hooks, vocabulary
-from holdfast.runner.fault_plan import sentences
-from holdfast.runner.fault_plan.listing import scope_of
+from holdfast.runner import step_faults as sentences
 from holdfast.runner.grammar import is_disruptive, when
 from holdfast.runner.installations import installation_for
 from holdfast.runner.misfits import misfits
 from holdfast.runner.subjects import Subject, worded_for
-from holdfast.scenario.fault_injection import Injector
-from holdfast.scenario.hits import Hit, Hits, Whom
+from holdfast.scenario.injection.hits import Hit, Hits, Whom
+from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.suite import Suite
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import failures as postgres
-from holdfast.stores.store import Store
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.test_check import DATABASE, databases

@@ -19,7 +19,9 @@ from holdfast.base.paths import cache_dir, project_dir
 from holdfast.base.progress import Steps
 from holdfast.base.waiting import eventually
 from holdfast.clusters import load_generator
-from holdfast.runner.in_cluster import agent, archives, run
+from holdfast.commands.test import archives
+from holdfast.commands.test import in_cluster as run
+from holdfast.runner.in_cluster import agent
 from holdfast.runner.in_cluster.job import Job
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, ready_pod, shop

@@ -9,7 +9,7 @@ import pytest
 
 from holdfast.base.waiting import Unknown
 from holdfast.runner import lifecycle
-from holdfast.scenario.fault_injection import Injector, after_a_loss
+from holdfast.scenario.injection.injector import Injector, after_a_loss
 from holdfast.scenario.world import World
 
 

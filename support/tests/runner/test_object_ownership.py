@@ -6,6 +6,7 @@ import pytest
 
 from holdfast.base.ownership import MANAGED_SELECTOR, NotOwned
 from holdfast.clusters import fault_log
+from holdfast.commands.uninstall.removal import Removal
 from holdfast.faults import drain, janitor
 from holdfast.faults.intents import ByRemoval
 from holdfast.kube.owned import apply_owned
@@ -13,7 +14,6 @@ from holdfast.observer.install import NAMESPACE, ensure_namespace
 from holdfast.observer.leftovers import Leftover, Note
 from holdfast.observer.presence import Presence
 from holdfast.profiles.observer import Source
-from holdfast.runner.uninstall.removal import Removal
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.observer.test_installation import GOOD, NEVER, team
 from support.tests.runner.test_uninstall import equipped, run

@@ -13,8 +13,8 @@ import pytest
 from behave.step_registry import AmbiguousStep, StepRegistry, registry
 
 from holdfast.base.paths import shipped_dir
+from holdfast.commands.profile_check.fault_plan.listing import scope_of
 from holdfast.runner import vocabulary
-from holdfast.runner.fault_plan.listing import scope_of
 from holdfast.runner.own_steps import _OwnStepsFirst
 from support.tests.runner.test_hits import PROFILE
 
@@ -57,7 +57,7 @@ def test_a_pattern_keeps_the_sentences_that_it_had_before_a_release_added_a_vict
 TEAM_STEPS = """
 from types import SimpleNamespace
 from holdfast import when
-from holdfast.runner.fault_plan import sentences
+from holdfast.commands.profile_check.fault_plan import sentences
 
 @when("one database crashes")
 def crashes(context): ...

@@ -15,15 +15,15 @@ from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Unknown
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check import trial as profile_trial
+from holdfast.commands.profile_check.check import Checked
+from holdfast.commands.profile_check.trial import observer_for, tried
+from holdfast.failover.led import LedStore
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.observer import install, rollout
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
-from holdfast.runner import profile_trial
-from holdfast.runner.profile_check import Checked
-from holdfast.runner.profile_trial import observer_for, tried
-from holdfast.stores.led import LedStore
 from support.tests.checks.web.test_any_website import SPACE, Home
 from support.tests.checks.web.test_pages import pages
 from support.tests.fakes.certificates import served
@@ -140,9 +140,9 @@ def workspace(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[mock.
     """With a profile that fits its cluster; gives what would install the observer."""
     monkeypatch.chdir(tmp_path)
     Path("own.yaml").write_text("promises: [web]\ncluster: {namespace: site}\nweb: {site: {url: 'http://site'}}\n")
-    monkeypatch.setattr("holdfast.runner.profile_check.check", lambda *_: fitting(site()))
+    monkeypatch.setattr("holdfast.commands.profile_check.check.check", lambda *_: fitting(site()))
     monkeypatch.setattr(profile_trial, "observer_for", installing := mock.Mock(return_value="no room"))
-    monkeypatch.setattr("holdfast.runner.profile_admission.dry_runs_for", lambda *_: None)
+    monkeypatch.setattr("holdfast.commands.profile_check.admission.dry_runs_for", lambda *_: None)
     with small_api() as api:
         own = {"PATH": os.environ["PATH"], "HOME": str(tmp_path), "HOLDFAST_STATE": str(tmp_path / "state")}
         with mock.patch.dict(os.environ, own, clear=True):
@@ -161,7 +161,7 @@ def test_read_only_installs_nothing(
 
 def test_nothing_is_installed_where_no_run_could_begin(workspace: mock.Mock, monkeypatch: pytest.MonkeyPatch) -> None:
     refused = replace(fitting(site()), refusals=[Refusal("It may not.", "", ExitCode.MISSING_RIGHT)])
-    monkeypatch.setattr("holdfast.runner.profile_check.check", lambda *_: refused)
+    monkeypatch.setattr("holdfast.commands.profile_check.check.check", lambda *_: refused)
     assert cli.main(["profile", "check", "own.yaml"]) == ExitCode.MISSING_RIGHT
     assert not workspace.called
 
@@ -170,7 +170,7 @@ def test_nothing_is_installed_where_no_run_could_begin(workspace: mock.Mock, mon
 def test_a_profile_without_workloads_is_tried_but_none_whose_workloads_are_all_absent(
     workspace: mock.Mock, monkeypatch: pytest.MonkeyPatch, profile: Profile, is_tried: bool
 ) -> None:
-    monkeypatch.setattr("holdfast.runner.profile_check.check", lambda *_: replace(fitting(profile), present=[]))
+    monkeypatch.setattr("holdfast.commands.profile_check.check.check", lambda *_: replace(fitting(profile), present=[]))
     cli.main(["profile", "check", "own.yaml"])
     assert workspace.called == is_tried
 

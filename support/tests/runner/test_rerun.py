@@ -11,10 +11,10 @@ import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.existing import EXISTING
+from holdfast.commands.test import run as command
 from holdfast.report import folders, report
 from holdfast.report.verdict import read_results
 from holdfast.runner import rerun
-from holdfast.runner import run as command
 from support.tests.runner.test_parallel import ALONE, PARALLEL, Ran, behave
 
 HOOKS = """

@@ -10,12 +10,12 @@ import yaml
 
 from holdfast.base.errors import Skipped
 from holdfast.base.paths import examples_dir, shipped_dir
+from holdfast.commands.rights import is_privileged_for_others
 from holdfast.observer.probe_pods import ProbePods
 from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.differences import Allow, Lacks
 from holdfast.profiles.observer import Source
 from holdfast.runner import rbac
-from holdfast.runner.rights_command import is_privileged_for_others
 from support.tests.fakes.jobs_fake import WithJobs
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.runner.test_rights import granted

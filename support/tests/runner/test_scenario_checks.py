@@ -17,7 +17,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import project_dir
 from holdfast.runner import runner
 from holdfast.runner.scenario_checks import refuse_hidden_harm, unknown_sentences
-from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 from support.tests import forked
 
@@ -126,7 +126,7 @@ def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path
     assert f'my.feature:4: "{faults[0]}" cannot be done: ' in first
     assert "is killed without warning" in first
     assert "my.feature:7: " in second
-    listing = ["--format", "holdfast.runner.step_catalogue:StepCatalogue", "-D", "about="]
+    listing = ["--format", "holdfast.commands.step_catalogue:StepCatalogue", "-D", "about="]
     listed = forked.run([*command, *listing], cwd=project_dir())
     assert "an instance of the website\n        is killed without warning, runs " in listed.stdout, listed.stderr
 
@@ -137,7 +137,7 @@ def test_a_step_in_the_background_of_a_rule_counts_as_used(tmp_path: Path) -> No
     (tmp_path / "my.feature").write_text(
         f"Feature: Mine\n{rule}    Scenario: One\n      Then no customer was turned away\n"
     )
-    listing = ["--format", "holdfast.runner.step_catalogue:StepCatalogue", "-D", "about=looking at pages"]
+    listing = ["--format", "holdfast.commands.step_catalogue:StepCatalogue", "-D", "about=looking at pages"]
     command = [sys.executable, "-m", "behave", "--dry-run", "features/redis", str(tmp_path / "my.feature"), *listing]
     listed = forked.run(command, cwd=project_dir())
     assert "e.g. Given customers are looking at pages" in listed.stdout, listed.stdout + listed.stderr

@@ -146,7 +146,7 @@ def test_every_sentence_has_a_step_and_every_step_a_sentence() -> None:
         "--dry-run",
         "--no-summary",
         "-f",
-        "holdfast.runner.step_catalogue:StepCatalogue",
+        "holdfast.commands.step_catalogue:StepCatalogue",
     ]
     ended = forked.run(command, cwd=project_dir())
     assert ended.returncode == 0, ended.stdout[-2000:]

@@ -13,6 +13,10 @@ import yaml
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.uninstall import data, own
+from holdfast.commands.uninstall.command import uninstall
+from holdfast.commands.uninstall.removal import Removal
+from holdfast.commands.uninstall.runs import Runs
 from holdfast.faults import intents, janitor
 from holdfast.faults.intents import ByItself, ByJob, ByPlatform, InContainer, Intent
 from holdfast.observer import agents, presence
@@ -20,10 +24,6 @@ from holdfast.observer.install import MANAGED, NAMESPACE, USER
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 from holdfast.runner import rbac
-from holdfast.runner.uninstall import data, own
-from holdfast.runner.uninstall.command import uninstall
-from holdfast.runner.uninstall.removal import Removal
-from holdfast.runner.uninstall.runs import Runs
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.observer.test_installation import EARLIER_LOOK, GOOD, NEVER, OTHER, another_run, install, team
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from holdfast.base.errors import ExitCode
+from holdfast.commands.uninstall import lingering, shared
+from holdfast.commands.uninstall.removal import Removal
 from holdfast.kube.errors import ApiError, error_for
 from holdfast.observer.install import MANAGED, NAMESPACE, ROLE
-from holdfast.runner.uninstall import lingering, shared
-from holdfast.runner.uninstall.removal import Removal
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.runner.test_uninstall import equipped, run
 

@@ -8,12 +8,12 @@ from behave.step_registry import registry
 
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import shipped_dir
+from holdfast.commands.profile_check.fault_plan.listing import scope_of
+from holdfast.failover.base import any_store_of
 from holdfast.profiles import Profile
 from holdfast.runner import misfits, vocabulary
-from holdfast.runner.fault_plan import sentences
-from holdfast.runner.fault_plan.listing import scope_of
+from holdfast.runner import step_faults as sentences
 from holdfast.runner.subjects import for_every_subject
-from holdfast.stores.base import any_store_of
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.runner.test_hits import world_of
 

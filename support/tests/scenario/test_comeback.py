@@ -15,11 +15,11 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks import completeness
 from holdfast.checks.completeness import demand_complete
 from holdfast.clients.sql import QuestionFailed
+from holdfast.failover import failover, ledger, split_brain
 from holdfast.faults.pods import PodDeleted
-from holdfast.scenario import fault_injection
-from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.injection import injector as fault_injection
+from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.traffic import DIRECT, Writers
-from holdfast.stores import failover, ledger, split_brain
 from holdfast.stores.postgres import ledger as rows
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.verdicts.attempts import Attempt, Journal

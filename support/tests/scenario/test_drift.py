@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.scenario.drift import Arrangement, arrangement, is_as_before, surroundings
+from holdfast.scenario.cleanup.drift import Arrangement, arrangement, is_as_before, surroundings
 
 SHOP: dict[str, list[dict[str, Any]]] = {
     "deployments": [

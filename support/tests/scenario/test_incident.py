@@ -11,11 +11,11 @@ import pytest
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import served
+from holdfast.failover import ledger
+from holdfast.failover.failover import SecondFailure, judge_second
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, Traffic
 from holdfast.scenario.world import Things, World
-from holdfast.stores import ledger
-from holdfast.stores.failover import SecondFailure, judge_second
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.verdicts.downtime import Moment

@@ -12,7 +12,7 @@ import pytest
 
 from holdfast.kube.errors import ApiError, Forbidden
 from holdfast.kube.execution import ExecResult
-from holdfast.scenario.mounts import mount_point
+from holdfast.scenario.platform.mounts import mount_point
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 

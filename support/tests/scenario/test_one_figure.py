@@ -7,13 +7,13 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base.waiting import Broken
+from holdfast.failover.failover import demand_writes
 from holdfast.report import outages as published
 from holdfast.report.charts import FAIL, LOST, _brackets
 from holdfast.report.outages import PublishedOutage, length_of
-from holdfast.scenario import judgement, lost_writes
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.outages import publish
-from holdfast.stores.failover import demand_writes
+from holdfast.scenario.judging import judgement, lost_writes
+from holdfast.scenario.judging.outages import publish
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.gaps import gaps, longest
 from holdfast.verdicts.ledger import LedgerVerdict, name_of

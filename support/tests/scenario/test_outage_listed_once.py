@@ -7,7 +7,7 @@ from dataclasses import replace
 import pytest
 
 from holdfast.report.outages import figure_of, length_of
-from holdfast.scenario.outages import outages_of
+from holdfast.scenario.judging.outages import outages_of
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
 from support.tests.controls.customers import FAULT, attempts, ended

@@ -13,6 +13,8 @@ from pydantic import ValidationError
 
 from holdfast.base.errors import Refusal
 from holdfast.clusters.existing import ExistingProvider
+from holdfast.commands.profile_check.check import check
+from holdfast.commands.profile_check.fault_plan.listing import with_faults
 from holdfast.discovery.discover import discover
 from holdfast.faults.releases import Released
 from holdfast.faults.sizes import ReplicasSet
@@ -21,14 +23,12 @@ from holdfast.kube import Cluster, Unreachable
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles import Profile
 from holdfast.profiles.live import completed
-from holdfast.runner.fault_plan.listing import with_faults
-from holdfast.runner.profile_check import check
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.pod_data.data_folders import is_meant_for_data
-from holdfast.scenario.pod_data.guard import restart_erases_store
-from holdfast.scenario.pod_data.scan import parse_scan, scan_command
-from holdfast.scenario.pod_data.settings import read_settings
-from holdfast.scenario.safety import demand_harmless
+from holdfast.scenario.guards.pod_data.data_folders import is_meant_for_data
+from holdfast.scenario.guards.pod_data.guard import restart_erases_store
+from holdfast.scenario.guards.pod_data.scan import parse_scan, scan_command
+from holdfast.scenario.guards.pod_data.settings import read_settings
+from holdfast.scenario.guards.safety import demand_harmless
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 from support.tests.discovery.arrangements import NS
 from support.tests.discovery.controllers import installed
@@ -191,7 +191,7 @@ def test_a_second_containers_volume_is_searched_even_if_the_long_search_times_ou
     pod["spec"]["containers"] = [{"name": "proxy"}, *pod["spec"]["containers"]]
     pod["status"]["containerStatuses"] = [{"name": "books", "started": True}]
     monkeypatch.setattr(Cluster, "exec", execute)
-    monkeypatch.setattr("holdfast.scenario.pod_data.guard.attach_caveat", caveats.append)
+    monkeypatch.setattr("holdfast.scenario.guards.pod_data.guard.attach_caveat", caveats.append)
     assert "/data/library.db" in refusal(api, workload={"container": "proxy"})
     assert "did not finish" in caveats[0]
 

@@ -11,9 +11,9 @@ import pytest
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import Injection
 from holdfast.runner import lifecycle
-from holdfast.scenario import recovery
-from holdfast.scenario.fault_injection import Injector
-from holdfast.scenario.workloads import PartState, Workload, read_pod
+from holdfast.scenario.cleanup import recovery
+from holdfast.scenario.injection.injector import Injector
+from holdfast.scenario.platform.workloads import PartState, Workload, read_pod
 from holdfast.scenario.world import Things
 from support.tests.checks.test_views import POD
 from support.tests.fakes.shop_profile import SHOP

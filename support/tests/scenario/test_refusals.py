@@ -10,7 +10,7 @@ import pytest
 from holdfast.base.waiting import Broken, Unknown, mismatch
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.clients.http import Answer
-from holdfast.scenario.refusals import (
+from holdfast.scenario.judging.refusals import (
     Reason,
     RefusalAttempt,
     Tried,

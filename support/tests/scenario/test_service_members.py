@@ -8,8 +8,8 @@ import pytest
 
 from holdfast.kube import Json
 from holdfast.profiles import Profile
-from holdfast.scenario.services import Addresses
-from holdfast.scenario.workloads import Parts
+from holdfast.scenario.platform.services import Addresses
+from holdfast.scenario.platform.workloads import Parts
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 
 PLAIN = {"statefulset": "db", "replicas": 2, "port": 5432, "service": "db"}

@@ -10,8 +10,8 @@ import pytest
 from holdfast.checks.workloads import readiness
 from holdfast.kube import Json
 from holdfast.profiles import Profile
-from holdfast.scenario.services import Addresses
-from holdfast.scenario.workloads import Parts, Workload
+from holdfast.scenario.platform.services import Addresses
+from holdfast.scenario.platform.workloads import Parts, Workload
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 

@@ -12,7 +12,7 @@ from holdfast.base.feature_files import read
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Unknown
 from holdfast.runner.vocabulary import all_victims
-from holdfast.scenario.victim import IN_THE_NETWORK, Victim
+from holdfast.scenario.injection.victim import IN_THE_NETWORK, Victim
 
 VICTIMS = sorted(all_victims(), key=lambda one: len(one.name), reverse=True)
 FOR_SOME_TIME = re.compile(r" for (up to )?\d+ \w+$")

@@ -20,6 +20,7 @@ from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Broken, Deadline, eventually, mismatch
 from holdfast.checks import volumes
 from holdfast.clients.sql import QuestionFailed
+from holdfast.failover import failures, leaders, split_brain
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.sizes import ScaledDown
@@ -31,10 +32,9 @@ from holdfast.profiles import load_profile
 from holdfast.profiles.subject import about
 from holdfast.runner.needs import Needs
 from holdfast.runner.tags import find
-from holdfast.scenario.installation import Clients, Installation
+from holdfast.scenario.platform.installation import Clients, Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
-from holdfast.stores import failures, leaders, split_brain
 from holdfast.stores.postgres import backup, replication_at_rest
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.postgres.settings import failover_settings

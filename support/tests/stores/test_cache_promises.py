@@ -11,7 +11,7 @@ import pytest
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.clients.http import Answer
 from holdfast.observer.observer import ObserverError
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.redis import durability, failover, roles
 from holdfast.stores.redis.view import CacheView, Server
 from holdfast.verdicts.attempts import Attempt

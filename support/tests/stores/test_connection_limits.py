@@ -7,8 +7,8 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import Deadline
+from holdfast.failover.connections import FEW_CONNECTIONS, connection_findings, connections_for_further_writer
 from holdfast.observer.agent.connection_errors import exhausted_setting
-from holdfast.stores.connections import FEW_CONNECTIONS, connection_findings, connections_for_further_writer
 from support.tests.stores import mongodb_lab, mysql_lab, redis_lab
 from support.tests.stores.lab import ADDRESSES, NearObserver, until
 

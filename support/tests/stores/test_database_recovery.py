@@ -13,8 +13,8 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import cold_start, served
 from holdfast.kube.workloads import is_on_claim
-from holdfast.scenario.blame import Blamed
-from holdfast.scenario.installation import Clients
+from holdfast.scenario.judging.blame import Blamed
+from holdfast.scenario.platform.installation import Clients
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import Things
 from holdfast.stores.postgres import budgets, leadership, rejoin

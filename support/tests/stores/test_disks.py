@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
+from holdfast.failover.disks import nearly_full
 from holdfast.faults.processes import Place
 from holdfast.kube.execution import ExecResult
-from holdfast.stores.disks import nearly_full
 from support.tests.controls.control import fake
 
 PLACES = [Place("shop", "db-0", "db")]

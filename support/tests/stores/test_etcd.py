@@ -16,8 +16,8 @@ from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.observer import Observer
 from holdfast.observer.plan import StoreProbe
 from holdfast.profiles.observer import Source
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.traffic import DIRECT, MINORITY
-from holdfast.scenario.workloads import Workload
 from support.tests.discovery.trial import Trial
 from support.tests.marks import marks_tests
 from support.tests.observer.test_bundle import observing

@@ -11,12 +11,12 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import project_dir
-from holdfast.init import init
+from holdfast.commands.init import init
+from holdfast.commands.test.plugins import plugin_packages
 from holdfast.observer import bundle, distributions
 from holdfast.observer.distributions import PodPython
 from holdfast.profiles.names import mistakes_in_names
 from holdfast.profiles.stores import KINDS
-from holdfast.runner.in_cluster.plugins import plugin_packages
 from support.tests.observer.pod import output_in_pod
 
 CLIENTS = {"kafka": "kafka", "mongodb": "pymongo", "mysql": "pymysql", "rabbitmq": "pika"}  # key -> module

@@ -8,12 +8,12 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.failover.failover import begin, demand_writes_again
 from holdfast.report.outages import PublishedOutage
-from holdfast.scenario.cordons import refuse_cordoned
-from holdfast.scenario.outages import publish
+from holdfast.scenario.guards.cordons import refuse_cordoned
+from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.traffic import CACHE
 from holdfast.scenario.world import Things
-from holdfast.stores.failover import begin, demand_writes_again
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.writer import CacheWriters
 from support.tests.checks import test_views as views

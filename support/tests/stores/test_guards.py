@@ -90,7 +90,7 @@ def test_a_store_may_refuse_what_waits_for_its_pods_to_end(servers: Servers, mon
         raise Refusal(f"{pods[0].name} would not end.", "", ExitCode.UNSAFE_TARGET)
 
     monkeypatch.setattr("holdfast.stores.redis.kind.RedisStore.demand_evictable", refuse)
-    monkeypatch.setattr("holdfast.scenario.safety.stopping", lambda *_: [])
+    monkeypatch.setattr("holdfast.scenario.guards.safety.stopping", lambda *_: [])
     world = watched(servers, "")
     judged(world, NodeDrained(fake(run="run", source=None), "one", SPACE, ["redis-0"], 60), "redis-0 would not end")
     judged(world, PodDeleted(SPACE, "redis-0"), "redis-0 would not end")

@@ -7,7 +7,7 @@ import pytest
 from pydantic import ValidationError
 
 from holdfast.base.waiting import AccessDenied
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.mongodb import rules
 from holdfast.stores.mongodb.asking import Members
 from holdfast.stores.mongodb.durability import Durability

@@ -9,9 +9,9 @@ import pytest
 
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.waiting import AccessDenied, Deadline
+from holdfast.failover.led import LedStore
 from holdfast.faults.crashes import PodsKilled
-from holdfast.scenario.safety import demand_harmless
-from holdfast.stores.led import LedStore
+from holdfast.scenario.guards.safety import demand_harmless
 from support.tests.stores.lab import SPACE, free_port, until, write
 from support.tests.stores.mysql_lab import HOSTS, OWN, Servers, servers
 from support.tests.stores.test_mysql_replication import codes, end

@@ -16,8 +16,8 @@ from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards
 from holdfast.profiles import load_profile
 from holdfast.profiles.live import completed
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.redis.kind import RedisStore

@@ -10,8 +10,8 @@ import pytest
 
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import Row
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.installation import Clients
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.platform.installation import Clients
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import budgets
 from holdfast.stores.postgres.kind import PostgresStore

@@ -7,8 +7,8 @@ import re
 import pytest
 
 from holdfast.base.waiting import AccessDenied, Broken, Deadline
+from holdfast.failover import leaders
 from holdfast.report.advice import split
-from holdfast.stores import leaders
 from support.tests.stores.lab import ADDRESSES, PASSWORD
 from support.tests.stores.redis_lab import namespace
 from support.tests.stores.test_postgres_outside import rented  # noqa: F401 (a fixture)

@@ -11,7 +11,7 @@ import pytest
 from holdfast.base.waiting import Deadline
 from holdfast.discovery.changes import mended
 from holdfast.discovery.discover import discover
-from holdfast.scenario.blame import changes_of
+from holdfast.scenario.judging.blame import changes_of
 from holdfast.stores.postgres import slots
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.test_changes import _chosen, kept, redis  # noqa: F401 (a fixture)

@@ -13,9 +13,9 @@ import pytest
 
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import AccessDenied, Broken, Unknown
-from holdfast.scenario.fault_injection import injector
+from holdfast.failover import leaders
+from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
-from holdfast.stores import leaders
 from holdfast.stores.postgres import writer
 from support.tests.stores.lab import PASSWORD, SPACE, certificate, free_port, until, wrong_with
 from support.tests.stores.postgres_lab import Members, patroni, running

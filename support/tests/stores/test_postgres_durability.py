@@ -11,10 +11,10 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import AccessDenied, Deadline
+from holdfast.failover import leaders
 from holdfast.findings.finding import Stops
 from holdfast.kube.execution import ExecResult
-from holdfast.scenario.fault_injection import injector
-from holdfast.stores import leaders
+from holdfast.scenario.injection.injector import injector
 from holdfast.stores.postgres import rules
 from support.tests.stores.lab import SPACE
 from support.tests.stores.postgres_lab import Members, namespace

@@ -18,9 +18,9 @@ from holdfast.base.cleaning import raise_first
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
+from holdfast.failover import failures, leaders, outside
 from holdfast.observer.agent.sql import Account, Connection
 from holdfast.scenario.world import World
-from holdfast.stores import failures, leaders, outside
 from holdfast.stores.postgres import slots
 from support.tests.fakes.certificates import issue
 from support.tests.patience import HUNG_S

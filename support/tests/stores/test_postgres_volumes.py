@@ -11,7 +11,7 @@ import pytest
 
 from holdfast.checks import volumes
 from holdfast.kube.execution import ExecResult
-from holdfast.scenario.mounts import mount_point
+from holdfast.scenario.platform.mounts import mount_point
 from holdfast.stores.postgres import slots
 from support.tests.stores.lab import SPACE, Namespace
 from support.tests.stores.postgres_lab import Members, namespace

@@ -13,14 +13,14 @@ import yaml
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.settings import IN_CLUSTER_VARIABLE
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken
+from holdfast.failover import provider, provider_consent
+from holdfast.failover.provider_fault import FailedOver
 from holdfast.faults.proof import FaultFailed
 from holdfast.profiles import load_profile
 from holdfast.runner.needs import Needs
 from holdfast.runner.subjects import Subject, worded_for
 from holdfast.runner.tags import needs
-from holdfast.scenario.comparison import Compared
-from holdfast.stores import provider, provider_consent
-from holdfast.stores.provider_fault import FailedOver
+from holdfast.scenario.judging.comparison import Compared
 from holdfast.verdicts.ledger import compare
 from support.tests.controls.control import fake
 from support.tests.marks import marks_tests

@@ -7,11 +7,11 @@ import pytest
 
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
+from holdfast.failover import failover, ledger, readers
 from holdfast.findings.finding import Rule
 from holdfast.report.outages import failures_of, line_of
 from holdfast.report.verdict import PROMISE_PARAMETER
-from holdfast.scenario.blame import Blamed
-from holdfast.stores import failover, ledger, readers
+from holdfast.scenario.judging.blame import Blamed
 from holdfast.verdicts import deliveries
 from holdfast.verdicts.checkers import AtLeastOnce
 from holdfast.verdicts.history import History, Seen

@@ -11,8 +11,8 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
+from holdfast.failover import leaders
 from holdfast.scenario.world import World
-from holdfast.stores import leaders
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, NearObserver, free_port, until
 from support.tests.stores.redis_lab import Servers, running
 

@@ -9,7 +9,7 @@ import pytest
 
 from holdfast.base.waiting import Deadline
 from holdfast.checks.advice import logs_to_read
-from holdfast.scenario.blame import Blamed
+from holdfast.scenario.judging.blame import Blamed
 from holdfast.stores.redis import keys
 from holdfast.stores.redis.failover import MasterFailover
 from support.tests.stores.lab import ADDRESSES, address, until, write

@@ -10,13 +10,13 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import Broken, Deadline
+from holdfast.failover import leaders
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.node_agent.effects import PodsCutOff, both_ways
 from holdfast.findings.finding import Stops
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.execution import ExecResult
-from holdfast.scenario import safety
-from holdfast.stores import leaders
+from holdfast.scenario.guards import safety
 from holdfast.stores.redis import rules
 from support.tests.controls.control import fake
 from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, until

@@ -10,8 +10,8 @@ import yaml
 
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.failover.outside import NoAnswer
 from holdfast.findings.finding import Stops
-from holdfast.stores.outside import NoAnswer
 from holdfast.stores.redis import memory, rules
 from holdfast.verdicts.ledger import compare
 from support.tests.profiles.test_settings import written

@@ -12,15 +12,15 @@ import yaml
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import Unknown
+from holdfast.failover import failover, ledger
+from holdfast.failover.base import BaseStore, ReadPlace
+from holdfast.failover.led import Leadership
+from holdfast.failover.partitions import PartitionedStore
+from holdfast.failover.store import Kind
 from holdfast.findings.finding import Stops, fixes
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.scenario.world import Things
-from holdfast.stores import failover, ledger
-from holdfast.stores.base import BaseStore, ReadPlace
-from holdfast.stores.led import Leadership
-from holdfast.stores.partitions import PartitionedStore
-from holdfast.stores.store import Kind
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
 from support.tests.marks import marks_tests

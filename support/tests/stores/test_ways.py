@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
+from holdfast.failover import ledger
+from holdfast.failover.failover import Failover
+from holdfast.failover.writers import WayWriters
 from holdfast.scenario.incident import Incident
-from holdfast.stores import ledger
-from holdfast.stores.failover import Failover
-from holdfast.stores.writers import WayWriters
 from holdfast.verdicts.attempts import Attempt, Outcome
 from holdfast.verdicts.ledger import compare
 from support.tests.marks import marks_tests

@@ -9,8 +9,8 @@ from holdfast.base.waiting import Unknown
 from holdfast.checks import served
 from holdfast.checks.served_statistics import statistics_of, with_gaps
 from holdfast.observer.agent.result import Result
-from holdfast.scenario.response_times import lowered_rate
 from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.traffic.response_times import lowered_rate
 from holdfast.verdicts.attempts import Attempt, unwatched
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.own_load import own_failures

@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.scenario.measured_way import MeasuredWay
-from holdfast.scenario.promised_return import PromisedReturn
+from holdfast.scenario.judging.measured_way import MeasuredWay
+from holdfast.scenario.judging.promised_return import PromisedReturn
 from holdfast.scenario.traffic import Traffic, Writers
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import Moment

@@ -20,6 +20,11 @@ class Final(str):
 
     __slots__ = ()
 
+    @property
+    def text(self) -> str:
+        """The complaint as a plain string."""
+        return str(self)
+
 
 class PlainDescription(StringDescription):
     """Has hamcrest's own matchers say "was 3, 4" in place of "was <[3, 4]>"."""

@@ -12,8 +12,8 @@ from holdfast.checks.quota import usage
 from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of, find
 from holdfast.profiles.model import Autoscaler, Profile
-from holdfast.scenario.inspection_results import Agreement
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.judging.inspection_results import Agreement
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 CPU, MEMORY = "cpu", "memory"

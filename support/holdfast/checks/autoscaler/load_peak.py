@@ -27,7 +27,7 @@ from holdfast.clusters import load_generator
 from holdfast.faults.load import Rush
 from holdfast.observer.load import Generator, LoadPlan, LoadRun, together
 from holdfast.report.attach import attach_figures
-from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
+from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector
 from holdfast.scenario.traffic import NORMAL, answers_of
 from holdfast.scenario.world import World
 

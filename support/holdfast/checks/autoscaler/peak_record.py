@@ -12,7 +12,7 @@ from holdfast.checks.autoscaler.samples import (
 from holdfast.checks.autoscaler.scaling import ScalingSettings
 from holdfast.faults.base import Injection
 from holdfast.observer.load import LoadResult, LoadRun
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import Traffic
 
 

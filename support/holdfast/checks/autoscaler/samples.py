@@ -12,7 +12,7 @@ from holdfast.checks.autoscaler.autoscaler import NO_METRICS, growing, needed, r
 from holdfast.kube import Json
 from holdfast.kube.lookups import condition_of
 from holdfast.kube.workloads import objects_of
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 _ANSWER_S = 1.0  # seconds for one answer of a pod that has just come into service
 _QUOTA = "exceeded quota"

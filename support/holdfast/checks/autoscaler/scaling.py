@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from holdfast.kube import Json, control_plane
 from holdfast.kube.lookups import find
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.recovery_budget import RecoveryBudget
 

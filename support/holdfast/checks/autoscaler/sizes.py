@@ -11,7 +11,7 @@ from holdfast.checks.autoscaler.samples import Sampler, ScalingSample
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.profiles.model import Autoscaler
 from holdfast.report.attach import attach_figures
-from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 
 SIDES = ("few", "many")

@@ -11,7 +11,7 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown, throughout
 from holdfast.checks.calls.proxy import CallProxy, proxy_of
-from holdfast.scenario.inspection_results import Answers, Requests
+from holdfast.scenario.judging.inspection_results import Answers, Requests
 from holdfast.scenario.world import World
 
 TIMES = {"once": 1, "twice": 2, "three times": 3}

@@ -12,7 +12,7 @@ from holdfast.faults.processes import Place
 from holdfast.kube import Json
 from holdfast.kube.meshes import own_containers
 from holdfast.kube.workloads import is_ready
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 _RECENT_S = 600  # seconds of log that are read: the longest scenario is shorter
 # HTTP statuses of a plan as gRPC codes: INTERNAL, UNAVAILABLE, UNAVAILABLE.

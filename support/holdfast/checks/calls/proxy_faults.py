@@ -9,9 +9,9 @@ from hamcrest import anything
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.checks.calls.proxy import proxy_of
 from holdfast.scenario import incident
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.hits import calls_to
-from holdfast.scenario.victim import Loss, Trouble, Victim, run
+from holdfast.scenario.injection.hits import calls_to
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.injection.victim import Loss, Trouble, Victim, run
 from holdfast.scenario.world import World
 
 NEXT_S = 60.0  # to wait for the next call

@@ -13,8 +13,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.http import trace_id
 from holdfast.report.attach import attach_table
-from holdfast.scenario.inspection_results import Answers
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.judging.inspection_results import Answers
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 # Seconds by which a span may exceed its parent: node clocks differ, and a service may end its span just after it

@@ -15,8 +15,8 @@ from holdfast.kube.lookups import find
 from holdfast.kube.workloads import objects_of
 from holdfast.profiles import Profile
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.inspection_results import Agreement
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.judging.inspection_results import Agreement
+from holdfast.scenario.platform.installation import Installation
 
 # Placeholder words. "xxx" counts only as a whole word, because random text can contain it.
 _DUMMY = re.compile(

@@ -13,7 +13,7 @@ from holdfast.kube import Json
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles import Profile
 from holdfast.profiles.model import WorkloadSection
-from holdfast.scenario.installation import Installation, Versions
+from holdfast.scenario.platform.installation import Installation, Versions
 
 _ENVIRONMENT = ["cat", "/proc/1/environ"]  # the environment that PID 1 was started with
 _SECRET_NAME = re.compile(r"PASSWORD|SECRET|TOKEN|CREDENTIAL|(^|_)AUTH$|(^|_)KEY$")

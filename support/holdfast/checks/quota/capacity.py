@@ -14,7 +14,7 @@ from holdfast.checks.quota.quota import Amounts, ResourceQuota, read_quota
 from holdfast.kube import Json
 from holdfast.kube.quantities import amounts
 from holdfast.kube.workloads import is_finished, names_of_owners
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 _PERCENT = 100
 # Kubernetes' default maxSurge.

@@ -19,9 +19,9 @@ from holdfast.observer.own_pods import PROBES, outside_mesh
 from holdfast.profiles import Profile
 from holdfast.profiles.model import ContainerSizes
 from holdfast.profiles.observer import Source
-from holdfast.scenario.inspection_results import Agreement
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.refusals import TOO_MUCH, Forbidden, Reason
+from holdfast.scenario.judging.inspection_results import Agreement
+from holdfast.scenario.judging.refusals import TOO_MUCH, Forbidden, Reason
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 _PODS = ("pods", "count/pods")  # quota resources that count pods

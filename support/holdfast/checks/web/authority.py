@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from holdfast.base.waiting import Unknown
 from holdfast.kube.lookups import stored_certificates
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 
 def private_ca(system: Installation) -> list[str]:

@@ -16,9 +16,9 @@ from holdfast.kube import ApiError, Json
 from holdfast.kube.clock import refined
 from holdfast.kube.meshes import own_containers
 from holdfast.kube.workloads import last_timestamp
-from holdfast.scenario.blame import blamed
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 # Errors of a backend that is gone, not up yet or lost mid-request, as sockets and ingress controllers word them.

@@ -24,7 +24,7 @@ from holdfast.clients.http import Answer
 from holdfast.kube import ApiError
 from holdfast.kube.lookups import stored_text
 from holdfast.report.attach import attach_table
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]+-----END CERTIFICATE-----", re.ASCII)
 _HTTPS = 443

@@ -10,10 +10,10 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks.web.metrics import figures_of
 from holdfast.checks.workloads.replacement import Taken
 from holdfast.report.attach import attach_table
-from holdfast.scenario import traffic_guard
 from holdfast.scenario.incident import wait_until
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.traffic_guard import guard_of
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic.guard import guard_of
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Braked
 

@@ -11,7 +11,7 @@ from holdfast.kube.ingresses import class_of, without_controller
 from holdfast.kube.lookups import try_list
 from holdfast.kube.routes import of_host, routes_in, serving
 from holdfast.profiles.model import Web
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 _ROUTES = ("ingresses", "httproutes", "ingressroutes", "routes")
 

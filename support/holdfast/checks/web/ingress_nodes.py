@@ -15,10 +15,10 @@ from holdfast.checks.web.visitors import open_page, wrong_with
 from holdfast.clients.http import Answer, Way
 from holdfast.kube.policies import isolating
 from holdfast.profiles.model import Web
-from holdfast.scenario.inspection_results import Answers
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.services import unheard
-from holdfast.scenario.workloads import all_pods
+from holdfast.scenario.judging.inspection_results import Answers
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.services import unheard
+from holdfast.scenario.platform.workloads import all_pods
 
 # Requests per address and backend pod: one faulty pod is missed once in e^10 = 22,000.
 _REQUESTS_PER_POD = 10

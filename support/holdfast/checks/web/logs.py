@@ -13,7 +13,7 @@ from typing import Any
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.kube import ApiError, Json
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 WRITTEN_S = 10.0  # until a line is readable through the pod log API
 

@@ -16,7 +16,7 @@ from holdfast.kube.policies import letting_in
 from holdfast.kube.selectors import selects
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.install import NAMESPACE
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 _ROLE = {"holdfast.dev/role": "observer"}
 _NAME = "kubernetes.io/metadata.name"  # the label that every namespace has

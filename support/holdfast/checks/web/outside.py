@@ -21,7 +21,7 @@ from holdfast.observer.on_host import HostAgent
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.run import ObserverError
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.installation import ANSWER_S, Installation
+from holdfast.scenario.platform.installation import ANSWER_S, Installation
 from holdfast.scenario.traffic import LONGEST_S, OUTSIDE, Traffic
 
 _PROXIES = ("https_proxy", "http_proxy", "all_proxy")

@@ -7,7 +7,7 @@ from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.http import Answer, Call
-from holdfast.scenario.installation import ANSWER_S, InClusterClient
+from holdfast.scenario.platform.installation import ANSWER_S, InClusterClient
 
 _TOO_MANY = 429
 _PAUSE_S = 0.5  # where the answer has no Retry-After in seconds

@@ -15,9 +15,9 @@ from holdfast.observer.agent.runs import SPENT
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.writes import attach_writes
-from holdfast.scenario import lost_writes
-from holdfast.scenario.fault_injection import Injector
 from holdfast.scenario.incident import Incident, incident_of
+from holdfast.scenario.injection.injector import Injector
+from holdfast.scenario.judging import lost_writes
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt

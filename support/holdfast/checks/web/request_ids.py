@@ -11,8 +11,8 @@ from holdfast.checks.web.logs import WRITTEN_S
 from holdfast.checks.web.request_logs import logged_every_request, read_request_logs
 from holdfast.clients.http import Answer
 from holdfast.report.redaction import spellings
-from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.judging.inspection_results import Requests
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 _ID_HEADERS = ("x-request-id", "x-correlation-id")

@@ -14,8 +14,8 @@ from holdfast.base.waiting import Unknown, throughout
 from holdfast.checks.web.logs import WRITTEN_S, parsed
 from holdfast.clients.http import Answer, request_id
 from holdfast.kube import ApiError
-from holdfast.scenario.inspection_results import Answers, Requests
-from holdfast.scenario.installation import Installation, Versions
+from holdfast.scenario.judging.inspection_results import Answers, Requests
+from holdfast.scenario.platform.installation import Installation, Versions
 from holdfast.scenario.world import World
 
 _UNSEEN_S = 2.0  # for which an ID must stay absent: any line has been written by then

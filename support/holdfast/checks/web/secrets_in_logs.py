@@ -11,7 +11,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.logs import ContainerLog, parsed
 from holdfast.report.redaction import REDACTOR, spellings
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 _SHORTEST = 8  # characters: shorter values stand in ordinary text by accident
 _SHORTEST_PART = 20  # characters of a part of a token; a shorter part says nothing

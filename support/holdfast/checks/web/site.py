@@ -8,7 +8,7 @@ from functools import cached_property
 from holdfast.base.hosts import bracketed
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.rate_limits import YieldingClient
-from holdfast.scenario.installation import InClusterClient, Installation, ingresses_by_node
+from holdfast.scenario.platform.installation import InClusterClient, Installation, ingresses_by_node
 
 
 class SiteInstallation(Installation):

@@ -9,7 +9,7 @@ from holdfast.kube import ApiError, Json
 from holdfast.kube.balancers import in_front, short_cut, skip
 from holdfast.kube.lookups import try_list
 from holdfast.kube.routes import Route, of_host, routes_in
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 _ROUTES = ("ingresses", "httproutes")  # those that tell the address of their balancer
 

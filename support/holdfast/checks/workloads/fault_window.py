@@ -15,10 +15,10 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.checks.workloads import rollout
 from holdfast.report.attach import attach_table
-from holdfast.scenario.fault_injection import injector
 from holdfast.scenario.incident import wait_until
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.platform.workloads import all_pods
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.workloads import all_pods
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import downtime

@@ -12,12 +12,12 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, stead
 from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.faults.base import Injection
 from holdfast.report.attach import attach_table
-from holdfast.scenario import grpc_health
-from holdfast.scenario.fault_injection import injector, warm_up
-from holdfast.scenario.grpc_health import SERVING
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.pod_data.guard import data_at_risk
-from holdfast.scenario.workloads import Pod, Workload
+from holdfast.scenario.guards.pod_data.guard import data_at_risk
+from holdfast.scenario.injection.injector import injector, warm_up
+from holdfast.scenario.platform import grpc_health
+from holdfast.scenario.platform.grpc_health import SERVING
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
 from holdfast.verdicts.verdict import Service, service
 

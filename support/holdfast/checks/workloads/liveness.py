@@ -12,9 +12,9 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.faults.processes import ContainerState, Place, ProcessesFrozen, container_state
 from holdfast.faults.scripts import Processes
 from holdfast.kube.workloads import failed_probes, objects_of
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 
 HANGS_S = 150.0  # until the process resumes by itself: the promised time plus a minute

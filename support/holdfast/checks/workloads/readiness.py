@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from holdfast.base.waiting import Deadline
-from holdfast.scenario.inspection_results import Answers
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.services import Address, unheard
-from holdfast.scenario.workloads import PartState, Workload, since_delivery
+from holdfast.scenario.judging.inspection_results import Answers
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.services import Address, unheard
+from holdfast.scenario.platform.workloads import PartState, Workload, since_delivery
 
 
 @dataclass(frozen=True, slots=True)

@@ -13,13 +13,13 @@ from holdfast.checks.web.reach.proof import has_website_traffic, pods_with_traff
 from holdfast.faults.pods import PodsEvicted
 from holdfast.findings import rules
 from holdfast.report.attach import attach_table
-from holdfast.scenario.blame import blamed
-from holdfast.scenario.fault_injection import injector, warm_up
+from holdfast.scenario.guards.pod_data.guard import data_at_risk
 from holdfast.scenario.incident import let_happen
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.pod_data.guard import data_at_risk
+from holdfast.scenario.injection.injector import injector, warm_up
+from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import PartState, Pod, Workload
 from holdfast.scenario.traffic import IN_RELEASE
-from holdfast.scenario.workloads import PartState, Pod, Workload
 from holdfast.scenario.world import World
 
 _REPLACED_S = 90.0  # seconds until one deleted pod is replaced, before the next one is taken

@@ -10,8 +10,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.faults import history
 from holdfast.kube import Json
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import PartState
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import PartState
 
 _OUT_OF_MEMORY = "OOMKilled"
 # Reason and exit code that the runtime reports for a container that was lost together with its node.

@@ -14,6 +14,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, steadily
 from holdfast.checks.workloads.hung_instance import in_service
 from holdfast.checks.workloads.replacement import begin_to_count
 from holdfast.clients.answers import cause_of
+from holdfast.failover.store import KINDS
 from holdfast.faults import means
 from holdfast.faults.base import Injection, Marker
 from holdfast.faults.releases import Released, rolled_out
@@ -21,14 +22,13 @@ from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout, why_not_released
 from holdfast.kube.workloads import desired_of, objects_of
 from holdfast.report.attach import attach_table
-from holdfast.scenario.fault_injection import Injector, injector, nothing_stopped
-from holdfast.scenario.hits import Hit, Whom, application
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.safety import demand_harmless
-from holdfast.scenario.victim import VictimAction, run
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.guards.safety import demand_harmless
+from holdfast.scenario.injection.hits import Hit, Whom, application
+from holdfast.scenario.injection.injector import Injector, injector, nothing_stopped
+from holdfast.scenario.injection.victim import VictimAction, run
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.store import KINDS
 
 ROLLBACK_S = 400.0  # until the janitor rolls a release back, even if holdfast has died
 _NEXT_S = 300.0  # seconds until the next workload of a website may be released

@@ -1,1 +1,1 @@
-"""`holdfast test --in-cluster`: the suite as a Job of the cluster that it tests."""
+"""The Job that runs the suite inside the cluster. `commands/test/in_cluster.py` starts it."""

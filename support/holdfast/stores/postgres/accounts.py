@@ -7,11 +7,11 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 
 from holdfast.clients.sql import Account, SqlClient
+from holdfast.failover.base import BaseStore
+from holdfast.failover.connections import ConnectionLimit
+from holdfast.failover.credentials import name_at, password_of, tls_of
 from holdfast.profiles import model
 from holdfast.scenario.traffic import Traffic
-from holdfast.stores.base import BaseStore
-from holdfast.stores.connections import ConnectionLimit
-from holdfast.stores.credentials import name_at, password_of, tls_of
 from holdfast.stores.postgres.connections import read_limits
 from holdfast.stores.postgres.section import PostgresSection
 from holdfast.stores.postgres.table import OwnTable, table_in

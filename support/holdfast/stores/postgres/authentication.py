@@ -6,8 +6,8 @@ import re
 
 from holdfast.base.waiting import AccessDenied
 from holdfast.clients.sql import QuestionFailed
+from holdfast.failover.access import access_denied
 from holdfast.profiles import model
-from holdfast.stores.access import access_denied
 
 FORBIDDEN = "42501"  # SQLSTATE of a missing privilege
 MONITOR = "GRANT pg_monitor TO {user};"

@@ -10,8 +10,8 @@ from typing import ClassVar
 from holdfast.base.waiting import Unknown
 from holdfast.kube.lookups import find
 from holdfast.report.inferences import attach_inference
-from holdfast.scenario.inspection_results import Agreement
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.judging.inspection_results import Agreement
+from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.verdicts.restore import span
 

@@ -7,12 +7,12 @@ from typing import Any
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
+from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.kube import Json
-from holdfast.scenario.installation import Clients
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres.settings import MODE, FailoverSettings, UnknownTiming
-from holdfast.stores.store import Store
 
 _STANDBYS = "SELECT current_setting('synchronous_standby_names') AS names"
 _ASK_S = 3.0

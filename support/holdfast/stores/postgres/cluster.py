@@ -12,15 +12,17 @@ from hamcrest import not_
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually, steadily
 from holdfast.clients.sql import QuestionFailed, Row
+from holdfast.failover.access import Access, access_denied
+from holdfast.failover.store import LOOK_S, Leadership, Store
+from holdfast.failover.way_in import WayIn
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube.workloads import mount_under
 from holdfast.profiles import model
 from holdfast.profiles.ways import Way
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod, Workload
-from holdfast.stores.access import Access, access_denied
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.stores.postgres import authentication, auto_failover, durability, host_lists, rules
 from holdfast.stores.postgres.accounts import AnyPostgres
 from holdfast.stores.postgres.by_sql import BySql
@@ -37,8 +39,6 @@ from holdfast.stores.postgres.view import (
     gaps_in,
     synchronous_in,
 )
-from holdfast.stores.store import LOOK_S, Leadership, Store
-from holdfast.stores.way_in import WayIn
 
 SERVER = Processes("server", 'server() { tree "$(root postgres)"; }')  # postmaster first: it starts no further child
 _HISTORY = 3  # changes of the primary that a diagnosis lists

@@ -10,9 +10,9 @@ from typing import Protocol
 
 from holdfast.base.waiting import AccessDenied
 from holdfast.clients.sql import QuestionFailed, Row, SqlClient
+from holdfast.failover.access import access_denied
 from holdfast.findings.finding import Finding
 from holdfast.profiles.model import Account
-from holdfast.stores.access import access_denied
 from holdfast.stores.postgres import authentication, rules
 
 _ASK_S = 3.0  # seconds; catalogues answer in milliseconds

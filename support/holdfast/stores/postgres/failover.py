@@ -8,18 +8,18 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.scenario.blame import blamed
+from holdfast.failover.failover import Event, Failover
+from holdfast.failover.store import LOOK_S
 from holdfast.scenario.incident import Figure
-from holdfast.scenario.measured_way import MeasuredWay
+from holdfast.scenario.judging.blame import blamed
+from holdfast.scenario.judging.measured_way import MeasuredWay
 from holdfast.scenario.traffic import DIRECT
-from holdfast.stores.failover import Event, Failover
 from holdfast.stores.postgres import budgets, leadership
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.leadership import Change, HistoryEntry
 from holdfast.stores.postgres.rules import ASYNCHRONOUS
 from holdfast.stores.postgres.settings import FailoverSettings
 from holdfast.stores.postgres.view import ClusterView, synchronous_in
-from holdfast.stores.store import LOOK_S
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import Downtime
 from holdfast.verdicts.recovery_budget import RecoveryBudget

@@ -8,19 +8,19 @@ from typing import cast
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.clients.reachability import Way
+from holdfast.failover.failover import Failover, begin
+from holdfast.failover.failures import await_successor
 from holdfast.faults import means
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.policies import ConnectionKill, PolicyPartition
 from holdfast.faults.processes import ProcessesFrozen, unstoppable
 from holdfast.profiles.stores import DATABASE
-from holdfast.scenario import disturbances, hits
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.hits import Hit, Whom, store
-from holdfast.scenario.victim import Victim, remember, strike
-from holdfast.scenario.workloads import Workload
+from holdfast.scenario.injection import disturbances, hits
+from holdfast.scenario.injection.hits import Hit, Whom, store
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.injection.victim import Victim, remember, strike
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
-from holdfast.stores.failover import Failover, begin
-from holdfast.stores.failures import await_successor
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.divergence import DatabaseDiverged
 from holdfast.stores.postgres.failover import PostgresFailover

@@ -6,10 +6,10 @@ from holdfast.base.waiting import AccessDenied
 from holdfast.clients.sql import HOST_TIMEOUT_S
 from holdfast.discovery.declared import discovered
 from holdfast.discovery.workload import DeclaredWorkload
+from holdfast.failover.base import BaseStore
+from holdfast.failover.way_in import Behind
 from holdfast.profiles.ways import WaysSection
 from holdfast.report.caveats import attach_caveat
-from holdfast.stores.base import BaseStore
-from holdfast.stores.way_in import Behind
 
 DRAFT_COMMENT = "no Service follows the primary; check that clients list these, with target_session_attrs=read-write"
 _HEADLESS_LABEL = "service.kubernetes.io/headless"  # Kubernetes sets it on the Endpoints of a headless Service

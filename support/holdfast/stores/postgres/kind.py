@@ -6,11 +6,12 @@ from collections.abc import Iterable, Sequence
 from functools import partial
 
 from holdfast.base.waiting import Deadline, Unknown
-from holdfast.scenario.fault_injection import comeback_of
+from holdfast.failover.access import all_obstacles
+from holdfast.failover.store import LOOK_S, Kind
+from holdfast.scenario.injection.injector import comeback_of
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.access import all_obstacles
 from holdfast.stores.postgres import (
     backup,
     discovery,
@@ -28,7 +29,6 @@ from holdfast.stores.postgres.outside import OutsidePostgres
 from holdfast.stores.postgres.restore import drill
 from holdfast.stores.postgres.section import MANAGERS, PostgresSection
 from holdfast.stores.postgres.view import follow_one_leader
-from holdfast.stores.store import LOOK_S, Kind
 from holdfast.verdicts.ledger import StoredRow
 
 

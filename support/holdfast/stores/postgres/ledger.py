@@ -5,8 +5,8 @@ from __future__ import annotations
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.clients.sql import QuestionFailed, Row, SqlClient
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.cluster import Postgres
 from holdfast.stores.postgres.members import OWN_VIEW
 from holdfast.verdicts.ledger import StoredRow, row_of_table

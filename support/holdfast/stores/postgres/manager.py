@@ -9,15 +9,15 @@ from typing import Any, Protocol, cast
 from holdfast.base.plugins import Plugins
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload, Found
+from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Json
-from holdfast.scenario.installation import Clients
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres import section as sections
 from holdfast.stores.postgres.section import ManagerSection
 from holdfast.stores.postgres.settings import FailoverSettings
-from holdfast.stores.store import Store
 
 
 class Manager(Protocol):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from holdfast.clients.sql import Row
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 
 # Tells one server from another, however a connection has got there.
 STARTED = "extract(epoch FROM pg_postmaster_start_time())::text"

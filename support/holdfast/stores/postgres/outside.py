@@ -10,11 +10,11 @@ from types import MappingProxyType
 from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
+from holdfast.failover.access import all_obstacles
+from holdfast.failover.outside import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.findings.finding import Change, Finding, Stops
 from holdfast.observer.plan import ProbePlan
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, Writers, new_ledger
-from holdfast.stores.access import all_obstacles
-from holdfast.stores.outside import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.stores.postgres import authentication, durability, ledger, slots, writer
 from holdfast.stores.postgres.accounts import SLOW_RATE, AnyPostgres
 from holdfast.stores.postgres.restore import drill

@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, throughout
 from holdfast.clients.sql import QuestionFailed
-from holdfast.scenario.fault_injection import injector
+from holdfast.failover.failover import Failover
+from holdfast.failover.store import LOOK_S
+from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
-from holdfast.stores.failover import Failover
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
 from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
-from holdfast.stores.store import LOOK_S
 
 _COUNT = "SELECT count(*) AS number FROM {table} WHERE ledger_id = %s"
 _EVERY_S = 1.0  # seconds between two polls for a second primary

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.scenario.installation import Clients
+from holdfast.scenario.platform.installation import Clients
 from holdfast.stores.postgres import budgets
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 

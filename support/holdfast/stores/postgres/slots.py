@@ -13,8 +13,8 @@ from holdfast.findings.finding import Finding
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, mount_under
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.mounts import mount_point
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.mounts import mount_point
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres import rules
 from holdfast.stores.postgres.accounts import AnyPostgres
 from holdfast.stores.postgres.cluster import Postgres

@@ -12,8 +12,8 @@ from collections.abc import Collection, Sequence
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.ownership import COMMENT, NotOwned
 from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.failover.access import access_denied
 from holdfast.profiles.model import Account
-from holdfast.stores.access import access_denied
 from holdfast.stores.postgres import authentication
 from holdfast.stores.postgres.members import STARTED
 from holdfast.stores.postgres.ownership import (

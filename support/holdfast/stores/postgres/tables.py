@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.scenario.inspection_results import Agreement, Answers
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.judging.inspection_results import Agreement, Answers
+from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.accounts import AnyPostgres
 
 # The wanted tables that are there, each with the statement that counts its rows without an owner (none without a

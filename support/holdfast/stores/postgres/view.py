@@ -8,7 +8,7 @@ from typing import Any
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import Row
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres.settings import MODE, MODE_CALLED, is_synchronous
 
 _MEGABYTE = 1_000_000  # bytes of lag that the promise allows

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from holdfast.clients.sql import QuestionFailed
+from holdfast.failover.way_in import WayIn
 from holdfast.profiles.ways import Way
 from holdfast.stores.postgres import authentication
 from holdfast.stores.postgres.cluster import Postgres
-from holdfast.stores.way_in import WayIn
 
 _ASK_S = 3.0  # seconds; a member that is well answers in milliseconds
 # The comment and the volatile function make Pgpool send it to the primary.

@@ -8,18 +8,18 @@ from functools import partial
 
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import QuestionFailed, host_list_timeout, place_of
+from holdfast.failover.store import LOOK_S
+from holdfast.failover.writers import WayWriters
 from holdfast.kube.quantities import amount
 from holdfast.observer.plan import ProbePlan, Spec
 from holdfast.profiles.ways import Way
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.safety import demand_room
+from holdfast.scenario.guards.safety import demand_room
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger
-from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres import host_lists, ways
 from holdfast.stores.postgres.accounts import SLOW_RATE
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
-from holdfast.stores.store import LOOK_S
-from holdfast.stores.writers import WayWriters
 
 _RATE = 10.0  # writes per second: new connections, each costs the primary a process
 # Beside other writers, which give the finer timing. Ten a second took a seventh of two slow CPUs and saturated them.

@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 
 from holdfast.base.waiting import AccessDenied
+from holdfast.failover.access import access_denied
 from holdfast.observer.observer import RespError
-from holdfast.stores.access import access_denied
 
 PLAIN = "If it speaks TLS, say so: `{keys}tls: true`, or with `certificate` and `key` if it wants a client's."
 _USER = "If the ACL user `default` is off, name another (key `{keys}user`){needs}."

@@ -11,6 +11,9 @@ from typing import Any, cast
 from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Deadline, Unknown, is_own_trouble
+from holdfast.failover.access import access_denied
+from holdfast.failover.store import Leadership, Store
+from holdfast.failover.way_in import WayIn
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import unstoppable
@@ -20,10 +23,9 @@ from holdfast.observer.leftovers import Share
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import model
 from holdfast.profiles.ways import Way
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.access import access_denied
 from holdfast.stores.redis import authentication, shards
 from holdfast.stores.redis import keys as own_keys
 from holdfast.stores.redis.answering import ASK_S, Answering, pairs_of
@@ -41,8 +43,6 @@ from holdfast.stores.redis.view import (
     gaps_in,
     names_pod,
 )
-from holdfast.stores.store import Leadership, Store
-from holdfast.stores.way_in import WayIn
 from holdfast.verdicts import recovery_budget
 
 _NOT_PASSED_ON = re.compile(r"(unknown|unsupported) command", re.IGNORECASE)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.stores.connections import ConnectionLimit
+from holdfast.failover.connections import ConnectionLimit
 
 
 def limits_from_info(server: str, info: Mapping[str, str]) -> list[ConnectionLimit]:

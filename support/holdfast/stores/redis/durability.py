@@ -8,16 +8,16 @@ from typing import Protocol
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown, is_own_trouble
+from holdfast.failover.leaders import refuse_loss
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
-from holdfast.scenario.comparison import Compared
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.safety import demand_room
+from holdfast.scenario.guards.safety import demand_room
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.judging.comparison import Compared
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import new_ledger
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.leaders import refuse_loss
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.view import CacheView
 from holdfast.stores.redis.writer import remove

@@ -11,19 +11,19 @@ from holdfast.base.english import plainly
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
+from holdfast.failover.failover import Failover, demand_writes
+from holdfast.failover.store import LOOK_S
 from holdfast.findings.finding import Finding
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table, attach_text
-from holdfast.scenario.blame import about, blamed
 from holdfast.scenario.incident import Figure, Incident
+from holdfast.scenario.judging.blame import about, blamed
 from holdfast.scenario.world import World
-from holdfast.stores.failover import Failover, demand_writes
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.failover_causes import NO_REPLICAS, dead_members, refusals_without_replica
 from holdfast.stores.redis.rules import SEVERAL_MASTERS
 from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, sentinels_without_replicas
 from holdfast.stores.redis.writer import read_at
-from holdfast.stores.store import LOOK_S
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.verdict import Measurement

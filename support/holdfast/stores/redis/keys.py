@@ -10,15 +10,15 @@ from typing import Any
 from holdfast.base.english import the
 from holdfast.base.ownership import owns_value, run_of
 from holdfast.base.waiting import Unknown
+from holdfast.failover.store import LOOK_S
+from holdfast.failover.writers import FURTHER
 from holdfast.kube import ApiError
 from holdfast.observer.agent.ledger_ids import KEY_LIFE_S
 from holdfast.observer.leftovers import Leftover, Share
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import DIRECT, LONGEST_S
-from holdfast.stores.store import LOOK_S
-from holdfast.stores.writers import FURTHER
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, row_of_note
 

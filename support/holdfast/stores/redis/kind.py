@@ -7,6 +7,9 @@ from itertools import product
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Deadline, Unknown, is_own_trouble
+from holdfast.failover.access import all_obstacles, together
+from holdfast.failover.connections import ConnectionLimit
+from holdfast.failover.store import Kind
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
 from holdfast.findings.finding import Finding
@@ -15,12 +18,10 @@ from holdfast.kube.workloads import instances, is_ready
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import CACHE
-from holdfast.scenario.safety import demand_room
+from holdfast.scenario.guards.safety import demand_room
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast.stores.access import all_obstacles, together
-from holdfast.stores.connections import ConnectionLimit
 from holdfast.stores.redis import (
     authentication,
     discovery,
@@ -42,7 +43,6 @@ from holdfast.stores.redis.keys import unused_name
 from holdfast.stores.redis.outside import OutsideRedis
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.victims import VICTIMS
-from holdfast.stores.store import Kind
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
 
 

@@ -10,7 +10,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.findings.finding import Finding
 from holdfast.kube.quantities import amount
 from holdfast.observer.observer import RespError
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.redis import authentication, rules
 from holdfast.stores.redis.cluster import Redis, facts_of
 from holdfast.stores.redis.keys import unused_name

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped
+from holdfast.failover.failover import Failover, begin
 from holdfast.faults.crashes import PodsKilled
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.world import World
-from holdfast.stores.failover import Failover, begin
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.writer import services_of
 from holdfast.verdicts import recovery_budget

@@ -8,14 +8,14 @@ from typing import Any
 
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Deadline, Unknown
+from holdfast.failover.access import access_denied, together
+from holdfast.failover.connections import ConnectionLimit
+from holdfast.failover.outside import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, new_ledger
-from holdfast.stores.access import access_denied, together
-from holdfast.stores.connections import ConnectionLimit
-from holdfast.stores.outside import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.stores.redis import authentication, keys, memory, rules, writer
 from holdfast.stores.redis.answering import Answering, facts_of
 from holdfast.stores.redis.cluster import redis_of

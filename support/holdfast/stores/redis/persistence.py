@@ -12,7 +12,7 @@ from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import outlives_pod
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.redis import rules, start
 from holdfast.stores.redis.answering import facts_of
 from holdfast.stores.redis.cluster import Redis

@@ -14,9 +14,9 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.redis.cluster import facts_of, redis_of
 from holdfast.stores.redis.switchover import SentinelFailover

@@ -21,7 +21,7 @@ from holdfast.kube.workloads import instances, is_ready, objects_of
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import CACHE
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.redis.answering import Answering, facts_of, pairs_of
 from holdfast.stores.redis.section import RedisSection, SentinelSection
 from holdfast.stores.redis.view import SentinelView

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from holdfast.faults import means
 from holdfast.profiles.stores import CACHE
-from holdfast.scenario.hits import Hit, Whom, store, store_with_companions
-from holdfast.scenario.victim import REMOVED, Victim, remember, strike
+from holdfast.scenario.injection.hits import Hit, Whom, store, store_with_companions
+from holdfast.scenario.injection.victim import REMOVED, Victim, remember, strike
 from holdfast.stores.redis import durability, outage, roles
 
 _SERVERS, _WITH_SENTINELS = store(CACHE), store_with_companions(CACHE)

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 
 _HIGHEST_LAG_S = 1  # seconds since a replica was last heard of
 

@@ -11,22 +11,22 @@ from typing import Any
 from holdfast.base.english import the
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Unknown
+from holdfast.failover.writers import WayWriters
 from holdfast.kube import NotFound
 from holdfast.observer.agent.ledger_ids import NO_ROOM
 from holdfast.observer.leftovers import Share
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.profiles.ways import Way
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import CACHE, LONGEST_S, Traffic, new_ledger
-from holdfast.scenario.workloads import Pod
 from holdfast.stores.redis import keys as own_keys
 from holdfast.stores.redis import shards
 from holdfast.stores.redis.answering import Answering
 from holdfast.stores.redis.cluster import Redis, redis_of
 from holdfast.stores.redis.memory import RESERVE
 from holdfast.stores.redis.view import CacheView
-from holdfast.stores.writers import WayWriters
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, compare
 

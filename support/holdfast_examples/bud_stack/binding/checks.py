@@ -11,8 +11,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, steadily
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer
-from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import Asked, Reason, RefusalAttempt, Tried
+from holdfast.scenario.judging.inspection_results import Requests
+from holdfast.scenario.judging.refusals import Asked, Reason, RefusalAttempt, Tried
 from holdfast.scenario.world import World
 
 Complaints = Callable[[], Sequence[str]]

@@ -11,7 +11,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.http import Call
 from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
-from holdfast.scenario.installation import InClusterClient
+from holdfast.scenario.platform.installation import InClusterClient
 from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, Traffic, new_ledger
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, row_of_table

@@ -18,8 +18,8 @@ from holdfast.observer.leftovers import Leftover
 from holdfast.profiles import model
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.installation import InClusterClient, Installation
-from holdfast.scenario.refusals import Reason
+from holdfast.scenario.judging.refusals import Reason
+from holdfast.scenario.platform.installation import InClusterClient, Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.reasons import REASONS, UNAVAILABLE

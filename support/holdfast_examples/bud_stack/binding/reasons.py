@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.scenario.refusals import Reason
+from holdfast.scenario.judging.refusals import Reason
 
 
 def _reason(text: str, **statuses: int) -> Reason:

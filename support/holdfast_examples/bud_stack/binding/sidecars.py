@@ -11,8 +11,8 @@ from typing import ClassVar
 from holdfast.base.english import plainly
 from holdfast.base.waiting import Unknown
 from holdfast.observer.observer import HttpAnswer
-from holdfast.scenario.inspection_results import Agreement, Answers
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.judging.inspection_results import Agreement, Answers
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
 from holdfast_examples.bud_stack.binding.settings import Dapr

@@ -9,11 +9,11 @@ from holdfast.checks.workloads import replacement
 from holdfast.faults import means
 from holdfast.faults.means import Means
 from holdfast.profiles.stores import CACHE, DATABASE
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.hits import Hit, Whom, store
 from holdfast.scenario.incident import let_happen
-from holdfast.scenario.victim import REMOVED, Victim, VictimAction, run
-from holdfast.scenario.workloads import Workload
+from holdfast.scenario.injection.hits import Hit, Whom, store
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.injection.victim import REMOVED, Victim, VictimAction, run
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast.stores.redis.cluster import redis_of
 from holdfast_examples.bud_stack.binding.flush import CacheFlushed

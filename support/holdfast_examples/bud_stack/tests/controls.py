@@ -11,7 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.served import Refusals
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import Answer, Call
-from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried
+from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried
 from holdfast.verdicts.attempts import Attempt as Try
 from holdfast_examples.bud_stack.binding import checks, health, reasons
 from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, sessions, signing_up

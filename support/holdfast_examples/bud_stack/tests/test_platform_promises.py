@@ -15,7 +15,7 @@ from holdfast.base.catalogue import document, promises
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.observer.observer import HttpAnswer
-from holdfast.scenario.refusals import RefusalAttempt, is_refused_because
+from holdfast.scenario.judging.refusals import RefusalAttempt, is_refused_because
 from holdfast_examples.bud_stack.binding import checks, reasons, sidecars
 from holdfast_examples.bud_stack.binding.accounts import guessing, secrecy
 from holdfast_examples.bud_stack.binding.questions import usage

@@ -11,8 +11,8 @@ from holdfast.checks.workloads.rollout import look_at
 from holdfast.faults import means
 from holdfast.faults.base import Injection
 from holdfast.faults.releases import Released, rolled_out
-from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
-from holdfast.scenario.hits import Hit, Select, Whom
+from holdfast.scenario.injection.hits import Hit, Select, Whom
+from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector
 from holdfast.scenario.world import World
 
 # Seconds until the janitor reverts the change, even if holdfast has died: the longest that any fault may last.

@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from decimal import Decimal
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.scenario.comparison import Compared
 from holdfast.scenario.incident import end_failures
+from holdfast.scenario.judging.comparison import Compared
 from holdfast.scenario.world import World
 
 

@@ -23,8 +23,8 @@ from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.runner import vocabulary
 from holdfast.runner.installations import installation_for
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.suite import Once
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps

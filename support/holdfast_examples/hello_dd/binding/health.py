@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.refusals import Asked
+from holdfast.scenario.judging.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding import api

@@ -14,8 +14,8 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import Row
-from holdfast.scenario.comparison import Compared, differences
-from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried, mistakes_of
+from holdfast.scenario.judging.comparison import Compared, differences
+from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding import sales
 from holdfast_examples.common.binding.doors import demand_open

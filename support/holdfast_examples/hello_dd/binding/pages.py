@@ -12,8 +12,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.comparison import differences
-from holdfast.scenario.refusals import Asked
+from holdfast.scenario.judging.comparison import differences
+from holdfast.scenario.judging.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import STOCK, HelloDD, Product, store_of

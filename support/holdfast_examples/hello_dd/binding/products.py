@@ -16,7 +16,7 @@ from holdfast.base.errors import Skipped
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer, Call
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast_examples.hello_dd.binding import api
 
 STOCK, PRICE = api.BEHIND

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.scenario.refusals import Reason
+from holdfast.scenario.judging.refusals import Reason
 from holdfast_examples.hello_dd.binding import api
 
 # What happens to the calls of a service: how the gateway answers, and how its word for it ends.

@@ -17,9 +17,9 @@ from holdfast.checks.workloads.replacement import Busy
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
 from holdfast.clients.sql import Row
-from holdfast.scenario.comparison import differences
-from holdfast.scenario.hits import calls_to
-from holdfast.scenario.refusals import Asked
+from holdfast.scenario.injection.hits import calls_to
+from holdfast.scenario.judging.comparison import differences
+from holdfast.scenario.judging.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open, why_shut
 from holdfast_examples.hello_dd.binding import api

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.web.logs import WRITTEN_S
-from holdfast.scenario.refusals import Asked
+from holdfast.scenario.judging.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast_examples.hello_dd.binding.store import GATEWAY, PRICE, STOCK
 

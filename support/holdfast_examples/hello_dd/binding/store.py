@@ -15,7 +15,7 @@ from holdfast.clients.http import Call
 from holdfast.clients.sql import Row
 from holdfast.observer.load import LoadPlan
 from holdfast.profiles.stores import DATABASE
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from holdfast.checks.calls.proxy_faults import disturb
-from holdfast.scenario.hits import calls_to
-from holdfast.scenario.victim import Victim, run
+from holdfast.scenario.injection.hits import calls_to
+from holdfast.scenario.injection.victim import Victim, run
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding.store import STOCK

@@ -19,7 +19,7 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.clients.http import Answer, Call
 from holdfast.profiles import load_profile
-from holdfast.scenario.refusals import is_refused_because
+from holdfast.scenario.judging.refusals import is_refused_because
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.sales import costs
 from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios

@@ -14,7 +14,7 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.clients.http import Answer
 from holdfast.profiles import load_profile
-from holdfast.scenario.refusals import is_refused_because
+from holdfast.scenario.judging.refusals import is_refused_because
 from holdfast_examples.common.binding.sales import confirms_exactly, costs
 from holdfast_examples.hello_dd.binding import api, books, busy_day, customers, health, orders, pages, reasons, reports
 from holdfast_examples.hello_dd.binding.settings import Own

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import Row
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, Spares, Spec, WriteProbe
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT, INSTANCES, LONGEST_S, THROUGH, Traffic, new_ledger
-from holdfast.scenario.workloads import Pod
 from holdfast.stores.postgres.writer import direct_probe
 from holdfast.verdicts.ledger import StoredRow, row_of_item
 from holdfast_examples.jewelry_shop.binding.store import Store

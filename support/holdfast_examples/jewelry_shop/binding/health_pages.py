@@ -13,9 +13,9 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.clients.http import Answer
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.inspection_results import Answers
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.judging.inspection_results import Answers
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of, workers_in
 

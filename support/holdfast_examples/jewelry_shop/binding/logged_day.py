@@ -11,7 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.logs import LogFormat, LoggedDay, LoggedRequest
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, request_id
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.background.finished import demand_finished
 from holdfast_examples.jewelry_shop.binding.background.valuations import Valuation

@@ -16,7 +16,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Way
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor
 
 _COMMAND_S = 90.0  # seconds: a large Django project takes long to import under a CPU limit

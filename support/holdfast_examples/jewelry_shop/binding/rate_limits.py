@@ -10,7 +10,7 @@ from typing import Any
 from holdfast.base.errors import Skipped
 from holdfast.base.waiting import SYSTEM_CLOCK, Clock
 from holdfast.clients.http import Answer, IngressClient
-from holdfast.scenario.installation import ANSWER_S, PodClient
+from holdfast.scenario.platform.installation import ANSWER_S, PodClient
 from holdfast_examples.jewelry_shop.binding.reasons import SIGN_IN
 
 TOO_MANY = 429

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 
-from holdfast.scenario.comparison import Compared
+from holdfast.scenario.judging.comparison import Compared
 from holdfast.scenario.world import World
 from holdfast.stores.redis import durability
 from holdfast_examples.jewelry_shop.binding.shop import shop_of

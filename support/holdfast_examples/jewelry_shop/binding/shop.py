@@ -15,9 +15,9 @@ from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
 from holdfast.observer.leftovers import Leftover
 from holdfast.profiles.model import Account as Kept
-from holdfast.scenario.installation import Clients, Installation, Versions
+from holdfast.scenario.platform.installation import Clients, Installation, Versions
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 from holdfast_examples.jewelry_shop.binding import customers, leftovers, other_shops

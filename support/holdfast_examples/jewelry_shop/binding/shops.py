@@ -13,7 +13,7 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Way
-from holdfast.scenario.installation import CleanUp
+from holdfast.scenario.platform.installation import CleanUp
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor
 
 _LETTERS = 4  # as agreed for names of shops; with run and scenario in front no two shops meet

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.cluster import postgres_of
 
 _READ_S = 15.0  # seconds for one check on a busy node

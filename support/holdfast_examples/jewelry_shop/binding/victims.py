@@ -5,8 +5,8 @@ from __future__ import annotations
 from holdfast.checks.workloads import liveness
 from holdfast.faults import means
 from holdfast.faults.means import Means
-from holdfast.scenario.hits import Hit, Whom
-from holdfast.scenario.victim import REMOVED, Victim, remember
+from holdfast.scenario.injection.hits import Hit, Whom
+from holdfast.scenario.injection.victim import REMOVED, Victim, remember
 from holdfast_examples.jewelry_shop.binding.background.lost_worker import lose
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER
 

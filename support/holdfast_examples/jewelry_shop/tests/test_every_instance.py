@@ -9,7 +9,7 @@ from typing import cast
 import pytest
 
 from holdfast.base.waiting import Unknown
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 
 STAYS = Pod("django-1", "1", "10.0.0.1", "node-1", True, "a", {}, 0, False, "")

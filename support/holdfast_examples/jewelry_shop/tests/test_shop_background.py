@@ -13,7 +13,7 @@ import pytest
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks.workloads import liveness
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast_examples.jewelry_shop.binding.background import finished, gold_price, jobs, lost_worker, valuations
 from holdfast_examples.jewelry_shop.binding.sales import receipts
 

@@ -15,10 +15,10 @@ from holdfast.checks import served
 from holdfast.checks.web import request_logs
 from holdfast.clients import answers
 from holdfast.clients.http import Answer
-from holdfast.scenario import comparison
+from holdfast.failover import ledger
 from holdfast.scenario.incident import Judged, keeps_the_promise
-from holdfast.scenario.installation import Versions
-from holdfast.stores import ledger
+from holdfast.scenario.judging import comparison
+from holdfast.scenario.platform.installation import Versions
 from holdfast.stores.postgres import replication_at_rest
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.verdict import Verdict

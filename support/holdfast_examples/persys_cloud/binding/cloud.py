@@ -18,10 +18,10 @@ from holdfast.checks.web.logs import parsed
 from holdfast.clients.http import Answer
 from holdfast.kube.clock import refined
 from holdfast.observer.leftovers import Leftover
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.refusals import Reason
+from holdfast.scenario.judging.refusals import Reason
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import tls_requests

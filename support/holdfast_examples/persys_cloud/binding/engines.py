@@ -11,8 +11,8 @@ from urllib.parse import urlencode
 
 from holdfast.base.waiting import Unknown
 from holdfast.kube.execution import ExecSession
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast_examples.persys_cloud.binding.settings import AGENT, Own
 
 _LABEL = "workloadId"

@@ -22,12 +22,12 @@ from holdfast.faults.proof import seen
 from holdfast.faults.releases import Released
 from holdfast.faults.scripts import Processes
 from holdfast.kube import Cluster
-from holdfast.scenario.disturbances import job_settings
-from holdfast.scenario.fault_injection import FULL_STRENGTH_S, injector
-from holdfast.scenario.hits import Hit, Whom
 from holdfast.scenario.incident import Incident, let_happen
-from holdfast.scenario.victim import CRASHES, SHUT_DOWN, Victim, VictimAction, run
-from holdfast.scenario.workloads import Pod, Workload, all_pods
+from holdfast.scenario.injection.disturbances import job_settings
+from holdfast.scenario.injection.hits import Hit, Whom
+from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector
+from holdfast.scenario.injection.victim import CRASHES, SHUT_DOWN, Victim, VictimAction, run
+from holdfast.scenario.platform.workloads import Pod, Workload, all_pods
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change, change_of

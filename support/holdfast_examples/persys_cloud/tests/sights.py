@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.clients.http import Answer
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.verdicts.attempts import Attempt, Outcome
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import Commands, signature

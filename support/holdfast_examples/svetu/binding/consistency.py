@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown, throughout
 from holdfast.clients.sql import Row
-from holdfast.scenario.comparison import differences, plain
 from holdfast.scenario.incident import end_failures
+from holdfast.scenario.judging.comparison import differences, plain
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, OPEN, SEARCH, Listing, shown

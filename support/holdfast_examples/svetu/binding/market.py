@@ -20,11 +20,11 @@ from holdfast.clients import jwt
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import QuestionFailed, Row
-from holdfast.scenario.hits import describes
-from holdfast.scenario.installation import InClusterClient, Installation
-from holdfast.scenario.refusals import Reason
+from holdfast.scenario.injection.hits import describes
+from holdfast.scenario.judging.refusals import Reason
+from holdfast.scenario.platform.installation import InClusterClient, Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import LONGEST_S, Traffic
-from holdfast.scenario.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
 from holdfast.stores.postgres.kind import PostgresStore

@@ -10,7 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.report.attach import attach_table
-from holdfast.scenario import grpc_health
+from holdfast.scenario.platform import grpc_health
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
 from holdfast.stores.postgres.kind import PostgresStore

@@ -14,8 +14,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown
 from holdfast.checks.web.request_logs import read_request_logs
 from holdfast.report.attach import attach_table
-from holdfast.scenario.comparison import differences
-from holdfast.scenario.inspection_results import Agreement
+from holdfast.scenario.judging.comparison import differences
+from holdfast.scenario.judging.inspection_results import Agreement
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change, change_of

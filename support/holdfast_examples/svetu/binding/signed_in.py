@@ -11,8 +11,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.checks.calls.proxy import proxy_of
 from holdfast.clients import jwt
-from holdfast.scenario.comparison import differences
-from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
+from holdfast.scenario.judging.comparison import differences
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import CHANGE, LISTINGS, OPEN, PRICE, PUBLISH, REMOVE, TITLE, Listing

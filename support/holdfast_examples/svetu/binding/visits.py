@@ -17,8 +17,8 @@ from holdfast.checks.web import request_ids
 from holdfast.checks.web.request_logs import logged_no_request, read_request_logs
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.comparison import Compared, differences
-from holdfast.scenario.refusals import Asked, Reason
+from holdfast.scenario.judging.comparison import Compared, differences
+from holdfast.scenario.judging.refusals import Asked, Reason
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding import api

@@ -14,7 +14,7 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.clients.http import Answer, Call
 from holdfast.profiles import load_profile
-from holdfast.scenario.refusals import is_refused_because
+from holdfast.scenario.judging.refusals import is_refused_because
 from holdfast_examples.svetu.binding import (
     api,
     consistency,

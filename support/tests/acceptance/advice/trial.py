@@ -22,7 +22,7 @@ from holdfast.kube.workloads import is_ready
 from holdfast.profiles import load_profile
 from holdfast.profiles.observer import OWN_IMAGE
 from holdfast.programs import conda
-from holdfast.scenario.blame import changes_of
+from holdfast.scenario.judging.blame import changes_of
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.platform import EmbeddedProvider
 from support.tests.acceptance.accounts import administrator

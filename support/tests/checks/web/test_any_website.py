@@ -28,8 +28,8 @@ from holdfast.runner.installations import installation_for
 from holdfast.runner.needs import Needs
 from holdfast.runner.tags import find
 from holdfast.runner.vocabulary import all_victims
-from holdfast.scenario.fault_injection import Injector
-from holdfast.scenario.victim import Victim
+from holdfast.scenario.injection.injector import Injector
+from holdfast.scenario.injection.victim import Victim
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.controls.control import fake

@@ -18,7 +18,7 @@ from holdfast.observer.observer import HttpAnswer
 from holdfast.profiles import model
 from holdfast.runner.needs import Needs
 from holdfast.runner.tags import find
-from holdfast.scenario.workloads import Workload
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 from support.tests.checks.web.test_any_website import SPACE, Home, watch, world_of
 from support.tests.fakes.faults_fakes import waiting_pod

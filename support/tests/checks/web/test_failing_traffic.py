@@ -21,10 +21,11 @@ from holdfast.observer.observer import Observer
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
 from holdfast.runner import lifecycle
-from holdfast.scenario import traffic, traffic_guard
-from holdfast.scenario.fault_injection import injector, warm_up
-from holdfast.scenario.outages import outages_of
-from holdfast.scenario.traffic_guard import TrafficFails
+from holdfast.scenario import traffic
+from holdfast.scenario.injection.injector import injector, warm_up
+from holdfast.scenario.judging.outages import outages_of
+from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic.guard import TrafficFails
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
 from support.tests.controls.control import fake

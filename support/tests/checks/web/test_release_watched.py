@@ -24,7 +24,7 @@ from holdfast.kube.rollouts import gap_in_rollout
 from holdfast.observer.agent.runs import Runs
 from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.observer import Observer
-from holdfast.scenario import traffic_guard
+from holdfast.scenario.traffic import guard as traffic_guard
 from holdfast.scenario.world import World
 from holdfast.verdicts import own_load
 from holdfast.verdicts.attempts import SlowPhase

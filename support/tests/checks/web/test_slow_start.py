@@ -12,11 +12,11 @@ from holdfast.checks.workloads import replacement, rollout
 from holdfast.faults.crashes import PodsKilled, ephemeral, sigkill
 from holdfast.observer.agent import pace, ramp
 from holdfast.observer.plan import HttpProbe, ProbePlan
-from holdfast.scenario import traffic_guard
-from holdfast.scenario.fault_injection import injector, warm_up
+from holdfast.scenario.injection.injector import injector, warm_up
+from holdfast.scenario.platform.workloads import Parts
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.traffic_guard import TrafficFails, guard_of
-from holdfast.scenario.workloads import Parts
+from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic.guard import TrafficFails, guard_of
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_failing_traffic import WITHIN_S, fail_once, refused, until
 from support.tests.checks.web.test_failing_traffic import site as site

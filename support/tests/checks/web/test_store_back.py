@@ -7,10 +7,10 @@ import pytest
 
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.checks import dependencies
+from holdfast.failover.outside import Identity
+from holdfast.failover.provider import ProviderFailover
 from holdfast.scenario.incident import Judged
 from holdfast.scenario.traffic import DIRECT, OUTSIDE, Writers
-from holdfast.stores.outside import Identity
-from holdfast.stores.provider import ProviderFailover
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Verdict
 from support.tests.controls.control import fake

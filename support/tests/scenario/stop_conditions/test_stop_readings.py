@@ -14,11 +14,11 @@ import pytest
 
 from holdfast.base.errors import ExitCode
 from holdfast.base.stops import Trip
+from holdfast.commands.profile_check.trial import tried
 from holdfast.observer.observer import HttpAnswer, Observer, ObserverError
 from holdfast.profiles import Profile
-from holdfast.runner.profile_trial import tried
-from holdfast.scenario import stop_conditions
-from holdfast.scenario.stop_conditions import StopConditions
+from holdfast.scenario.guards import stop_conditions
+from holdfast.scenario.guards.stop_conditions import StopConditions
 from support.tests.fakes.certificates import issue, served
 from support.tests.fakes.faults_fakes import FakeCluster
 from support.tests.journeys.shop import Told, opened

@@ -24,7 +24,7 @@ from holdfast.faults.proof import seen
 from holdfast.faults.stop import Stopped, StopWatch
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer.observer import Observer
-from holdfast.scenario.stop_conditions import StopConditions
+from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.stores.redis.faults import ClientsPaused
 from support.tests.fakes.faults_fakes import FakeCluster, Sweep, shop
 from support.tests.scenario.stop_conditions.prometheus import Prometheus

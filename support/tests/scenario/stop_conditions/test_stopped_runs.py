@@ -13,6 +13,7 @@ import pytest
 from holdfast.base.errors import ExitCode
 from holdfast.base.progress import Steps
 from holdfast.base.stops import StopNote, Trip
+from holdfast.commands.test.in_cluster import _Run
 from holdfast.report import first_page
 from holdfast.report.chat import messages
 from holdfast.report.model import read_run
@@ -21,7 +22,6 @@ from holdfast.report.summary import summary
 from holdfast.report.verdict import PROMISE_PARAMETER, read_results, result_of
 from holdfast.runner import rerun
 from holdfast.runner.conclusion import verdict_of
-from holdfast.runner.in_cluster.run import _Run
 from support.tests.marks import marks_tests
 from support.tests.report.test_summary import WAITED
 from support.tests.runner.test_parallel import ALONE, PARALLEL, Ran, behave

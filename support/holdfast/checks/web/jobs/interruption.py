@@ -15,10 +15,10 @@ from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.crashes.sigkill import KILLED
 from holdfast.kube import Json
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.fault_injection import injector, warm_up
-from holdfast.scenario.hits import Hit, Whom
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.injection.hits import Hit, Whom
+from holdfast.scenario.injection.injector import injector, warm_up
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 
 _FRESH_S = 3.0  # beyond the pause between two jobs, until the next one runs

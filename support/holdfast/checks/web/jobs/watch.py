@@ -20,8 +20,8 @@ from holdfast.observer.observer import ObserverError
 from holdfast.profiles.background import Background
 from holdfast.profiles.website import Journey
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario import traffic_guard
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.traffic import guard as traffic_guard
 from holdfast.scenario.world import World
 from holdfast.verdicts.ledger import name_of
 

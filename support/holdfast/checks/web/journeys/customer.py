@@ -26,7 +26,7 @@ from holdfast.observer.run import ObserverError
 from holdfast.profiles.actions import Action
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.redaction import REDACTOR, redact
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
 

@@ -12,7 +12,7 @@ from holdfast.checks.web.authority import names_of, private_ca
 from holdfast.checks.web.journeys.script import Step, other_hosts
 from holdfast.observer.agent.links import link_in
 from holdfast.profiles.actions import Action
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 
 _LARGEST_UPLOAD = 512 * 1024  # bytes; in base64 still below the megabyte that a proxy before an API server often allows
 

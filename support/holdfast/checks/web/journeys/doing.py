@@ -19,8 +19,8 @@ from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import Action, placeholders
 from holdfast.profiles.sentences import Said
-from holdfast.scenario import traffic_guard
-from holdfast.scenario.traffic_guard import guard_of
+from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic.guard import guard_of
 from holdfast.scenario.world import World
 
 # "a customer" and "the customer" are one; "another customer" and "the other customer" a second; "Alice" is herself.

@@ -8,9 +8,9 @@ from math import inf
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.load import Rush
 from holdfast.faults.releases import Released
-from holdfast.scenario.fault_injection import Injected, Injector
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.traffic_guard import guard_of
+from holdfast.scenario.injection.injector import Injected, Injector
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.traffic.guard import guard_of
 from holdfast.scenario.world import World
 
 _DEMOTED_S = 30.0  # after a fault, for which a former primary may still confirm writes

@@ -8,8 +8,8 @@ from holdfast.base import interrupts
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, eventually
 from holdfast.kube import ApiError
-from holdfast.scenario.fault_injection import comeback_of
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.injection.injector import comeback_of
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 _ROUTED_S = 2.0  # until the proxies send requests to a pod that has become ready

@@ -21,8 +21,8 @@ from holdfast.observer.plan import JourneyProbe, ProbePlan
 from holdfast.profiles.actions import Action
 from holdfast.profiles.website import Journey
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.safety import demand_room_behind
+from holdfast.scenario.guards.safety import demand_room_behind
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, OUTSIDE, THROUGH, Traffic
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, name_of

@@ -23,7 +23,7 @@ from holdfast.profiles.actions import Action
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.traffic_guard import guard_of
+from holdfast.scenario.traffic.guard import guard_of
 from holdfast.scenario.world import World
 
 CUSTOMERS = 10  # so that each of a few pods has one, where sessions are sticky

@@ -13,11 +13,11 @@ from holdfast.checks.web.visitors import Visitors
 from holdfast.kube import Json
 from holdfast.report.attach import attach_text
 from holdfast.report.inferences import attach_inference
-from holdfast.scenario.disturbances import observers_on
-from holdfast.scenario.fault_injection import warm_up
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.pod_data.scan import output_in
-from holdfast.scenario.workloads import Pod, Workload
+from holdfast.scenario.guards.pod_data.scan import output_in
+from holdfast.scenario.injection.disturbances import observers_on
+from holdfast.scenario.injection.injector import warm_up
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
 
 _SAMPLE = 50  # requests between the two readings of the counters

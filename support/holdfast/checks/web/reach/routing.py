@@ -11,8 +11,8 @@ from holdfast.kube import Json
 from holdfast.kube.lookups import find, try_list
 from holdfast.kube.routes import Route, of_host, routes_in, serving
 from holdfast.kube.workloads import ZONE
-from holdfast.scenario.installation import Installation
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 
 _ROUTE_KINDS = ("ingresses", "httproutes", "ingressroutes", "routes")
 # These match the text that _settings returns.

@@ -13,6 +13,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.inferred import mark_inferred
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.clients.sql import Account, QuestionFailed, SqlClient
+from holdfast.failover.outside import OutsideStore
 from holdfast.faults import means
 from holdfast.faults.copies import Copy, check_place
 from holdfast.findings.finding import Finding
@@ -21,12 +22,11 @@ from holdfast.observer.run import ObserverError
 from holdfast.report.attach import attach_figures
 from holdfast.report.inferences import attach_inference
 from holdfast.report.restores import RestoreFigure
-from holdfast.scenario import traffic_guard
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.hits import Hit, Hits, Whom
+from holdfast.scenario.injection.hits import Hit, Hits, Whom
+from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.traffic import DIRECT
+from holdfast.scenario.traffic import guard as traffic_guard
 from holdfast.scenario.world import World
-from holdfast.stores.outside import OutsideStore
 from holdfast.stores.postgres.accounts import AnyPostgres
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.restore import rules, wal, writing

@@ -8,7 +8,7 @@ from math import inf
 
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.findings.finding import Finding
-from holdfast.scenario.blame import with_changes
+from holdfast.scenario.judging.blame import with_changes
 from holdfast.stores.postgres.restore import rules
 from holdfast.stores.postgres.restore.freshness import Shortfall, TableComparison, find_shortfalls
 from holdfast.stores.postgres.restore.server import Contents

@@ -9,7 +9,7 @@ from datetime import datetime
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube import Json
 from holdfast.kube.lookups import find
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.restore import cron, rules
 from holdfast.stores.postgres.restore.way import Cycle, Pin
 from holdfast.verdicts.restore import span

@@ -9,7 +9,7 @@ from functools import partial
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.http import Answer, Call
-from holdfast.scenario.refusals import Reason, Tried
+from holdfast.scenario.judging.refusals import Reason, Tried
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import not_accepted

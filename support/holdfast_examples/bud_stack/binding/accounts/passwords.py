@@ -11,7 +11,7 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import Answer, Call
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried, mistakes_of
+from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from holdfast.clients.http import Call
-from holdfast.scenario.refusals import Tried
+from holdfast.scenario.judging.refusals import Tried
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import signing_up
 from holdfast_examples.bud_stack.binding.checks import Searched, attempted, not_accepted

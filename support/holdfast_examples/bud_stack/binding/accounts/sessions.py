@@ -11,8 +11,8 @@ from typing import Any
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients import jwt
 from holdfast.clients.http import Answer, Call
-from holdfast.scenario.comparison import differences
-from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
+from holdfast.scenario.judging.comparison import differences
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted

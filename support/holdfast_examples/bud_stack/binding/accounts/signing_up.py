@@ -7,8 +7,8 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.scenario.comparison import Compared, differences
-from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
+from holdfast.scenario.judging.comparison import Compared, differences
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, Race, attempted, left, not_accepted, nothing_wrong

@@ -10,7 +10,7 @@ from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import Call
-from holdfast.scenario.refusals import RefusalAttempt, Tried, mistakes_of
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, Searched, Withdrawn, attempted, not_accepted

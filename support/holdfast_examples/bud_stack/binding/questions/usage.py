@@ -12,8 +12,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.clients.http import Call
 from holdfast.scenario import incident
-from holdfast.scenario.comparison import differences
-from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried
+from holdfast.scenario.judging.comparison import differences
+from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import BudStack, Person, platform_of

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast.base.waiting import Broken, Deadline, Unknown
-from holdfast.scenario.refusals import RefusalAttempt
+from holdfast.scenario.judging.refusals import RefusalAttempt
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import stored
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often

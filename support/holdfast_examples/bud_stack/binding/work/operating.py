@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.scenario.refusals import Asked, RefusalAttempt, Tried
+from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import BudStack, Person

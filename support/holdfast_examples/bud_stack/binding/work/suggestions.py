@@ -10,7 +10,7 @@ from typing import Any
 from holdfast.base.english import plainly
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.http import Answer
-from holdfast.scenario.refusals import Tried
+from holdfast.scenario.judging.refusals import Tried
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import BudStack

@@ -14,7 +14,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.checks.quota.usage import quantity
 from holdfast.kube import Cluster, Json
 from holdfast.observer.probe_pods import ProbePods, remove_left
-from holdfast.scenario.workloads import Pod, read_pod
+from holdfast.scenario.platform.workloads import Pod, read_pod
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import BudStack
 from holdfast_examples.common.binding.doors import demand_open

@@ -11,8 +11,8 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.faults.crashes import PodsKilled
 from holdfast.scenario import incident
-from holdfast.scenario.fault_injection import after_a_loss, injector, warm_up
-from holdfast.scenario.traffic_guard import guard_of
+from holdfast.scenario.injection.injector import after_a_loss, injector, warm_up
+from holdfast.scenario.traffic.guard import guard_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.checks import await_moment, left, not_accepted, nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import ANSWER_S, CLUSTER_SERVICE, GATEWAY, BudStack, platform_of

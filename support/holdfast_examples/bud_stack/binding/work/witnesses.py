@@ -16,7 +16,7 @@ from holdfast.clients.answers import answered
 from holdfast.clients.http import Call
 from holdfast.kube import Json
 from holdfast.kube.workloads import is_ready
-from holdfast.scenario.comparison import differences
+from holdfast.scenario.judging.comparison import differences
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.checks import left, nothing_wrong
 from holdfast_examples.bud_stack.binding.platform import (

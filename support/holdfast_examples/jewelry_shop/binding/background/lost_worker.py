@@ -10,8 +10,8 @@ from typing import Any
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import PodsKilled
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.workloads import Pod, Workload
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.background.child_killed import ChildKilled
 from holdfast_examples.jewelry_shop.binding.background.valuations import (

@@ -8,7 +8,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.report.attach import attach_table
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.traffic_guard import begin
+from holdfast.scenario.traffic.guard import begin
 from holdfast.scenario.world import World
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.view import CacheView

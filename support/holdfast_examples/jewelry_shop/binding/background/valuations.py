@@ -13,7 +13,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from holdfast_examples.jewelry_shop.binding.store import Store

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.durability import Value, master_of
 

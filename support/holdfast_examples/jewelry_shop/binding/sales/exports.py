@@ -14,7 +14,7 @@ from holdfast.clients.http import Answer
 from holdfast.kube import ApiError
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.observer import ObserverError
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.customers import store_of
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of

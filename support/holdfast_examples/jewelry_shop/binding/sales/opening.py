@@ -10,8 +10,8 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.comparison import Compared, differences
-from holdfast.scenario.refusals import RefusalAttempt, Tried
+from holdfast.scenario.judging.comparison import Compared, differences
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import OpenShop
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of

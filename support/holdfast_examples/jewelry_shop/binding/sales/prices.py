@@ -13,7 +13,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
 from holdfast.clients.sql import Row
-from holdfast.scenario.comparison import differences
+from holdfast.scenario.judging.comparison import differences
 from holdfast_examples.common.binding.sales import PricedSale
 from holdfast_examples.jewelry_shop.binding.api import order, spelt_alike
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop

@@ -14,8 +14,8 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.comparison import Compared, differences
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.judging.comparison import Compared, differences
+from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.sales import Remaining, Sale, leaves
 from holdfast_examples.jewelry_shop.binding.answers import answered_within, tells

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.scenario.installation import Installation
+from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.stores.postgres.replication_at_rest import finds
 

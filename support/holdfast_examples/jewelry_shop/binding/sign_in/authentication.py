@@ -12,8 +12,8 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients import jwt
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer, Way
-from holdfast.scenario.refusals import RefusalAttempt, Tried
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor, order
 from holdfast_examples.jewelry_shop.binding.reasons import SALE, SIGN_IN

@@ -10,7 +10,7 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.comparison import Compared, differences, has_no_differences
+from holdfast.scenario.judging.comparison import Compared, differences, has_no_differences
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.answers import answered_within
 from holdfast_examples.jewelry_shop.binding.api import Person, Visitor, spelt_alike

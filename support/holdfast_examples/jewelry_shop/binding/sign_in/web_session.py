@@ -16,8 +16,8 @@ from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.incident import incident_of
-from holdfast.scenario.traffic_guard import begin
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.traffic.guard import begin
 from holdfast.scenario.world import World
 from holdfast.stores.redis.view import CacheView
 from holdfast.verdicts.attempts import Attempt

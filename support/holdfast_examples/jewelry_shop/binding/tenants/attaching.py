@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from holdfast.clients.sql import Row
-from holdfast.scenario.refusals import RefusalAttempt, Tried
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch

@@ -11,7 +11,7 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.answers import answered
 from holdfast.clients.sql import Row
-from holdfast.scenario.refusals import RefusalAttempt, Tried
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store, unique

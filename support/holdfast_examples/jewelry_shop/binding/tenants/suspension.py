@@ -10,7 +10,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.refusals import RefusalAttempt, Tried
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import Body, Session, order
 from holdfast_examples.jewelry_shop.binding.reasons import SALE

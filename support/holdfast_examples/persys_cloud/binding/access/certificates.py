@@ -14,8 +14,8 @@ from cryptography.x509.oid import NameOID
 
 from holdfast.clients.http import Answer
 from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.scenario.inspection_results import Agreement
-from holdfast.scenario.refusals import RefusalAttempt
+from holdfast.scenario.judging.inspection_results import Agreement
+from holdfast.scenario.judging.refusals import RefusalAttempt
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast.base.waiting import Broken, Unknown
-from holdfast.scenario.fault_injection import injector
+from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.access.certificates import made_up
 from holdfast_examples.persys_cloud.binding.checks import Check

@@ -18,8 +18,8 @@ from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer, request_id
 from holdfast.report.redaction import REDACTOR, spellings
 from holdfast.scenario.incident import wait_until
-from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import RefusalAttempt, mistakes_of
+from holdfast.scenario.judging.inspection_results import Requests
+from holdfast.scenario.judging.refusals import RefusalAttempt, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import reworded

@@ -16,8 +16,8 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.answers import answered
 from holdfast.scenario.incident import wait_until
-from holdfast.scenario.refusals import RefusalAttempt, mistakes_of
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.judging.refusals import RefusalAttempt, mistakes_of
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import reworded

@@ -10,8 +10,8 @@ from typing import ClassVar
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import RefusalAttempt, Tried
+from holdfast.scenario.judging.inspection_results import Requests
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, PersysCloud, cloud_of

@@ -10,8 +10,8 @@ from urllib.parse import urlsplit
 from holdfast.base.english import plainly
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.http import Answer
-from holdfast.scenario.fault_injection import after_a_loss
-from holdfast.scenario.workloads import Workload
+from holdfast.scenario.injection.injector import after_a_loss
+from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import dns

@@ -11,8 +11,8 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.checks.workloads import readiness
 from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.inspection_results import Agreement, Answers
-from holdfast.scenario.workloads import Pod, are_complete
+from holdfast.scenario.judging.inspection_results import Agreement, Answers
+from holdfast.scenario.platform.workloads import Pod, are_complete
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_the_end

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from holdfast.base.english import plainly
 from holdfast.base.waiting import Unknown
 from holdfast.clients.http import Answer
-from holdfast.scenario.refusals import RefusalAttempt, Tried
+from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt

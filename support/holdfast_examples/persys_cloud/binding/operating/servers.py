@@ -9,8 +9,8 @@ from typing import ClassVar
 
 from holdfast.base.english import plainly
 from holdfast.base.waiting import Unknown
-from holdfast.scenario.fault_injection import injector
-from holdfast.scenario.inspection_results import Agreement
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.judging.inspection_results import Agreement
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import dns

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from holdfast.checks.web.logs import LogFormat, LoggedDay, LoggedRequest
 from holdfast.clients.http import trace_id
-from holdfast.scenario.refusals import Asked
+from holdfast.scenario.judging.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access import certificates, github, signatures

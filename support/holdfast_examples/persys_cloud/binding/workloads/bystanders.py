@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from holdfast.base.waiting import Unknown
-from holdfast.scenario.fault_injection import fault_lasts
+from holdfast.scenario.injection.injector import fault_lasts
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import GONE, RUNNING, STOPPED, Order, cloud_of

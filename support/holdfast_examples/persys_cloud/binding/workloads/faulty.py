@@ -12,7 +12,7 @@ from typing import Any
 from holdfast.base.waiting import Unknown
 from holdfast.clients.http import Answer
 from holdfast.observer.plan import HttpProbe, ProbePlan
-from holdfast.scenario.refusals import RefusalAttempt, mistakes_of
+from holdfast.scenario.judging.refusals import RefusalAttempt, mistakes_of
 from holdfast.scenario.traffic import answers_of
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt as Asked

@@ -12,8 +12,8 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Answer
-from holdfast.scenario.inspection_results import Requests
-from holdfast.scenario.refusals import RefusalAttempt
+from holdfast.scenario.judging.inspection_results import Requests
+from holdfast.scenario.judging.refusals import RefusalAttempt
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt

@@ -12,9 +12,9 @@ from behave.parser import parse_file
 from holdfast.base.paths import project_dir
 from holdfast.checks.web.journeys import script
 from holdfast.checks.web.journeys.customer import Customer
+from holdfast.commands.profile_check.trial import _try_site
 from holdfast.profiles import Profile
 from holdfast.profiles.subject import about
-from holdfast.runner.profile_trial import _try_site
 from holdfast.runner.subjects import for_every_subject, subject_of
 from support.tests.journeys.lab import API, FORMS, Lab, changed
 from support.tests.observer.pod import output_in_pod

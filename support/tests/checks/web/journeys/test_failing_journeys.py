@@ -8,7 +8,7 @@ from holdfast.base.limits import Limits
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.scenario import traffic
 from holdfast.scenario.traffic import DIRECT, Writers
-from holdfast.scenario.traffic_guard import TrafficFails, guard_of
+from holdfast.scenario.traffic.guard import TrafficFails, guard_of
 from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.checks.web.journeys.test_clean_up import left, signed_in
 from support.tests.controls.control import fake

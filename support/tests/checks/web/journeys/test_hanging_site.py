@@ -7,8 +7,8 @@ import pytest
 from holdfast.base import interrupts
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.waiting import Deadline, Unknown
-from holdfast.scenario import interrupted
-from holdfast.scenario.recovery import SystemHealth
+from holdfast.scenario.cleanup import interrupted
+from holdfast.scenario.cleanup.recovery import SystemHealth
 from support.tests.checks.web.journeys.test_clean_up import left, signed_in
 from support.tests.journeys.lab import API
 from support.tests.journeys.shop import Told

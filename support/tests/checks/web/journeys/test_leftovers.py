@@ -8,15 +8,15 @@ from datetime import timedelta
 
 import pytest
 
-from holdfast import cluster_commands
 from holdfast.base.errors import Refusal
 from holdfast.clusters import choice
+from holdfast.commands import cluster_commands
 from holdfast.kube import ApiError
 from holdfast.observer import agents, leftovers
 from holdfast.observer.leftovers import Leftover, Note, Share
 from holdfast.observer.presence import Presence
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario import left_data
+from holdfast.scenario.cleanup import left_data
 from support.tests.checks.web.journeys.test_clean_up import left, signed_in, stored_but
 from support.tests.controls.control import fake
 from support.tests.fakes.config_maps import ConfigMaps

@@ -12,8 +12,8 @@ from holdfast.base.waiting import Broken
 from holdfast.checks.web.journeys import exposure, once, repeated
 from holdfast.faults.releases import Released
 from holdfast.profiles import Profile
-from holdfast.scenario import fault_injection
-from holdfast.scenario.fault_injection import Injected, Injector
+from holdfast.scenario.injection import injector as fault_injection
+from holdfast.scenario.injection.injector import Injected, Injector
 from support.tests.checks.web.journeys.test_clean_up import BY_ID, left
 from support.tests.checks.web.journeys.test_proof import LISTED, NAMELESS, PAGES, shown_as, stopped
 from support.tests.checks.web.journeys.test_traffic import BY_NUMBER, of

@@ -13,7 +13,7 @@ import pytest
 
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.checks.web import read_back
-from holdfast.scenario.fault_injection import Injector
+from holdfast.scenario.injection.injector import Injector
 from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.controls.control import fake
 from support.tests.journeys.closed_loop import IN_FLIGHT

@@ -1,4 +1,4 @@
-from holdfast.scenario.outages import publish
+from holdfast.scenario.judging.outages import publish
 
 
 def before_scenario(context, scenario):

@@ -13,7 +13,7 @@ from holdfast.kube import Json
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import Name
 from holdfast.profiles.workload import Operated
-from holdfast.scenario.installation import Clients
+from holdfast.scenario.platform.installation import Clients
 from holdfast.stores.postgres import discovery
 from holdfast.stores.postgres.manager import ManagerKind
 from holdfast.stores.postgres.managers.cnpg.changes import of_cluster

@@ -7,15 +7,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, control_plane
-from holdfast.scenario.installation import Clients
-from holdfast.scenario.workloads import Pod
+from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres import budgets
 from holdfast.stores.postgres.by_sql import BySql
 from holdfast.stores.postgres.managers.cnpg.switchover import CnpgSwitchover
 from holdfast.stores.postgres.settings import MODE, MODE_CALLED, FailoverSettings, Figure
-from holdfast.stores.store import Store
 from holdfast.verdicts.recovery_budget import RecoveryBudget
 
 # What it does when nothing is set, in seconds.

@@ -14,7 +14,7 @@ from holdfast.discovery.workload import DeclaredWorkload, Found, merged
 from holdfast.faults.scripts import Processes
 from holdfast.findings import rules
 from holdfast.kube import Json
-from holdfast.scenario.installation import Clients
+from holdfast.scenario.platform.installation import Clients
 from holdfast.stores.postgres import discovery
 from holdfast.stores.postgres.manager import ManagerKind
 from holdfast.stores.postgres.managers.patroni.changes import of_patroni

@@ -10,15 +10,15 @@ from typing import Any
 
 from holdfast.base.hosts import with_port
 from holdfast.clients.http import Answer
+from holdfast.failover.access import Access, access_denied
+from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.kube import Json, NotFound
-from holdfast.scenario.installation import Clients
-from holdfast.scenario.workloads import Pod
-from holdfast.stores.access import Access, access_denied
+from holdfast.scenario.platform.installation import Clients
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres.managers.patroni.section import PatroniSection
 from holdfast.stores.postgres.managers.patroni.switchover import PatroniSwitchover, PatroniSwitchoverRequest
 from holdfast.stores.postgres.settings import FailoverSettings, failover_settings
-from holdfast.stores.store import Store
 
 _ASK_S = 3.0  # seconds; one that is well answers in milliseconds
 _LEADING = ("leader", "master", "primary", "standby_leader")

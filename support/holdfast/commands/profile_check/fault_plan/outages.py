@@ -1,0 +1,70 @@
+"""Predicts which listed faults a run would skip because a store might not recover from them."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from holdfast.base.errors import Skipped
+from holdfast.scenario.guards.outage_recovery import require_recovery
+from holdfast.scenario.injection.hits import PLACES, Hit, Whom
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_workload import StoreWorkload
+from holdfast.scenario.platform.workloads import Pod
+
+# The members that a fault hits (default: one). A successor is hit while the former primary is still down.
+_MEMBERS_HIT = {
+    Whom.ALL: slice(None),
+    Whom.REPLICAS: slice(1, None),
+    Whom.TWO: slice(2),
+    Whom.SUCCESSOR: slice(2),
+    Whom.WORKLOAD: slice(0),
+}
+
+
+@dataclass(frozen=True, slots=True)
+class PredictedSkip:
+    """Why a run would skip a fault."""
+
+    reason: str
+    only_on_nodes: tuple[str, ...] = ()  # empty if it does not depend on the node that the run chooses
+
+
+def predict_skip(system: Installation, platform: Installation, hit: Hit, name: str) -> PredictedSkip | None:
+    """Return why a run would skip this hit on the workload `name`, which is empty for the fault of a node.
+
+    A node may carry any store of the `platform`, not only that of the `system` under test.
+    """
+    if hit.whom in PLACES:
+        return _predict_for_nodes(system, platform, hit)
+    if name not in system.profile.stores:
+        return None
+    pods = system.parts.ready_pods(name)[_MEMBERS_HIT.get(hit.whom, slice(1))]
+    reason = _skip_reason(system, hit, name, pods)
+    return PredictedSkip(reason) if reason else None
+
+
+def _predict_for_nodes(system: Installation, platform: Installation, hit: Hit) -> PredictedSkip | None:
+    candidates: set[str] = set()
+    for name in hit.entries or system.profile.entries:
+        candidates.update(pod.node for pod in system.parts.ready_pods(name))
+    reasons: dict[str, str] = {}
+    for name in platform.profile.stores:
+        members = platform.parts.ready_pods(name)
+        for node in sorted(candidates):
+            pods = [pod for pod in members if pod.node == node or hit.whom is Whom.ALL_NODES]
+            if reason := _skip_reason(platform, hit, name, pods):
+                reasons.setdefault(node, reason)
+    if not reasons:
+        return None
+    first_reason = next(iter(reasons.values()))
+    return PredictedSkip(first_reason, () if reasons.keys() == candidates else tuple(reasons))
+
+
+def _skip_reason(system: Installation, hit: Hit, name: str, pods: list[Pod]) -> str:
+    if not pods:
+        return ""
+    try:
+        require_recovery(system.the(StoreWorkload, name), next(iter(hit.means.kinds), ""), pods)
+    except Skipped as skip:
+        return str(skip)
+    return ""

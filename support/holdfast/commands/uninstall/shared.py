@@ -1,0 +1,144 @@
+"""What goes with the last team: the namespace `holdfast` with all of ours in it, and the cluster-wide roles."""
+
+from __future__ import annotations
+
+from holdfast.base.ownership import NO_PROOF, has_label
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.clusters import fault_log
+from holdfast.commands.rights import is_privileged_for_others
+from holdfast.commands.uninstall import lingering
+from holdfast.commands.uninstall.own import OF_ADMINISTRATORS, OLD_RIGHTS, RBAC_KINDS
+from holdfast.commands.uninstall.removal import Removal
+from holdfast.commands.uninstall.teams import MANAGED_BY
+from holdfast.commands.uninstall.workloads import EARLIER
+from holdfast.faults import janitor
+from holdfast.kube import ApiError, Cluster, Json, NotFound
+from holdfast.kube.owned import delete_owned, is_foreign
+from holdfast.observer import presence, probe_pods
+from holdfast.observer.install import NAMESPACE, has_namespace
+from holdfast.runner.rbac_manifest import is_privileged
+
+_KINDS = ("daemonsets", "deployments", "jobs", "leases", "configmaps", "secrets", *RBAC_KINDS[:2], "serviceaccounts")
+_UNLABELLED = {  # what earlier releases created without a label
+    *(key for objects in EARLIER for key in objects),
+    ("configmaps", fault_log.CONFIG_MAP),
+    ("serviceaccounts", "janitor"),
+}
+_IN_EVERY_NAMESPACE = {  # by Kubernetes, Istio and OpenShift
+    *(("serviceaccounts", one) for one in ("default", "builder", "deployer")),
+    *(("configmaps", one) for one in ("kube-root-ca.crt", "istio-ca-root-cert", "istio-ca-crl")),
+    ("configmaps", "openshift-service-ca.crt"),
+    *(("rolebindings", f"system:{one}") for one in ("image-pullers", "image-builders", "deployers")),
+}
+# What one of these owns goes with it, such as a scanner's report. An owner that is not ours keeps the namespace itself.
+_OWNERS = {"Pod", "ReplicaSet", "Deployment", "DaemonSet", "Job", "ServiceAccount", "ConfigMap", "Role"}
+_ROLES = (OLD_RIGHTS, janitor.ROLE_NAME, "holdfast-uncordon")
+_GONE_S = 90.0
+_SHOWN = 3
+
+
+def remove_shared(removal: Removal, *, namespace: bool) -> None:
+    """Without `namespace`, only what is outside it."""
+    cluster = removal.cluster
+    for line in [] if removal.dry_run else probe_pods.remove_left(cluster, 0):
+        removal.say(line)
+    for kind in _KINDS if namespace else ():
+        for body in removal.find(kind, NAMESPACE):
+            if _is_marked(removal, kind, body["metadata"]) and not _is_the_lock(kind, body):
+                removal.delete(kind, body["metadata"]["name"])
+    for kind in RBAC_KINDS:
+        found = [one for one in removal.find(kind, None, MANAGED_BY) if _role_of(one) in _ROLES]
+        removal.delete_all(kind, found, verb=OF_ADMINISTRATORS)
+    if not namespace:
+        return
+    if is_foreign(cluster, "namespaces", NAMESPACE, None):
+        removal.stays(f"the namespace {NAMESPACE}", NO_PROOF)
+        name_privilege(removal)
+        return
+    try:
+        foreign = _foreign(removal)
+    except ApiError as error:
+        lingering.name_unseen(removal, error)
+        return
+    if foreign:
+        more = f" and {len(foreign) - _SHOWN} more" if foreign[_SHOWN:] else ""
+        removal.stays(
+            f"the namespace {NAMESPACE}", f"it holds what is not holdfast's: {', '.join(foreign[:_SHOWN])}{more}"
+        )
+        name_privilege(removal)
+    else:
+        removal.delete("namespaces", NAMESPACE, None)
+
+
+def name_privilege(removal: Removal) -> None:
+    """Of the namespace, which stays, if no role is left that runs the node agent."""
+    cluster = removal.cluster
+    if is_privileged(cluster.get("namespaces", NAMESPACE)) and not is_privileged_for_others(cluster, ()):
+        command = f"kubectl label namespace {NAMESPACE} pod-security.kubernetes.io/enforce-"
+        removal.say(f"It admits privileged pods. If only the node agent needed that: {command}")
+
+
+def finish(removal: Removal) -> None:
+    """Removes the list of runs unless one has begun meanwhile, and waits until what was deleted is gone."""
+    cluster, deadline = removal.cluster, Deadline(_GONE_S)
+    if has_namespace(cluster):
+        if any(one.alive for one in presence.entries(cluster)):
+            return
+        if cluster.allowed("delete", "configmaps", NAMESPACE):
+            delete_owned(cluster, "configmaps", presence.CONFIG_MAP, NAMESPACE)
+    while _is_going(cluster):
+        if deadline.over:
+            if not lingering.name_stuck(removal):
+                removal.say(f"Kubernetes is still deleting; follow it with: kubectl -n {NAMESPACE} get pods")
+            return
+        lingering.release_stranded(removal)
+        SYSTEM_CLOCK.sleep(0.5)
+
+
+def _is_going(cluster: Cluster) -> bool:
+    try:
+        if "deletionTimestamp" in cluster.get("namespaces", NAMESPACE)["metadata"]:
+            return True
+    except NotFound:
+        return False
+    restarted = any(one.alive for one in presence.entries(cluster))
+    return not restarted and bool(cluster.list("pods", NAMESPACE, MANAGED_BY))
+
+
+def _foreign(removal: Removal) -> list[str]:
+    cluster = removal.cluster
+    found = []
+    for kind in cluster.namespaced_kinds():
+        plural = kind.rpartition("/")[2]
+        for body in cluster.list(kind, NAMESPACE) if plural != "events" else ():
+            name, owners = body["metadata"]["name"], body["metadata"].get("ownerReferences") or []
+            owned = owners and all(one["kind"] in _OWNERS for one in owners)
+            if not (owned or _is_ours(removal, plural, body) or (plural, name) in _IN_EVERY_NAMESPACE):
+                found.append(f"{plural}/{name}")
+    return found
+
+
+def _is_ours(removal: Removal, kind: str, body: Json) -> bool:
+    """Return whether an object has holdfast's mark, or goes with a temporary namespace of probe pods anyway."""
+    owners = body["metadata"].get("ownerReferences") or []
+    is_probe = any(owner["name"].startswith("holdfast-strangers-") for owner in owners)
+    return is_probe or _is_marked(removal, kind, body["metadata"])
+
+
+def _is_marked(removal: Removal, kind: str, metadata: Json) -> bool:
+    """Return whether an object that a listing has found is holdfast's.
+
+    The field manager counts only together with a known name, because a team's steps use holdfast's client too.
+    """
+    if (kind, metadata["name"]) in _UNLABELLED:
+        return removal.is_ours(kind, metadata)
+    return has_label(kind, metadata)
+
+
+def _is_the_lock(kind: str, body: Json) -> bool:
+    return (kind, body["metadata"]["name"]) == ("configmaps", presence.CONFIG_MAP)
+
+
+def _role_of(body: Json) -> str:
+    """Its name without the team's."""
+    return str(body["metadata"]["name"].partition(".")[0])

@@ -1,0 +1,59 @@
+"""A planned change of the primary that a store is asked for through its own API."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+from hamcrest import equal_to
+
+from holdfast.base.waiting import Deadline
+from holdfast.failover.store import Store
+from holdfast.faults.base import NothingToRevert
+from holdfast.faults.proof import seen
+from holdfast.kube import Cluster
+from holdfast.kube.rbac import Permission
+from holdfast.scenario.platform.workloads import Pod
+
+
+@dataclass(slots=True)
+class Switchover(NothingToRevert):
+    """A planned change of primary, which `ask` requests. Unless it is `awaited`, the scenario judges its outcome."""
+
+    store: Store
+    leader: Pod
+    candidate: Pod
+    ask: Callable[[], None]
+    awaited: bool
+    kind: str = field(default="database-switchover", init=False)
+    why: str = field(default="every member may lead", init=False)
+
+    @property
+    def namespace(self) -> str:
+        return self.store.system.namespace
+
+    @property
+    def target(self) -> str:
+        return f"leader {self.leader.name} to {self.candidate.name}"
+
+    def rights(self) -> Sequence[Permission]:
+        return []
+
+    def precheck(self, cluster: Cluster) -> str:
+        del cluster
+        return f"{self.store.leading_pod().name} leads"
+
+    def inject(self, cluster: Cluster) -> None:
+        del cluster
+        self.ask()
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        del cluster
+
+        def look(deadline: Deadline) -> str:
+            leader = self.store.leadership(deadline).leader
+            return leader.name if leader else ""
+
+        if self.awaited:
+            seen(look, equal_to(self.candidate.name), within, "The candidate must become the primary")
+        return f"{self.leader.name} has accepted to hand over to {self.candidate.name}"

@@ -1,0 +1,92 @@
+"""Decides whether a fault may stop all members of a store, or break its quorum.
+
+Neither `holdfast halt` nor the janitor can bootstrap a store that stays down. So such a fault runs only on a kind
+of installation that has been shown to recover automatically, or if the profile opts in with `recovered_by`.
+A run and `holdfast profile check` both ask this module.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from holdfast.base.errors import Skipped
+from holdfast.faults import means
+from holdfast.scenario.platform.store_workload import StoreWorkload
+from holdfast.scenario.platform.workloads import Pod
+
+# Kinds of fault. A member that leaves gracefully does not cost the others their quorum.
+_GRACEFUL = {*means.EVICT.kinds, *means.DRAIN.kinds, *means.SCALE_DOWN.kinds, *means.RELEASE.kinds}
+_DELETING = {*_GRACEFUL, *means.DELETE.kinds, *means.KILL.kinds}
+_STOPPING = {*_DELETING, *means.CRASH.kinds, *means.POWER.kinds}
+# The servers keep running, unless a liveness probe restarts them or their group expels them.
+_SUSPENDING = {*means.FREEZE.kinds, *means.CUT_NODE.kinds}
+
+_OPT_IN = "if an operator or a script recovers it, name that in the store's entry of the profile (`recovered_by`)"
+
+
+def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod]) -> None:
+    """Raise Skipped if the store may need a person after this kind of fault has hit these ready members."""
+    stops_servers = fault_kind in _STOPPING or fault_kind not in means.KNOWN_KINDS
+    if not pods or not (stops_servers or fault_kind in _SUSPENDING):
+        return
+    ready = len(store.ready_pods())
+    members = max(ready, store.entry.least)
+    survivors = max(ready - len(pods), 0)
+    if 2 * survivors > members or (survivors and fault_kind in _GRACEFUL):
+        return
+
+    bootstrap_reason = store.why_bootstrap_is_needed()
+    deletes_pods = fault_kind in _DELETING
+    is_ordinary_failover = 2 * survivors == members
+    is_ordinary_restart = members == 1 and not deletes_pods
+    if not bootstrap_reason and (is_ordinary_failover or is_ordinary_restart or not stops_servers):
+        return
+
+    finalizers = _finalizers(store, pods) if deletes_pods else []
+    for finalizer in finalizers:
+        if finalizer in store.deadlocking_finalizers:
+            raise Skipped(
+                f"the pods of {store.entry.name} have the finalizer {finalizer}, which their operator removes only "
+                "while a quorum is online: they would stay in Terminating until a person edits them"
+            )
+    store.demand_restartable()
+    if store.entry.recovered_by:
+        return
+
+    reason = bootstrap_reason
+    if finalizers:
+        reason = f"the finalizer {finalizers[0]} can keep a deleted pod from being replaced"
+    elif not reason and members > 1 and (installation := _untested_installation(store)):
+        reason = f"automatic recovery has not been shown for {installation}"
+    if reason:
+        loss = "its quorum" if survivors else "all its members"
+        raise Skipped(f"{store.entry.name} would lose {loss}, and {reason}; {_OPT_IN}")
+
+
+def _finalizers(store: StoreWorkload, pods: Sequence[Pod]) -> list[str]:
+    names = {pod.name for pod in pods}
+    finalizers: set[str] = set()
+    for body in store.system.parts.bodies(store.name):
+        if body["metadata"]["name"] in names:
+            finalizers.update(body["metadata"].get("finalizers") or ())
+    return sorted(finalizers)
+
+
+def _untested_installation(store: StoreWorkload) -> str:
+    """Describe the installation if its recovery has not been shown. Otherwise return an empty string."""
+    if owner := _owner_kind(store):
+        return f"the operator of its {owner}"
+    store_decides = type(store).demand_restartable is not StoreWorkload.demand_restartable
+    return "" if store_decides else store.entry.unproven_recovery
+
+
+def _owner_kind(store: StoreWorkload) -> str:
+    """Return the kind of the custom resource that owns the store, unless its operator is the profile's manager."""
+    if store.entry.operated:
+        return ""
+    if store.entry.owner:
+        return store.entry.kind
+    for workload in store.system.parts.objects(store.name):
+        if owners := workload["metadata"].get("ownerReferences"):
+            return str(owners[0]["kind"])
+    return ""

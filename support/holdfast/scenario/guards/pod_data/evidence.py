@@ -1,0 +1,290 @@
+"""Assesses whether an application keeps data in its pods. Discovery, advice and the fault guard all use this."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from enum import Enum
+
+from holdfast.findings.finding import Finding, Rule, Stops
+from holdfast.kube import Cluster, Json
+from holdfast.kube.meshes import own_containers
+from holdfast.kube.workloads import mount_under
+from holdfast.profiles import Profile
+from holdfast.profiles.website import Web
+from holdfast.scenario.guards.pod_data.data_folders import filled_folders_command, is_meant_for_data
+from holdfast.scenario.guards.pod_data.scan import output_in, parse_scan, scan_command
+from holdfast.scenario.guards.pod_data.settings import ContainerSettings, ReadData, read_settings
+
+_OPT_OUT = 'add `stateless: "<reason>"` to the workload in the profile.'
+_MOVE_DATA = (
+    "Copy the data out of the running pod first, because any change to the pod template erases it. Then move it to "
+    f"a PersistentVolumeClaim or a database server. If it is only a cache or a copy, {_OPT_OUT}"
+)
+DATABASE_IN_POD = Rule("database-in-pod", _MOVE_DATA, Stops.REPLACEMENT)
+DATABASE_IN_CONTAINER = Rule("database-in-container", _MOVE_DATA, Stops.RESTART)
+FILES_IN_POD = Rule("files-in-pod", _MOVE_DATA, Stops.REPLACEMENT)
+WRITES_WITHOUT_STORE = Rule(
+    "writes-without-store",
+    "If the data is in the pod, export it, and then move it to a PersistentVolumeClaim or a database server. "
+    f"If it is kept elsewhere, name that store under the website's `uses`, or {_OPT_OUT}",
+    Stops.RESTART,
+)
+EPHEMERAL_VOLUME = Rule(
+    "ephemeral-volume", f"Before you run a fault, check that the volume holds nothing that you need. Then {_OPT_OUT}"
+)
+
+_NOTHING_LOST = "WB-107"
+_SCANNED_PODS = 3
+_LISTED_FILES = 3
+_CONFIGURATION = {"configMap", "secret", "projected", "downwardAPI", "image"}
+_TEMPORARY_FOLDER = re.compile(r"^/etc/|(^|[/._-])(tmp|temp|run|cache|logs?|shm|sockets?)($|[/._-])")
+# Caches, Celery's timetable, NSS certificate stores and Fluent Bit's offsets; and prometheus_client's counters.
+_REBUILT_FILE = re.compile(
+    r"[/._-]cache[/._-]|/(celerybeat-schedule|cert\d|key\d|flb_\w+)\.db$|/(counter|gauge|histogram|summary)_\w*\d\.db$"
+)
+
+
+class Storage(Enum):
+    """What holds a path of a container. The value is its wording in a finding."""
+
+    CONTAINER = "the container's own file system"
+    EMPTY_DIR = "an emptyDir"
+    EPHEMERAL_CLAIM = "a generic ephemeral volume"
+    PERSISTENT = "a persistent volume"
+    READ_ONLY = "a read-only file system"
+
+
+POD_VOLUMES = (Storage.EMPTY_DIR, Storage.EPHEMERAL_CLAIM)
+
+
+@dataclass(frozen=True, slots=True)
+class Application:
+    """A workload that is not a store: its pod spec, the container that does the work, and its pods."""
+
+    spec: Json
+    container: str
+    pods: Sequence[Json]
+
+    @property
+    def main_container(self) -> Json:
+        containers: list[Json] = self.spec["containers"]
+        return next((container for container in containers if container["name"] == self.container), containers[0])
+
+    @property
+    def containers_to_search(self) -> list[Json]:
+        """All but a mesh's proxy and privileged sidecars, such as a container engine with its own bookkeeping."""
+        containers = []
+        for container in own_containers(self.spec):
+            if container is self.main_container or not (container.get("securityContext") or {}).get("privileged"):
+                containers.append(container)
+        return containers
+
+    @property
+    def oldest_pods(self) -> list[Json]:
+        """The pods to search. The oldest have had the most time to collect data."""
+        return sorted(self.pods, key=lambda pod: pod["metadata"].get("creationTimestamp", ""))[:_SCANNED_PODS]
+
+    def mounts(self, container: Json, *kinds: Storage) -> list[str]:
+        """Return the paths at which a container mounts these kinds of storage."""
+        paths = [mount["mountPath"] for mount in container.get("volumeMounts", [])]
+        return [path for path in paths if storage_of(self.spec, container, path) in kinds]
+
+    @property
+    def has_persistent_volume(self) -> bool:
+        return any(self.mounts(container, Storage.PERSISTENT) for container in self.spec["containers"])
+
+
+@dataclass(slots=True)
+class PodData:
+    """What is known about the data in the pods of one application."""
+
+    findings: list[Finding] = field(default_factory=list)
+    has_persistent_volume: bool = False
+    persistent_databases: list[str] = field(default_factory=list)
+    unfinished_pods: set[str] = field(default_factory=set)
+
+    @property
+    def at_risk(self) -> list[Finding]:
+        """The findings that show data which is lost with a pod."""
+        return [finding for finding in self.findings if finding.rule.stops is not Stops.NOTHING]
+
+
+def storage_of(pod_spec: Json, container: Json, path: str) -> Storage:
+    """Return what holds a path of a container."""
+    mount = mount_under({"spec": pod_spec}, container["name"], path)
+    if mount is None:
+        read_only = (container.get("securityContext") or {}).get("readOnlyRootFilesystem")
+        return Storage.READ_ONLY if read_only else Storage.CONTAINER
+    volumes = {volume["name"]: volume for volume in pod_spec.get("volumes") or []}
+    volume = volumes.get(mount["name"], {})  # a StatefulSet's template does not list its claims
+    if mount.get("readOnly") or not _CONFIGURATION.isdisjoint(volume):
+        return Storage.READ_ONLY
+    if "emptyDir" in volume:
+        return Storage.EMPTY_DIR
+    return Storage.EPHEMERAL_CLAIM if "ephemeral" in volume else Storage.PERSISTENT
+
+
+@dataclass(frozen=True, slots=True)
+class Assessor:
+    """Assesses the applications of one namespace. Without a cluster, it runs no command in their pods."""
+
+    namespace: str
+    application: Callable[[str], Application | None]
+    read_data: ReadData
+    cluster: Cluster | None
+    profile: Profile | None = None
+
+    def assess(self, name: str) -> PodData:
+        """Collect the evidence for the workload that has this name in the profile."""
+        if self.profile and self.profile.workloads[name].stateless:
+            return PodData()
+        application = self.application(name)
+        if application is None:
+            return PodData()
+        files: dict[str, Storage] = {}
+        unfinished: set[str] = set()
+        for container in application.spec["containers"]:
+            files |= self._database_files(application, container, unfinished)
+        persistent = [path for path, storage in files.items() if storage is Storage.PERSISTENT]
+        findings = _file_findings(files)
+        if not findings:
+            # Files in a folder do not prove that the journey writes there, so its finding still guards a restart.
+            findings = [*self._folder_findings(application, unfinished), *self._journey_findings(name, application)]
+        findings = findings or _warnings(application)
+        return PodData(findings, application.has_persistent_volume, persistent, unfinished)
+
+    def _database_files(self, application: Application, container: Json, unfinished: set[str]) -> dict[str, Storage]:
+        """Return a container's database files. What a scan shows takes precedence over what its settings name."""
+        named = read_settings(application.spec, container, self.read_data).database_files()
+        if not named and container not in application.containers_to_search:
+            return {}
+        # The likely places get a command of their own, so that a timeout in the long search does not hide them.
+        scanned = self._scan(application, container, [*named, *application.mounts(container, *POD_VOLUMES)], unfinished)
+        if scanned is not None and storage_of(application.spec, container, "/") is Storage.CONTAINER:
+            scanned = (self._scan(application, container, [".", "/"], unfinished) or {}) | scanned
+        files = {}
+        for path in [*named, *(scanned or ())]:
+            storage = storage_of(application.spec, container, path)
+            if scanned is None:
+                # A relative path may lie on any volume, depending on the image's working directory.
+                counts = path.startswith("/") or not application.has_persistent_volume
+            elif storage is Storage.CONTAINER:
+                counts = scanned.get(path, False)  # an unchanged file comes back with the image
+            else:
+                counts = path in scanned
+            if counts and not _REBUILT_FILE.search(f"/{path}"):
+                files[path] = storage
+        return files
+
+    def _scan(
+        self, application: Application, container: Json, paths: Sequence[str], unfinished: set[str]
+    ) -> dict[str, bool] | None:
+        """Scan the oldest pods, and add those that time out to `unfinished`. Return None if none was scanned."""
+        if self.cluster is None or (self.profile and self.profile.lacks.exec):
+            return None
+        if not paths:
+            return {}
+        command = scan_command(paths, application.mounts(container, Storage.PERSISTENT, Storage.READ_ONLY))
+        files: dict[str, bool] = {}
+        any_scanned = False
+        for pod in application.oldest_pods:
+            output = output_in(self.cluster, self.namespace, pod, container["name"], command)
+            if output is None:
+                unfinished.add(pod["metadata"]["name"])
+                break
+            scanned = parse_scan(output)
+            any_scanned |= scanned is not None
+            for path, changed in (scanned or {}).items():
+                files[path] = changed or files.get(path, False)
+        return files if any_scanned else None
+
+    def _folder_findings(self, application: Application, unfinished: set[str]) -> list[Finding]:
+        """Report ephemeral volumes that are meant for data, and that hold files in a running pod."""
+        if self.cluster is None or (self.profile and self.profile.lacks.exec):
+            return []
+        container = application.main_container
+        folders: dict[str, Storage] = {}
+        for mount in container.get("volumeMounts", []):
+            path = mount["mountPath"]
+            storage = storage_of(application.spec, container, path)
+            if storage in POD_VOLUMES and is_meant_for_data(mount) and not _TEMPORARY_FOLDER.search(path):
+                folders[path] = storage
+        if not folders:
+            return []
+        command = filled_folders_command(list(folders))
+        filled: set[str] = set()
+        for pod in application.oldest_pods:
+            output = output_in(self.cluster, self.namespace, pod, container["name"], command)
+            if output is None:
+                unfinished.add(pod["metadata"]["name"])
+                break
+            filled.update(output.splitlines())
+        findings = []
+        for path, storage in folders.items():
+            if path in filled:
+                message = f"the data folder {path} holds files and is {storage.value}, which is erased with the pod"
+                findings.append(FILES_IN_POD.found(message, _NOTHING_LOST))
+        return findings
+
+    def _journey_findings(self, name: str, application: Application) -> list[Finding]:
+        """Report a website that confirms writes although nothing outside its pods seems to keep them."""
+        if self.profile is None:
+            return []
+        for site_name, site in self.profile.web.items():
+            writes = site.has_write or any(action.confirmed_by for action in site.actions.values())
+            if name not in site.workloads or not writes or self._has_store(self.profile, site):
+                continue
+            # A proxy in the same pod passes requests on to its neighbour, which still has to keep the data.
+            for settings in self._settings(application):
+                if settings.names_backend() and not re.search(r"//(localhost|127\.0\.0\.1|unix)", settings.text):
+                    return []
+            message = (
+                f"a journey writes to {site_name}, which uses no known store and has no persistent volume, "
+                "so its data is presumably lost with the pod"
+            )
+            return [WRITES_WITHOUT_STORE.found(message, _NOTHING_LOST)]
+        return []
+
+    def _has_store(self, profile: Profile, site: Web) -> bool:
+        if site.uses:
+            return True
+        hosts: list[str] = []
+        for store in profile.stores.values():
+            hosts += [store.name, *store.services]
+        for application in filter(None, map(self.application, site.workloads)):
+            names_store = any(settings.names_store(hosts) for settings in self._settings(application))
+            if names_store or application.has_persistent_volume:
+                return True
+        return False
+
+    def _settings(self, application: Application) -> list[ContainerSettings]:
+        spec = application.spec
+        return [read_settings(spec, container, self.read_data) for container in spec["containers"]]
+
+
+def _file_findings(files: dict[str, Storage]) -> list[Finding]:
+    findings = []
+    for storage in (Storage.CONTAINER, *POD_VOLUMES):
+        paths = sorted(path for path in files if files[path] is storage)[:_LISTED_FILES]
+        if not paths:
+            continue
+        subject = f"files {', '.join(paths)} are" if len(paths) > 1 else f"file {paths[0]} is"
+        message = f"the database {subject} on {storage.value}, which is erased"
+        if storage is Storage.CONTAINER:
+            findings.append(DATABASE_IN_CONTAINER.found(f"{message} by a restart", _NOTHING_LOST))
+        else:
+            findings.append(DATABASE_IN_POD.found(f"{message} with the pod", _NOTHING_LOST))
+    return findings
+
+
+def _warnings(application: Application) -> list[Finding]:
+    """Warn about ephemeral volumes, except at paths such as /tmp where nobody expects files to last."""
+    findings = []
+    for container in application.containers_to_search:
+        for path in application.mounts(container, *POD_VOLUMES):
+            storage = storage_of(application.spec, container, path)
+            if not _TEMPORARY_FOLDER.search(path):
+                findings.append(EPHEMERAL_VOLUME.found(f"{path} is {storage.value}, which is erased with the pod"))
+    return list(dict.fromkeys(findings))

@@ -1,0 +1,119 @@
+"""Finds the data that a fault would erase from the pods that it hits."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass, field
+from functools import cache
+
+from holdfast.base.waiting import Unknown
+from holdfast.faults.base import Fault
+from holdfast.faults.guards import RUSH
+from holdfast.faults.releases import Released
+from holdfast.faults.sizes import ReplicasSet
+from holdfast.findings.finding import Finding, Stops
+from holdfast.kube import Json, NotFound
+from holdfast.kube.errors import Forbidden
+from holdfast.kube.workloads import mounts_only_ephemeral
+from holdfast.report.caveats import attach_caveat
+from holdfast.scenario.guards.pod_data.effects import GENTLE, REPLACING, may_restart
+from holdfast.scenario.guards.pod_data.evidence import POD_VOLUMES, Application, Assessor, Storage, storage_of
+from holdfast.scenario.platform.workloads import Parts, Workload, read_pod
+from holdfast.scenario.world import World
+
+
+@dataclass(slots=True)
+class _Assessed:
+    """The findings of each application that this scenario has assessed."""
+
+    findings: dict[str, list[Finding]] = field(default_factory=dict)
+
+
+def data_at_risk(world: World, name: str) -> list[Finding]:
+    """Return the findings that protect an application's pods under this profile.
+
+    The result is kept for the scenario, so a step that times its fault can call this before it starts the clock.
+    """
+    profile = world.suite.profile
+    if profile.allow.data_loss or name not in profile.workloads:
+        return []
+    assessed = world.things.find(_Assessed) or _Assessed()
+    world.things.put(assessed)
+    if name not in assessed.findings:
+        data = _assessor(world).assess(name)
+        assessed.findings[name] = data.at_risk
+        for pod in sorted(data.unfinished_pods):
+            attach_caveat(f"The search for database files in {pod} did not finish, so it may have missed some.")
+    return assessed.findings[name]
+
+
+def erased_from_application(
+    world: World, fault: Fault, name: str, pods: Collection[str], nodes: Collection[str]
+) -> list[Finding]:
+    """Return the findings about an application's data that a fault on these pods and nodes would erase."""
+    profile = world.suite.profile
+    entry = profile.workloads[name]
+    if _resizes_or_releases(world, fault, name):
+        return data_at_risk(world, name)
+    if fault.kind in GENTLE or profile.allow.data_loss:
+        return []
+    # A pod's name begins with that of its workload, which Kubernetes may shorten. This saves a query per workload.
+    prefixes = tuple(workload[:40] for workload in entry.names)
+    if not (nodes or entry.owner or any(pod.startswith(prefixes) for pod in pods)):
+        return []
+    bodies = Parts(world.installation.cluster, profile).bodies(name)
+    hit = [pod for pod in bodies if pod["metadata"]["name"] in pods or pod["spec"].get("nodeName") in nodes]
+    if hit and fault.kind in REPLACING:
+        return data_at_risk(world, name)
+    for pod in hit:
+        if any(may_restart(fault, pod, container["name"]) for container in pod["spec"].get("containers", [])):
+            return [finding for finding in data_at_risk(world, name) if finding.rule.stops is Stops.RESTART]
+    return []
+
+
+def restart_erases_store(fault: Fault, store: Workload, pod: Json) -> bool:
+    """Return whether a fault restarts a store's container while its data is on no volume, not even an emptyDir."""
+    name = store.entry.container
+    if not (may_restart(fault, pod, name) and mounts_only_ephemeral(pod, name)):
+        return False
+    server = Application(pod["spec"], name, [pod])
+    if not server.mounts(server.main_container, *POD_VOLUMES):
+        return True
+    try:
+        folders = store.data_folders(read_pod(pod))
+    except Unknown:
+        return False
+    return any(storage_of(server.spec, server.main_container, folder) is Storage.CONTAINER for folder in folders)
+
+
+def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
+    """Return whether a fault that names no pod makes a controller replace or remove pods of this workload."""
+    entry = world.suite.profile.workloads[name]
+    if isinstance(fault, Released):
+        return fault.deployment in entry.names
+    if isinstance(fault, ReplicasSet):
+        return fault.name in entry.names
+    if fault.kind == RUSH and entry.autoscaler:  # after a load spike, the autoscaler may remove any pod
+        return any(name in site.workloads for site in world.installation.profile.web.values())
+    return False
+
+
+def _assessor(world: World) -> Assessor:
+    cluster, profile = world.installation.cluster, world.suite.profile
+    parts = Parts(cluster, profile)
+
+    @cache
+    def application(name: str) -> Application | None:
+        pods = parts.bodies(name)
+        if not pods or not pods[0]["spec"].get("containers"):
+            return None
+        return Application(pods[0]["spec"], profile.entry(name).container, pods)
+
+    @cache
+    def read_data(kind: str, name: str) -> Mapping[str, str]:
+        try:
+            return cluster.get(kind, name, parts.namespace).get("data") or {}
+        except (Forbidden, NotFound):
+            return {}
+
+    return Assessor(parts.namespace, application, read_data, cluster, profile)

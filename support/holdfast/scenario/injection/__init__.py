@@ -1,0 +1,1 @@
+"""Turns the words of a When step into a fault, and injects it."""

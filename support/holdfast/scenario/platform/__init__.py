@@ -1,0 +1,1 @@
+"""The platform under test, as a scenario sees it. Start with `installation.py`."""
