@@ -1,4 +1,9 @@
-"""The typed state of one scenario, and the two attributes that behave's context may carry."""
+"""The state of one scenario, which every step receives as `context.world`.
+
+The engine's state is typed: `world.installation`, `world.traffic`, `world.incident` and `world.blamed_findings`.
+Classes that need the world themselves cannot be imported here, so each has an accessor in its own module, such as
+`injector(world)` and `guard_of(world)`. Whatever else one step leaves for another goes into `world.things`.
+"""
 
 from __future__ import annotations
 
@@ -14,6 +19,7 @@ from holdfast.base.cleaning import CleanUps
 from holdfast.base.waiting import Broken, Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Injection
+from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError
 from holdfast.report.attach import attach_text
@@ -29,42 +35,43 @@ PASSING = (ApiError, ObserverError, QuestionFailed, Unknown)
 
 
 class Things:
-    """What the steps of a scenario have named, by kind and, where there are several, by name."""
+    """The objects that steps leave for later steps, by class and optionally by name."""
 
     def __init__(self) -> None:
         self._known: dict[tuple[type, str], Any] = {}
 
     def put(self, thing: object, name: str = "") -> None:
-        """Keeps a thing as the latest of its kind, and under its name if it has one."""
-        for place in {(type(thing), ""), (type(thing), name)}:
-            self._known.pop(place, None)  # so that the latest comes last
-            self._known[place] = thing
+        """Store an object as the latest of its class, and under its name if it has one."""
+        for key in {(type(thing), ""), (type(thing), name)}:
+            self._known.pop(key, None)  # so that the latest comes last
+            self._known[key] = thing
 
     def latest(self, kind: type[T]) -> T:
-        """The latest thing of that kind or of one derived from it. Raises Unknown when no step has named one yet."""
-        found = [thing for thing in self._known.values() if isinstance(thing, kind)]
-        if not found:
-            raise Unknown(f"no step has named {_words(kind)} yet")
-        return found[-1]
+        """Return the latest object of this class or of a subclass. Raise Unknown if there is none."""
+        for thing in reversed(self._known.values()):
+            if isinstance(thing, kind):
+                return thing
+        raise Unknown(f"no step has named {_describe_class(kind)} yet")
 
     def named(self, kind: type[T]) -> list[T]:
-        """All things of that kind that have a name, in the order of their names."""
-        names = sorted(name for known, name in self._known if known is kind and name)
+        """Return the objects of this class that have a name, sorted by name."""
+        names = sorted(name for stored_kind, name in self._known if stored_kind is kind and name)
         return [cast(T, self._known[(kind, name)]) for name in names]
 
     def get(self, kind: type[T], name: str = "") -> T:
-        """The thing of that kind and name. Raises Unknown with a sentence when no step has named one yet."""
+        """Return the object of this class and name, or without a name the latest. Raise Unknown if there is none."""
         if (kind, name) not in self._known:
-            raise Unknown(f"no step has named {f'{chr(34)}{name}{chr(34)}' if name else _words(kind)} yet")
+            wanted = f'"{name}"' if name else _describe_class(kind)
+            raise Unknown(f"no step has named {wanted} yet")
         return cast(T, self._known[(kind, name)])
 
     def find(self, kind: type[T]) -> T | None:
-        """The latest thing of that kind, None when no step has named one."""
+        """Return the latest object of this class, or None."""
         return cast(T | None, self._known.get((kind, "")))
 
 
 class Struck(Protocol):
-    """What the world tells of a fault under traffic. `incident_of` gives the whole Incident."""
+    """The part of `Incident` that this module can name without importing it. `incident_of` returns the full type."""
 
     traffic: Traffic
     injection: Injection
@@ -85,16 +92,16 @@ class World:
 
     suite: Suite
     installation: Installation = field(init=False)  # set by the runner, which knows the system
-    scenario: str  # short name in everything that the scenario creates, such as js205
-    subject: str = ""  # the entry of the profile that it speaks of; empty: the whole platform
-    changes_before: int = 0  # changes that the suite had made in the cluster when the scenario began
-    tags: frozenset[str] | None = None  # of the scenario; None for a world that belongs to none
+    scenario: str  # a short name, such as js205, that is part of everything the scenario creates
+    subject: str = ""  # the profile entry that the scenario tests; empty for the whole platform
+    changes_before: int = 0  # how many changes the run had made in the cluster when the scenario began
+    tags: frozenset[str] | None = None  # None for a world outside any scenario
     things: Things = field(default_factory=Things)
     clean_ups: CleanUps = field(default_factory=CleanUps)
     remarks: list[str] = field(default_factory=list)
-    ending: bool = False  # whether the step that runs is the scenario's last
-    contradiction: str = ""  # to an earlier attempt, if this one ends well
-    # Promises that hold whatever the scenario is about, and whether they were seen to be kept in it.
+    ending: bool = False  # whether the current step is the scenario's last
+    contradiction: str = ""  # how this attempt contradicts an earlier one, if it passes
+    # The promises that apply to every scenario, and whether this one has seen them kept.
     invariants: dict[str, bool] = field(default_factory=dict)
     _traffic: Traffic | None = None
     _incident: Struck | None = None
@@ -104,7 +111,7 @@ class World:
         return self.installation.components
 
     def the(self, kind: type[Kind], name: str = "") -> Kind:
-        """The component of this kind and name, or the only one. Raises Unknown with the names of those that exist."""
+        """Return the component of this class and name, or the only one. Raise Unknown with the names that exist."""
         return self.installation.the(kind, name)
 
     @property
@@ -120,7 +127,7 @@ class World:
 
     @property
     def incident(self) -> Struck:
-        """What was broken under the eyes of that traffic. Raises Unknown when nothing was broken yet."""
+        """The fault that was injected under the scenario's traffic. Raises Unknown before there is one."""
         if self._incident is None:
             raise Unknown("nothing was broken yet under traffic: a Given must start it before the When with the fault")
         return self._incident
@@ -129,12 +136,23 @@ class World:
     def incident(self, incident: Struck) -> None:
         self._incident = incident
 
+    @property
+    def blamed_findings(self) -> list[Finding]:
+        """The findings that the current step has named as causes. They are reported only if the step fails."""
+        if self.things.find(Blamed) is None:
+            self.things.put(Blamed())
+        return self.things.get(Blamed).findings
+
+    @blamed_findings.setter
+    def blamed_findings(self, findings: list[Finding]) -> None:
+        self.things.put(Blamed(findings))
+
     def find_incident(self, kind: type[T]) -> T | None:
-        """The scenario's incident when it is one of this kind, None otherwise."""
+        """Return the scenario's incident if it is of this class, or None."""
         return self._incident if isinstance(self._incident, kind) else None
 
     def find_traffic(self) -> Traffic | None:
-        """The scenario's traffic, None when there is none."""
+        """Return the scenario's traffic, or None."""
         return self._traffic
 
     def eventually(
@@ -148,30 +166,36 @@ class World:
         pause: Callable[[Deadline], None] | None = None,
         must_take_it: bool = False,
     ) -> T:
-        """`holdfast.base.waiting.eventually` with the timeline attached to the failing step and slow waits remarked.
+        """Poll as `waiting.eventually` does. Attach the timeline to a failing step, and remark on a slow success.
 
-        What `must_take_it`, such as the end of a fault that lasts so long, is not remarked as slow.
+        Pass `must_take_it` for a wait that is meant to be long, such as for the end of a fault, to omit that remark.
         """
-        remark: Callable[[str], object] = (lambda _: None) if must_take_it else self.remarks.append
 
-        def look(deadline: Deadline) -> T:
+        def remark(text: str) -> None:
+            if not must_take_it:
+                self.remarks.append(text)
+
+        def poll(deadline: Deadline) -> T:
             self.suite.check_lease()
             return observe(deadline)
 
         try:
             return waiting.eventually(
-                look, matcher, within, reason, lasting=lasting, retrying=PASSING, pause=pause, remark=remark
+                poll, matcher, within, reason, lasting=lasting, retrying=PASSING, pause=pause, remark=remark
             )
         except Broken as broken:
-            attach_text("What was seen, and when", "\n".join(map(_line, broken.timeline.sights)))
+            lines = [f"{sight.at:7.2f} s  {sight.text}" for sight in broken.timeline.sights]
+            attach_text("What was seen, and when", "\n".join(lines))
             raise
 
     def register(self, name: str, action: Callable[[], None], *, keepable: bool | None = None) -> None:
-        """Registers a clean-up for the end of the scenario. `keepable`: it only removes test data, so KEEP skips it.
+        """Register a clean-up for the end of the scenario.
 
-        Without that argument, KEEP skips it if its name starts with "remove", as released steps expect.
+        A `keepable` clean-up only removes test data, so the setting KEEP skips it.
         """
-        self.clean_ups.add(name, action, keepable=name.startswith("remove") if keepable is None else keepable)
+        if keepable is None:
+            keepable = name.startswith("remove")  # released steps rely on this
+        self.clean_ups.add(name, action, keepable=keepable)
 
 
 class BehaveContext(Protocol):
@@ -183,10 +207,14 @@ class BehaveContext(Protocol):
     text: str | None
 
 
-def _line(sight: waiting.Sight) -> str:
-    return f"{sight.at:7.2f} s  {sight.text}"
+def _describe_class(kind: type) -> str:
+    """Spell out a class for a message: `LoadPeak` becomes "any load peak"."""
+    words = "".join(f" {letter.lower()}" if letter.isupper() else letter for letter in kind.__name__)
+    return f"any{words}"
 
 
-def _words(kind: type) -> str:
-    spelled = "".join(f" {letter.lower()}" if letter.isupper() else letter for letter in kind.__name__)
-    return f"any{spelled}"
+@dataclass(slots=True)
+class Blamed:
+    """Holds `World.blamed_findings` in `world.things`, where released steps look for them."""
+
+    findings: list[Finding] = field(default_factory=list)

@@ -90,6 +90,7 @@ class ControlWorld:
         self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=NEEDED)))
         self.incident.__class__, self.incident.system = PostgresFailover, self.installation
         self.incident.store, self.incident.world = self.installation.database, self
+        self.blamed_findings: list[Any] = []
         self.remarks: list[str] = []
         self.subject = ""
         self._patches: list[Any] = []

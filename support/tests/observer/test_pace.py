@@ -106,7 +106,7 @@ def quick_row(seconds):
 )
 def test_extra_attempts_shorten_the_watch_only_when_the_fault_is_spent(seconds, spent, settled):
     writers = traffic.Traffic(Run(quick_row(seconds)), "ledger", SALES)
-    assert (writers._in_a_row(0.0, lambda: spent) >= writers.needed) is settled
+    assert (writers.watch.poll_recovery(0.0, lambda: spent) >= writers.spec.min_successes) is settled
 
 
 class Limited(BaseHTTPRequestHandler):

@@ -39,7 +39,7 @@ def settle(attempts: list[Attempt]) -> tuple[int, float]:
     """How many count, and until when the verdict looks."""
     traffic = Traffic(cast(ProbeRun, Run(attempts)), "ledger", SALES)
     traffic.settle(0.0, 0.0)
-    return traffic._in_a_row(0.0), traffic.settled_until
+    return traffic.watch.poll_recovery(0.0, lambda: False), traffic.watch.settled_until
 
 
 def test_two_hundred_in_a_row_settle_it() -> None:

@@ -6,8 +6,8 @@ from dataclasses import replace
 import pytest
 
 from holdfast.scenario.judging.measured_way import MeasuredWay
-from holdfast.scenario.judging.promised_return import PromisedReturn
 from holdfast.scenario.traffic import Traffic, Writers
+from holdfast.scenario.traffic.watch import PromisedReturn, Watch
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import measure
@@ -46,7 +46,7 @@ def watch(fails, since=BACK, kind=Traffic):
             pass
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(Traffic, "_await_row", lambda _, *given: until_enough(*given))
+        patch.setattr(Watch, "await_successes", lambda _, *given: until_enough(*given))
         traffic.settle(since.before if since else FAULT, WATCH)
     seen = measure(run.journal, PAGE, FAULT, until=traffic.settled_until, since=since)
     return MeasuredWay("pages", seen, seen.judge(LIMIT), [], FAULT, since), run.now - BACK.before

@@ -2,38 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import briskly, eventually
 from holdfast.observer.agent.pace import SLOWEST
-from holdfast.observer.run import LOOK_S, ObserverError
 from holdfast.verdicts.attempts import Journal, newest_row
 from holdfast.verdicts.own_load import REMEDY
 
 _SHORTEST_WINDOW_S = 2.0  # a fault counts as in effect for at least this long
 _FEWEST_IN_WINDOW = 2
-_EXTENSION_S = 30.0  # long enough for several requests at the lowest rate that a profile may set
 _LONGEST_STREAK = 1000  # no verdict needs more successes in a row
-
-
-def await_streak(count: Callable[[], int], needed: int, within: float, extend: Callable[[], bool]) -> None:
-    """Wait until `count` reaches `needed`. After `within` seconds, go on only while `extend` returns True.
-
-    A timeout raises nothing, because the verdict explains it better.
-    """
-    enough: ComplaintMatcher[int] = without_complaints(
-        f"{needed} confirmed in a row", lambda seen: [] if seen >= needed else [f"{seen} so far"]
-    )
-    while True:
-        try:
-            eventually(lambda _: count(), enough, within, "Confirmed", retrying=(ObserverError,), pause=briskly(LOOK_S))
-        except AssertionError:
-            if not extend():
-                return
-            within = _EXTENSION_S
-        else:
-            return
 
 
 class StreakProgress:

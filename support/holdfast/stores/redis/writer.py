@@ -63,7 +63,7 @@ class CacheWriters(WayWriters):
             return sum(one.outcome == "ok" and one.start >= since for one in self.run.attempts(self.leading))
 
         if self.journal is None:
-            self._await_row(copied, within)
+            self.watch.await_successes(copied, within)
 
 
 def write_copied(system: Installation) -> Traffic:

@@ -101,7 +101,7 @@ class Site:
 @pytest.fixture
 def site(tmp_path, monkeypatch):
     monkeypatch.setenv(RUN_DIR_VARIABLE, str(tmp_path / "run"))
-    monkeypatch.setattr(traffic, "_FAILING_S", 2)
+    monkeypatch.setattr("holdfast.scenario.traffic.watch._MAX_FAILING_SECONDS", 2)
     monkeypatch.setattr(runs, "_AFTER_BAD_S", 0.1)
     monkeypatch.setattr(runs, "_AFTER_GOOD_S", 0.0)
     monkeypatch.setattr(runs, "_TRIED_S", 0.5)

@@ -27,7 +27,7 @@ def test_a_website_with_one_slow_worker_gets_the_time_for_a_full_sample(site, mo
     monkeypatch.setattr(ramp, "PEAK_SHARE", pace.PEAK_SHARE)
     monkeypatch.setattr(ramp, "_CONFIRM_S", 0.0)
     monkeypatch.setattr(ramp, "_LARGEST_BATCH", 2)
-    monkeypatch.setattr("holdfast.scenario.traffic.HOLD_S", 0.1)
+    monkeypatch.setattr("holdfast.scenario.traffic.watch.HOLD_S", 0.1)
     site.worker = threading.Lock()
     world = site.world()
     traffic_guard.begin(world, traffic := replace(world.installation.customers("looking at pages"), needed=6))

@@ -6,7 +6,6 @@ import pytest
 
 from holdfast.base.limits import Limits
 from holdfast.report.folders import RUN_DIR_VARIABLE
-from holdfast.scenario import traffic
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.scenario.traffic.guard import TrafficFails, guard_of
 from holdfast.verdicts.attempts import Attempt, Journal
@@ -18,7 +17,7 @@ from support.tests.journeys.shop import Told
 
 def test_a_journey_that_fails_now_and_then_ends_the_warm_up_and_is_cleaned_up(lab, monkeypatch, tmp_path):
     monkeypatch.setenv(RUN_DIR_VARIABLE, str(tmp_path))
-    monkeypatch.setattr(traffic, "_FAILING_S", 2)
+    monkeypatch.setattr("holdfast.scenario.traffic.watch._MAX_FAILING_SECONDS", 2)
     scenario, turns = signed_in(lab, API), iter(range(1, 10**6))
     scenario.world.suite.limits = Limits(warm_up=WITHIN_S)
     lab.shop.hook = lambda asked: (

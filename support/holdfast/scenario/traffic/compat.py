@@ -1,0 +1,165 @@
+"""Keeps the flat fields and the method names of `Traffic` from earlier releases working. New code needs none of it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field, fields, replace
+from typing import TYPE_CHECKING, Any, Self
+
+from holdfast.base.waiting import Deadline
+from holdfast.observer.run import ProbeRun
+from holdfast.scenario.judging.promised_return import PromisedReturn
+from holdfast.scenario.platform.workloads import Workload
+from holdfast.scenario.traffic.probes import RateCeiling
+from holdfast.scenario.traffic.results import ReportedOutages
+from holdfast.scenario.traffic.spec import TrafficSpec
+from holdfast.verdicts.attempts import Journal
+from holdfast.verdicts.ledger import StoredRow
+
+# Released field -> the part of Traffic that has it now, and its name there.
+MOVED_FIELDS = {
+    "needed": ("spec", "min_successes"),
+    "beside": ("spec", "peer_probes"),
+    "needed_writes": ("spec", "min_writes"),
+    "needed_in_failure": ("spec", "min_requests_since_fault"),
+    "needed_in_release": ("spec", "min_requests_in_release"),
+    "needed_in_effect": ("spec", "min_requests_in_effect"),
+    "titles": ("spec", "titles"),
+    "who": ("spec", "clients_noun"),
+    "written": ("spec", "writes_noun"),
+    "groups": ("spec", "groups"),
+    "most": ("spec", "max_rate"),
+    "dense": ("spec", "dense_during_fault"),
+    "goes_on": ("spec", "continues_after_verdict"),
+    "patience": ("spec", "response_timeout_s"),
+    "sending_s": ("spec", "sending_s"),
+    "target": ("spec", "target"),
+    "gives_up": ("spec", "gives_up_early"),
+    "proxied": ("spec", "proxied_probes"),
+    "more_writers": ("spec", "extra_writers"),
+    "consumers": ("spec", "consumers"),
+    "journal": ("probes", "final_journal"),
+    "others": ("probes", "extra_runs"),
+    "instances": ("probes", "addressed_pods"),
+    "must_write": ("probes", "required_writers"),
+    "abandoned": ("probes", "abandoned"),
+    "names": ("probes", "pod_names"),
+    "companions": ("probes", "companion_runs"),
+    "companion_targets": ("probes", "companion_targets"),
+    "_allowed": ("probes", "ceiling"),
+    "settled_until": ("watch", "settled_until"),
+    "faulted": ("watch", "fault_began"),
+    "promised": ("watch", "promised"),
+    "given_up": ("watch", "given_up"),
+    "meanwhile": ("watch", "on_recovered"),
+    "promised_gap": ("results", "gap_limit_s"),
+    "judged_since": ("results", "gaps_judged_since"),
+    "promised_answer": ("results", "response_limit_s"),
+    "lost": ("results", "lost_writes"),
+    "conclusions": ("results", "conclusions"),
+    "invalid": ("results", "invalid"),
+    "drained": ("results", "drained"),
+}
+RENAMED_METHODS = {"hurry": "raise_rate_for_sample", "thicken": "raise_rate_for_fault", "thin_out": "lower_rate"}
+
+_NOT_GIVEN: Any = object()  # leaves the part's value as it is
+
+
+@dataclass
+class ReleasedTraffic:
+    """Accepts the released constructor arguments in their order, and forwards each moved field to its part.
+
+    They remain dataclass fields, because plugins derive dataclasses from `Traffic` and call `dataclasses.replace`.
+    That function passes every one of them, which overrides a `spec` given to it: assign `traffic.spec` instead.
+    """
+
+    spec: TrafficSpec = field(default_factory=TrafficSpec, kw_only=True)  # first, because later arguments amend it
+    run: ProbeRun
+    ledger: str
+    leading: str
+    journal: Journal | None = _NOT_GIVEN
+    others: list[ProbeRun] = _NOT_GIVEN
+    instances: list[str] = _NOT_GIVEN
+    settled_until: float = _NOT_GIVEN
+    needed: int = _NOT_GIVEN
+    beside: Sequence[str] = _NOT_GIVEN
+    needed_writes: int = _NOT_GIVEN
+    needed_in_failure: int = _NOT_GIVEN
+    needed_in_release: int = _NOT_GIVEN
+    needed_in_effect: int = _NOT_GIVEN
+    titles: Mapping[str, str] = _NOT_GIVEN
+    must_write: list[str] = _NOT_GIVEN
+    abandoned: bool = _NOT_GIVEN
+    who: str = _NOT_GIVEN
+    written: str = _NOT_GIVEN
+    members: Workload | None = None
+    names: dict[str, str] = _NOT_GIVEN
+    groups: Mapping[str, str] = _NOT_GIVEN
+    promised_gap: float | None = _NOT_GIVEN
+    judged_since: float | None = _NOT_GIVEN
+    promised_answer: float | None = _NOT_GIVEN
+    lost: set[tuple[str, int]] = _NOT_GIVEN
+    conclusions: list[Callable[[], ReportedOutages]] = _NOT_GIVEN
+    most: float = _NOT_GIVEN
+    dense: bool = _NOT_GIVEN
+    goes_on: bool = _NOT_GIVEN
+    patience: float = _NOT_GIVEN
+    sending_s: float = _NOT_GIVEN
+    target: str = _NOT_GIVEN
+    companions: list[ProbeRun] = _NOT_GIVEN
+    companion_targets: dict[str, str] = _NOT_GIVEN
+    faulted: bool = _NOT_GIVEN
+    invalid: bool = _NOT_GIVEN
+    promised: PromisedReturn | None = _NOT_GIVEN
+    gives_up: bool = _NOT_GIVEN
+    given_up: Deadline | None = _NOT_GIVEN
+    proxied: Collection[str] = _NOT_GIVEN
+    more_writers: Sequence[str] = _NOT_GIVEN
+    consumers: Sequence[str] = _NOT_GIVEN
+    drained: dict[str, list[StoredRow] | None] = _NOT_GIVEN
+    meanwhile: Callable[[], object] = _NOT_GIVEN
+    _allowed: RateCeiling = _NOT_GIVEN
+
+    def __init_subclass__(cls, **arguments: Any) -> None:
+        """Make an override under a released name override the renamed method too."""
+        super().__init_subclass__(**arguments)
+        for old_name, new_name in RENAMED_METHODS.items():
+            for base in cls.__mro__:
+                if new_name in vars(base):
+                    break
+                if old_name in vars(base):
+                    setattr(cls, new_name, vars(base)[old_name])
+                    break
+
+    def __copy__(self) -> Self:
+        """Return a shallow copy with parts of its own, so that setting a field leaves the original alone."""
+        duplicate = object.__new__(type(self))
+        for name in (*(declared.name for declared in fields(self)), *vars(self)):
+            if name not in ("probes", "watch", "results") and hasattr(self, name):
+                setattr(duplicate, name, getattr(self, name))
+        return duplicate
+
+    # Properties would not do: the slots and defaults of a derived dataclass hide them.
+    # Type checkers must not see these two methods, or they would accept any attribute.
+    if not TYPE_CHECKING:
+
+        def __getattribute__(self, name: str) -> Any:
+            if name not in MOVED_FIELDS:
+                return object.__getattribute__(self, name)
+            part, new_name = MOVED_FIELDS[name]
+            value = getattr(getattr(self, part), new_name)
+            if name == "meanwhile" and value is None:
+                return bool  # the released default, a callable that does nothing
+            return value
+
+        def __setattr__(self, name: str, value: Any) -> None:
+            if name not in MOVED_FIELDS:
+                object.__setattr__(self, name, value)
+                if name == "run":
+                    self.probes.main_run = value
+            elif value is not _NOT_GIVEN:
+                part, new_name = MOVED_FIELDS[name]
+                if part == "spec":
+                    self.spec = replace(self.spec, **{new_name: value})
+                else:
+                    setattr(getattr(self, part), new_name, value)

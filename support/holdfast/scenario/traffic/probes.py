@@ -1,0 +1,150 @@
+"""The running probes of a scenario's traffic: setting their rate, reading their attempts, and stopping them."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
+
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Broken, Unknown, eventually
+from holdfast.kube import ApiError
+from holdfast.observer.run import ObserverError, ProbeRun
+from holdfast.scenario.platform.workloads import Workload
+from holdfast.verdicts.attempts import Attempt, Journal
+from holdfast.verdicts.ledger import StoredRow
+
+_RECONNECT_TIMEOUT_S = 60.0  # for the observer on a partitioned node to become reachable again
+_STOP_TIMEOUT_S = 30.0  # for the attempts in flight to end; their longest deadline is 12 s
+
+
+class RateCeiling(NamedTuple):
+    """How far the observer may add attempts between the steady ones. See `ProbeRun.allow`."""
+
+    per_second: float = 0.0
+    dense: bool = False
+
+
+@dataclass(slots=True)
+class Probes:
+    """The observer's runs that make up the traffic. All times that it returns are on the main run's clock."""
+
+    main_run: ProbeRun
+    extra_runs: list[ProbeRun] = field(default_factory=list)  # on other nodes, or started later
+    companion_runs: list[ProbeRun] = field(default_factory=list)  # belong to other traffic that the verdict needs
+    companion_targets: dict[str, str] = field(default_factory=dict)  # a companion's probe -> the store it writes to
+    required_writers: list[str] = field(default_factory=list)  # probes that prove nothing unless they ran in the fault
+    addressed_pods: list[str] = field(default_factory=list)  # the probe INSTANCES sends to these in turn
+    pod_names: dict[str, str] = field(default_factory=dict)  # address -> name, of each store member seen so far
+    ceiling: RateCeiling = field(default_factory=RateCeiling)  # the last one that the observer has accepted
+    final_journal: Journal | None = None  # set when the main run has stopped
+    abandoned: bool = False  # whether the observer was lost before its journal was read to the end
+
+    @property
+    def stopped(self) -> bool:
+        """Whether the main run was stopped or abandoned."""
+        return self.final_journal is not None
+
+    @property
+    def own_runs(self) -> list[ProbeRun]:
+        """The main run and the extra runs, without the companions."""
+        return [self.main_run, *self.extra_runs]
+
+    def allow_rate(self, per_second: float, *, dense: bool) -> None:
+        """Let the main run speed up to this rate. With 0, only its steady attempts continue."""
+        ceiling = RateCeiling(per_second, dense)
+        if self.stopped or ceiling == self.ceiling:
+            return
+        with contextlib.suppress(ObserverError):  # the next read of the journal reports it
+            self.main_run.allow(per_second, dense=dense)
+            self.ceiling = ceiling
+
+    def read_attempts(self, probe_names: Sequence[str]) -> list[Attempt]:
+        """Fetch the attempts of these probes. An unreachable extra run contributes those that were read earlier."""
+        journal = self.final_journal or self.main_run.read()
+        attempts: list[Attempt] = []
+        for name in probe_names:
+            attempts.extend(journal.attempts(name))
+        for run in self.extra_runs:
+            with contextlib.suppress(ObserverError):
+                run.read()
+            for name in probe_names:
+                attempts.extend(self._on_main_clock(run, run.journal.attempts(name)))
+        return attempts
+
+    def guarded_attempts(self, other_runs: Sequence[ProbeRun]) -> list[Attempt]:
+        """Return the finished attempts since the warm-up, of the main run and these others, without fetching more.
+
+        Probes that their plan lists as `unguarded` are left out, because they may fail before a fault.
+        """
+        journal = self.main_run.journal
+        attempts = journal.attempts()
+        unguarded = set(journal.unguarded)
+        for run in other_runs:
+            attempts.extend(self._on_main_clock(run, run.journal.attempts()))
+            unguarded.update(run.journal.unguarded)
+        return [
+            attempt
+            for attempt in attempts
+            if attempt.start >= journal.steady_since and attempt.outcome != "open" and attempt.probe not in unguarded
+        ]
+
+    def _on_main_clock(self, run: ProbeRun, attempts: Sequence[Attempt]) -> list[Attempt]:
+        offset = run.to_suite_time(0.0) - self.main_run.to_suite_time(0.0)
+        return [attempt.moved(offset) for attempt in attempts]
+
+    def with_pod_names(self, attempts: Sequence[Attempt], store: Workload) -> list[Attempt]:
+        """Replace the address of the member that answered each attempt with its pod's name.
+
+        Names are remembered, because another pod may get the address later.
+        """
+        names = self.pod_names
+        names.update(store.aliases)
+        unknown_addresses = {attempt.answered_by for attempt in attempts} - {"", *names, *names.values()}
+        if unknown_addresses:
+            with contextlib.suppress(ApiError):  # the address will do until the API server responds
+                names.update({pod.ip: pod.name for pod in store.pods() if pod.ip not in names})
+        return [
+            replace(attempt, answered_by=names.get(attempt.answered_by, attempt.answered_by)) for attempt in attempts
+        ]
+
+    def stop(self) -> Journal:
+        """Stop every run that can be reached, and return the main run's complete journal."""
+        if self.final_journal is None:
+            self.final_journal = self.main_run.stop(_STOP_TIMEOUT_S)
+        self._stop_extra_runs()
+        return self.final_journal
+
+    def await_extra_runs_stopped(self) -> None:
+        """Keep trying to stop the extra runs. Raise Unknown if one stays unreachable."""
+        none_running: ComplaintMatcher[int] = without_complaints(
+            "no probe running", lambda running: [f"{running} are out of reach"] if running else []
+        )
+        reason = "A machine with probes stays out of reach"
+        try:
+            eventually(lambda _: self._stop_extra_runs(), none_running, _RECONNECT_TIMEOUT_S, reason)
+        except Broken as broken:
+            raise Unknown(broken.explanation) from broken  # an unreachable observer breaks no promise
+
+    def _stop_extra_runs(self) -> int:
+        """Try once to stop each extra run, and return how many are still running."""
+        for run in self.extra_runs:
+            if not run.journal.ended:
+                with contextlib.suppress(ObserverError):
+                    run.stop(_STOP_TIMEOUT_S)
+        return sum(not run.journal.ended for run in self.extra_runs)
+
+    def abandon(self) -> None:
+        """Take the journal as final as far as it was read, because the observer is lost."""
+        self.final_journal = self.main_run.journal
+        self.abandoned = True
+
+    def without_unrecorded(self, rows: Iterable[StoredRow]) -> list[StoredRow]:
+        """Drop the rows that a lost observer may have written after its journal was last read."""
+        if not self.abandoned:
+            return list(rows)
+        last_seq: dict[str, int] = {}
+        for attempt in self.main_run.journal.attempts():
+            last_seq[attempt.probe] = max(attempt.seq, last_seq.get(attempt.probe, attempt.seq))
+        return [row for row in rows if row.seq <= last_seq.get(row.client, -1)]

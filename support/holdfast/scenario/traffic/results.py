@@ -1,0 +1,34 @@
+"""What a scenario's steps have established about its traffic, for later steps and for the report."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.ledger import StoredRow
+
+# Probe -> start and end of each period whose outage a step has published.
+ReportedOutages = Mapping[str, Sequence[tuple[float, float]]]
+
+
+@dataclass(slots=True)
+class TrafficResults:
+    """The steps' results. Outages are published only when the scenario ends, because lost writes can lengthen them."""
+
+    conclusions: list[Callable[[], ReportedOutages]] = field(default_factory=list)  # each publishes a step's outages
+    invalid: bool = False  # if set, the measurement proves nothing, and no downtime is published
+
+    gap_limit_s: float | None = None  # the time without a success that a step has allowed
+    gaps_judged_since: float | None = None
+    response_limit_s: float | None = None  # the time that a step has allowed for each response
+
+    lost_writes: set[tuple[str, int]] = field(default_factory=set)  # probe and sequence number
+    # A queue can be drained only once, so its messages are kept here, by place. None marks an interrupted drain.
+    drained: dict[str, list[StoredRow] | None] = field(default_factory=dict)
+
+    def fail_if_lost(self, attempt: Attempt) -> Attempt:
+        """Return the attempt, as a failure if its write was confirmed and then lost."""
+        if attempt.ok and (attempt.probe, attempt.seq) in self.lost_writes:
+            return replace(attempt, outcome="fail", error="confirmed, and then lost")
+        return attempt

@@ -1,0 +1,109 @@
+"""Steps and plugins that were written for the flat `Traffic` of earlier releases reach its parts."""
+
+from __future__ import annotations
+
+import copy
+from dataclasses import FrozenInstanceError, dataclass, replace
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.scenario.traffic import DIRECT, Traffic, Writers
+from holdfast.scenario.traffic.compat import MOVED_FIELDS
+from holdfast.scenario.traffic.spec import TrafficSpec
+from holdfast.scenario.world import Blamed, World
+from holdfast.verdicts.attempts import Attempt, Journal
+
+
+def healthy_run():
+    attempts = [Attempt(DIRECT, seq, seq, seq, seq + 0.1, "ok") for seq in range(300)]
+    journal = Journal().of(attempts)
+    return MagicMock(journal=journal, attempts=journal.attempts, read=lambda: journal)
+
+
+@pytest.mark.parametrize("old_name", MOVED_FIELDS)
+def test_a_released_field_can_be_passed_read_and_set(old_name):
+    part, new_name = MOVED_FIELDS[old_name]
+    traffic = Traffic(None, "", DIRECT, **{old_name: "passed"})
+    assert getattr(traffic, old_name) == getattr(getattr(traffic, part), new_name) == "passed"
+    setattr(traffic, old_name, "set")
+    assert getattr(traffic, old_name) == getattr(getattr(traffic, part), new_name) == "set"
+
+
+def test_positional_arguments_keep_their_order():
+    traffic = Traffic("run", "ledger", DIRECT, "journal", ["other"], ["pod"], 5.0, 7)
+    assert (traffic.probes.final_journal, traffic.probes.own_runs) == ("journal", ["run", "other"])
+    assert (traffic.probes.addressed_pods, traffic.watch.settled_until, traffic.spec.min_successes) == (["pod"], 5.0, 7)
+
+
+@pytest.mark.parametrize("slots", [True, False])
+def test_a_derived_dataclass_sets_its_own_defaults(slots):
+    @dataclass(slots=slots)
+    class Buyers(Writers):
+        written: str = "sales"
+        shop: str = ""
+
+        def __post_init__(self):
+            self.target = self.shop
+
+    buyers = Buyers(None, "", DIRECT, shop="corner", most=5.0)
+    spec = buyers.spec
+    assert (spec.writes_noun, spec.target, spec.max_rate, spec.clients_noun) == ("sales", "corner", 5.0, "programs")
+    buyers.spec = replace(spec, writes_noun="orders")
+    assert buyers.written == "orders"
+
+
+def test_a_change_in_place_reaches_only_its_own_traffic():
+    changed, untouched = Traffic(None, "", DIRECT), Traffic(None, "", DIRECT)
+    changed.others.append("run")
+    changed.titles["pages"] = "reads pages"
+    assert (changed.probes.extra_runs, changed.spec.titles) == (["run"], {"pages": "reads pages"})
+    assert (untouched.probes.extra_runs, untouched.spec.titles) == ([], {})
+
+
+@pytest.mark.parametrize("duplicate", [replace, copy.copy])
+def test_a_duplicate_has_the_same_values_and_its_own_parts(duplicate):
+    original = Writers("run", "", DIRECT, needed=7, settled_until=5.0)
+    second = duplicate(original)
+    assert second == original
+    second.run, second.settled_until = "joined", 6.0
+    assert second.watch.traffic is second
+    assert (second.probes.main_run, original.probes.main_run, original.settled_until) == ("joined", "run", 5.0)
+
+
+def test_a_shared_specification_never_changes():
+    spec = TrafficSpec(max_rate=9.0)
+    traffic = Traffic(None, "", DIRECT, spec=spec, who="guests")
+    assert (traffic.most, traffic.who, spec.clients_noun) == (9.0, "guests", "customers")
+    with pytest.raises(FrozenInstanceError):
+        spec.max_rate = 1.0
+
+
+@pytest.mark.parametrize("in_mixin", [False, True])
+@pytest.mark.parametrize("method", ["hurry", "thicken", "thin_out", "failures", "noticed", "named", "stop"])
+def test_an_override_is_called_and_can_call_the_original(method, in_mixin):
+    calls = []
+
+    def override(self, *arguments):
+        calls.append(method)
+        return getattr(Traffic, method)(self, *arguments)
+
+    if in_mixin:
+        subclass = type("Plugin", (type("Mixin", (), {method: override}), Traffic), {})
+    else:
+        subclass = type("Plugin", (Traffic,), {method: override})
+    traffic = subclass(healthy_run(), "", DIRECT, most=50.0, dense=True)
+    traffic.warm_up(0.0)
+    traffic.raise_rate_for_fault()
+    traffic.attempts(DIRECT)
+    traffic.observed()
+    assert calls
+    assert [call.args[0] for call in traffic.run.allow.call_args_list] == [50.0, 0.0, 50.0]
+
+
+def test_blamed_findings_are_also_among_the_things():
+    world = World(MagicMock(), "test")
+    world.blamed_findings.append("first")
+    assert world.things.get(Blamed).findings == ["first"]
+    world.things.put(Blamed(["second"]))
+    assert world.blamed_findings == ["second"]
