@@ -1,0 +1,1 @@
+"""Replays of journals that were recorded on a real cluster. See README.md."""

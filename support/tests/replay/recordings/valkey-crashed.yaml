@@ -1,0 +1,46 @@
+scenario:
+  class: CacheWriters
+  arguments: {leading: copied, needed: 200, most: 200.0, dense: true, goes_on: true}
+  fault_s: 0.0
+  injected_at: 3.3944
+  healthy_at: 9.921
+  ended_at: 10.972
+downtime:
+  1.0:
+    verdict: inconclusive
+    bounds: [0.5904, 2.1047]
+    successes: [354, 978]
+    measured: [0.0004, 10.7006]
+    warm_up_ended: 3.95
+    judged_at: 11.95
+    gave_up: false
+    stopped: false
+    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 10.75]
+  1.348:
+    verdict: inconclusive
+    bounds: [0.5904, 2.1047]
+    successes: [354, 978]
+    measured: [0.0004, 10.7006]
+    warm_up_ended: 3.95
+    judged_at: 11.95
+    gave_up: false
+    stopped: false
+    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 10.75]
+  30.0:
+    verdict: kept
+    bounds: [0.5904, 2.1047]
+    successes: [354, 978]
+    measured: [0.0004, 10.7006]
+    warm_up_ended: 3.95
+    judged_at: 11.95
+    gave_up: false
+    stopped: false
+    rate_requests: [200 at 0.00, 0 at 2.75, 200 dense at 3.95, 0 at 10.75]
+requests:
+  requests: [159, 1161]
+  failed: [12, 126]
+  gap: 1.7331
+  p95: 1.0851
+  errors: {0: broken, 1: broken, 50: kept}
+  gaps: {0.1: broken, 1: broken, 10: kept}
+  latency: {0.02: broken, 1: broken}
