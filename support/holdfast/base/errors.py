@@ -1,8 +1,19 @@
-"""Refusals: user errors and unmet preconditions, each with one sentence, a remedy and an exit code."""
+"""The errors that end a step or a command. Each carries an `Explanation`.
+
+`Broken` means that a promise is broken, `Unknown` that the result is inconclusive, and `Refusal` that holdfast will not
+go on because of a user's error or an unmet precondition.
+"""
 
 from __future__ import annotations
 
+from dataclasses import replace
 from enum import IntEnum
+from typing import Any, cast
+
+from holdfast.base.explanation import Explanation
+from holdfast.base.plain_text import parse_message, shorten_message
+from holdfast.base.shortening import is_cut, shorten
+from holdfast.base.timeline import Timeline
 
 
 class ExitCode(IntEnum):
@@ -28,20 +39,131 @@ class ExitCode(IntEnum):
     UNREAD = 141  # 128 + SIGPIPE
 
 
-class Refusal(Exception):
-    """Stops a command before it does harm; printed as one sentence with its remedy, never as a stack trace."""
+class ExplainedError(Exception):
+    """An error that takes an `Explanation` or a plain string. Its `args` hold the rendered text."""
 
-    def __init__(self, sentence: str, remedy: str, exit_code: ExitCode) -> None:
-        super().__init__(f"{sentence} {remedy}".strip())
-        self.sentence = sentence
+    _explanation: Explanation | None = None
+    _explained_message = ""
+
+    def __init__(self, *args: object) -> None:
+        super().__init__(*args)
+        if len(args) == 1 and isinstance(args[0], Explanation):
+            self.explanation = args[0]
+
+    @property
+    def explanation(self) -> Explanation:
+        """The error's fields, in full. Assigning to it also changes the error's message."""
+        if "explanation" in vars(self):
+            return cast(Explanation, vars(self)["explanation"])
+        # A plugin may have changed `args`, or overridden `__str__`. Then its text counts.
+        if self._explanation is not None and str(self) == self._explained_message:
+            return self._explanation
+        return parse_message(str(self))
+
+    @explanation.setter
+    def explanation(self, explanation: Any) -> None:
+        if isinstance(explanation, Explanation):
+            self._explain(explanation)
+        else:  # a plugin's subclass from before this property may have an attribute of the same name
+            vars(self)["explanation"] = explanation
+
+    def _explain(self, explanation: Explanation) -> None:
+        self.set_message(str(explanation), explanation)
+
+    def set_message(self, message: str, explanation: Explanation) -> None:
+        """Set the error's text, together with the fields that it stands for."""
+        self.args = (message,)
+        self._explanation = explanation
+        self._explained_message = message
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        # By default, pickle and copy call the constructor with `args`, which most subclasses do not accept.
+        return _restore_error, (type(self), self.args), vars(self)
+
+
+def _restore_error(error_class: type[ExplainedError], args: tuple[object, ...]) -> ExplainedError:
+    error = error_class.__new__(error_class)
+    error.args = args
+    return error
+
+
+class Broken(ExplainedError, AssertionError):
+    """A promise was observed to be broken: behave and the report say "failed". Its text is shortened."""
+
+    whole = ""  # the full message, if shortening has cut something from it
+
+    def __init__(self, message: str | Explanation, timeline: Timeline | None = None) -> None:
+        super().__init__(message)
+        self.timeline = timeline or Timeline()
+        if not isinstance(message, Explanation):
+            short, was_cut = shorten_message(message)
+            self.set_message(short, parse_message(message))
+            self.whole = message if was_cut else ""
+
+    def _explain(self, explanation: Explanation) -> None:
+        whole = str(explanation)
+        short = str(shorten(explanation))
+        self.set_message(short, explanation)
+        self.whole = whole if is_cut(short, whole) else ""
+
+
+class Unknown(ExplainedError):
+    """The result is inconclusive: behave says "error" and the report "broken". It never counts as a pass."""
+
+
+class AccessDenied(Unknown):
+    """A server rejects the suite's credentials. `certain`: it said so explicitly, so retrying is useless."""
+
+    def __init__(self, message: str | Explanation, *, certain: bool) -> None:
+        super().__init__(message)
+        self.certain = certain
+
+
+class Refusal(ExplainedError):
+    """Stops a command before it does harm. It is never printed as a stack trace.
+
+    Its headline is the sentence followed by the remedy. For more lines, pass an `Explanation` as the sentence.
+    """
+
+    def __init__(self, sentence: str | Explanation, remedy: str, exit_code: ExitCode) -> None:
         self.remedy = remedy
         self.exit_code = exit_code
+        if isinstance(sentence, Explanation):
+            self.sentence = sentence.headline
+            super().__init__(replace(sentence, headline=f"{sentence.headline} {remedy}".strip()))
+        else:
+            self.sentence = sentence
+            super().__init__(f"{sentence} {remedy}".strip())
 
 
-def unsafe_target(sentence: str, remedy: str) -> Refusal:
+def unsafe_target(sentence: str | Explanation, remedy: str) -> Refusal:
     """The Refusal of a fault that is not safe to inject."""
     return Refusal(sentence, remedy, ExitCode.UNSAFE_TARGET)
 
 
-class Skipped(Exception):
+class Skipped(ExplainedError):
     """A step has found that its scenario cannot be run here, before it has done harm. The text is the reason."""
+
+
+def explanation_of(error: BaseException) -> Explanation:
+    """Return `str(error)` as fields, for any exception. For a `Broken` that is the shortened form."""
+    explanation: object = None
+    if isinstance(error, ExplainedError):
+        explanation = error.explanation
+    elif len(error.args) == 1:
+        explanation = error.args[0]  # as in `assert condition, Explanation(...)`
+    if not isinstance(explanation, Explanation):
+        return parse_message(str(error))
+    if "\n" in explanation.headline:  # it embeds somebody's plain text
+        explanation = replace(parse_message(str(explanation)), findings=explanation.findings, stop=explanation.stop)
+    return shorten(explanation) if isinstance(error, Broken) else explanation
+
+
+def whole_of(error: BaseException | None) -> str:
+    """Return the full messages that were cut, of this error and of those that led to it. Empty if none was."""
+    messages = []
+    while error is not None:
+        if isinstance(error, Broken) and error.whole:
+            messages.append(error.whole)
+        error = error.__cause__ or error.__context__
+    return "\n\n".join(messages)

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TypeVar
 
 from hamcrest.core.matcher import Matcher
 
-from holdfast.base.matchers.base import PlainDescription
-from holdfast.base.waiting import Broken, mismatch
+from holdfast.base.errors import Broken
+from holdfast.base.explanation import Advice, Suggestion
+from holdfast.base.matchers.base import explain_mismatch
 
 T = TypeVar("T")
 
@@ -21,7 +23,7 @@ def expect(actual: T, matcher: Matcher[T], reason: str, look_at: str = "") -> No
         raise TypeError(f"expect() needs a matcher, not {type(matcher).__name__}: {matcher!r}")
     if matcher.matches(actual):
         return
-    wanted = PlainDescription()
-    matcher.describe_to(wanted)
-    lines = [f"{reason}.", f"Seen:      {mismatch(matcher, actual)}", f"Promised:  {wanted}"]
-    raise Broken("\n".join(lines + ([f"Look at:   {look_at}"] if look_at else [])))
+    explanation = explain_mismatch(f"{reason}.", matcher, actual)
+    if look_at:
+        explanation = replace(explanation, advice=Advice(look_at=(Suggestion(look_at),)))
+    raise Broken(explanation)

@@ -1,14 +1,56 @@
-"""The record of why a promise is broken or a result is inconclusive, and its rendering as text."""
+"""The record of why a promise is broken or a result is inconclusive, and its rendering as text.
+
+An exception carries an `Explanation` (`base/errors.py`), a result stores it (`report/stored_explanation.py`), and the
+console, the report and the exports read its fields. Only this module writes labels:
+
+    The website was not served again in time.                     headline
+    Cause:     web-0 is not ready                                 causes
+    Seen:      down for 41 s; 12 requests failed                  observations
+    Promised:  30 s                                               details
+    Change:    [one-replica] Run at least two replicas.           advice
+               kubectl scale deployment web --replicas 2
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from dataclasses import KW_ONLY, dataclass
-from typing import Protocol
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import KW_ONLY, dataclass, replace
+from typing import Any, Protocol, TypeGuard, runtime_checkable
 
-_LABEL_WIDTH = 11  # the texts after the labels start in one column
+from holdfast.base.timeline import Sight, render_timeline
+
+# The labels of the fields.
+KNOWN = "Known"
+CAUSE = "Cause"
+SEEN = "Seen"
+MEANWHILE = "Meanwhile"
+TIMELINE = "Timeline"
+REMEDY = "Remedy"
+CHANGE = "Change"
+PROVE = "Prove"
+LOOK_AT = "Look at"
+# The labels of details that several modules add or look up.
+PROMISED = "Promised"
+LAST_ERROR = "Last error"
+ALSO = "Also"
+AFTERWARDS = "Afterwards"
+
+INDENT = " " * 11  # the texts after the labels start in one column
 
 
+def _as_tuple(items: object) -> tuple[Any, ...]:
+    """Return the items as a tuple. A string is one item, not a sequence of letters."""
+    if items is None or items == "":
+        return ()
+    if isinstance(items, str) or not isinstance(items, Iterable):
+        return (items,)
+    return tuple(items)
+
+
+_set = object.__setattr__  # lets a frozen dataclass normalise its arguments
+
+
+@runtime_checkable
 class CitedFinding(Protocol):
     """The fields of a finding that an explanation needs. `holdfast.findings` has the full class."""
 
@@ -23,8 +65,14 @@ class CitedFinding(Protocol):
 class Detail:
     """A fact with a label of its own, such as the output of a command."""
 
-    label: str  # without the colon
+    label: str  # without the colon; empty for a line that has no label
     text: str
+
+    def __post_init__(self) -> None:
+        _set(self, "text", str(self.text))
+
+    def __str__(self) -> str:
+        return labelled(self.label, self.text) if self.label else self.text
 
 
 @dataclass(frozen=True)
@@ -33,12 +81,19 @@ class Suggestion:
 
     text: str
     copy: str = ""  # never wrapped or cut
+    codes: Sequence[str] = ()  # of the findings that it fixes; `text` names them for the reader
+
+    def __post_init__(self) -> None:
+        _set(self, "text", " ".join(self.text.split()))
+        _set(self, "codes", _as_tuple(self.codes))
+
+    def entry(self, label: str) -> Detail:
+        """Return the labelled sentence, with the lines to paste indented below it."""
+        return Detail(label, f"\n{INDENT}".join([self.text, *self.copy.splitlines()]))
 
     def lines(self, label: str) -> Iterator[str]:
-        """Yield the labelled sentence, then the indented lines to paste."""
-        yield labelled(label.rstrip(": "), " ".join(self.text.split()))
-        for line in self.copy.splitlines():
-            yield " " * _LABEL_WIDTH + line
+        """Yield the lines of `entry`."""
+        yield from str(self.entry(label.rstrip(": "))).split("\n")
 
 
 @dataclass(frozen=True)
@@ -49,18 +104,27 @@ class Advice:
     prove: str = ""  # the command that runs the scenario again
     look_at: tuple[Suggestion, ...] = ()
 
+    def __post_init__(self) -> None:
+        for name in ("changes", "look_at"):
+            items = _as_tuple(getattr(self, name))
+            _set(self, name, tuple(Suggestion(item) if isinstance(item, str) else item for item in items))
+
     def __bool__(self) -> bool:
         return bool(self.changes or self.prove or self.look_at)
+
+    def entries(self) -> list[Detail]:
+        """Return the last entries of a failure's message."""
+        entries = [change.entry(CHANGE) for change in self.changes]
+        if self.prove:
+            entries.append(Detail(PROVE, self.prove))
+        entries.extend(place.entry(LOOK_AT) for place in self.look_at)
+        return entries
 
     def lines(self) -> list[str]:
         """Return the last lines of a failure's message."""
         lines: list[str] = []
-        for change in self.changes:
-            lines.extend(change.lines("Change"))
-        if self.prove:
-            lines.append(labelled("Prove", self.prove))
-        for place in self.look_at:
-            lines.extend(place.lines("Look at"))
+        for entry in self.entries():
+            lines.extend(str(entry).split("\n"))
         return lines
 
 
@@ -70,8 +134,20 @@ def look_at(place: str) -> Advice:
 
 
 @dataclass(frozen=True)
+class RunStop:
+    """A stop condition has ended the run while a scenario was under way."""
+
+    summary: str  # which condition tripped and what became of the faults, in whole sentences
+    faults_ended: bool = True
+
+
+@dataclass(frozen=True)
 class Explanation:
-    """Why a promise is broken or a result is inconclusive. `str()` renders the fields in the order below."""
+    """Why a promise is broken or a result is inconclusive. `str()` renders it.
+
+    Each sequence is kept as a tuple, and a single item may be given in its place. A finding among the causes or
+    observations leaves its text there, and is added to `findings`.
+    """
 
     headline: str  # one sentence for a product owner, with its full stop
     _: KW_ONLY
@@ -79,22 +155,94 @@ class Explanation:
     context: Sequence[Detail] = ()  # what a reader needs to understand the observations, such as the request
     observations: Sequence[str] = ()  # the most important first
     details: Sequence[Detail] = ()
+    timeline: Sequence[Sight] = ()
     remedies: Sequence[str] = ()  # what to do when no finding has a fix, such as correcting the profile
-    findings: Sequence[CitedFinding] = ()  # not rendered: their fixes become `advice`
+    notes: Sequence[Detail] = ()  # what else happened, such as a failed clean-up
     advice: Advice = Advice()
+    # These are not rendered.
+    findings: Sequence[CitedFinding] = ()  # their fixes become `advice`
+    stop: RunStop | None = None
+    # The runner adds these after the scenario.
+    known_defects: Sequence[str] = ()  # declared beforehand; they do not change the status
+    meanwhile: Sequence[str] = ()  # what the diagnosis found that may be unrelated
+
+    def __post_init__(self) -> None:
+        _set(self, "headline", str(self.headline))
+        findings = list(_as_tuple(self.findings))
+        for finding in findings:
+            if not isinstance(finding, CitedFinding):
+                raise TypeError(f"`findings` takes findings, not {type(finding).__name__}: use `causes` for text")
+        for name in ("causes", "observations", "remedies", "known_defects", "meanwhile"):
+            items = _as_tuple(getattr(self, name))
+            findings.extend(findings_among(items))
+            _set(self, name, tuple(complaint_text(item) for item in items))
+        # By identity, because findings about different workloads can have the same text.
+        _set(self, "findings", tuple({id(finding): finding for finding in findings}.values()))
+        for name in ("context", "details", "notes"):
+            items = _as_tuple(getattr(self, name))
+            _set(self, name, tuple(item if isinstance(item, Detail) else Detail("", item) for item in items))
+        _set(self, "timeline", _as_tuple(self.timeline))
+        if not isinstance(self.advice, Advice):
+            raise TypeError(f"`advice` takes an Advice, not {type(self.advice).__name__}: use `remedies` for text")
 
     def __str__(self) -> str:
-        lines = [self.headline]
-        lines.extend(labelled("Cause", cause) for cause in self.causes)
-        lines.extend(labelled(detail.label, detail.text) for detail in self.context)
+        return "\n".join([self.headline, *map(str, self.entries())])
+
+    def entries(self) -> list[Detail]:
+        """Return everything that is rendered below the headline, in order."""
+        body = self.body()
+        return [
+            *(Detail(KNOWN, defect) for defect in self.known_defects),
+            *(Detail(CAUSE, cause) for cause in self.causes),
+            *body[:1],  # what the check itself has observed comes before what may be unrelated
+            *(Detail(MEANWHILE, event) for event in self.meanwhile),
+            *body[1:],
+            *self.advice.entries(),
+        ]
+
+    def body(self) -> list[Detail]:
+        """Return the entries that are neither diagnosis nor advice."""
+        entries = list(self.context)
         if self.observations:
-            lines.append(labelled("Seen", "; ".join(self.observations)))
-        lines.extend(labelled(detail.label, detail.text) for detail in self.details)
-        lines.extend(labelled("Remedy", remedy) for remedy in self.remedies)
-        lines.extend(self.advice.lines())
-        return "\n".join(lines)
+            entries.append(Detail(SEEN, "; ".join(self.observations)))
+        entries.extend(self.details)
+        if self.timeline:
+            entries.append(Detail(TIMELINE, render_timeline(self.timeline)))
+        entries.extend(Detail(REMEDY, remedy) for remedy in self.remedies)
+        entries.extend(self.notes)
+        return entries
+
+    def texts(self, label: str) -> list[str]:
+        """Return the texts of all entries with this label, including those quoted from another error."""
+        return [entry.text for entry in self.entries() if entry.label == label]
+
+    def under(self, headline: str, label: str = "") -> Explanation:
+        """Return a copy with a new headline. The old one becomes its first context, with this label."""
+        return replace(self, headline=headline, context=[Detail(label, self.headline), *self.context])
+
+    def prefixed(self, prefix: str) -> Explanation:
+        """Return a copy whose headline begins with the prefix."""
+        return replace(self, headline=prefix + self.headline)
+
+    def quoted(self, label: str = "") -> list[Detail]:
+        """Return all of this as details for another explanation, with the label before the headline."""
+        return [Detail(label, self.headline), *self.entries()]
 
 
 def labelled(label: str, text: str) -> str:
     """Return one line of a failure's message."""
-    return f"{label}: ".ljust(_LABEL_WIDTH) + text
+    return f"{label}: ".ljust(len(INDENT)) + text
+
+
+def findings_among(complaints: Iterable[object]) -> list[CitedFinding]:
+    """Return the complaints that are findings."""
+    return [complaint for complaint in complaints if _is_finding(complaint)]
+
+
+def complaint_text(complaint: object) -> str:
+    """Return the plain text of a complaint, which may be a finding."""
+    return complaint.text if _is_finding(complaint) else str(complaint)
+
+
+def _is_finding(complaint: object) -> TypeGuard[CitedFinding]:
+    return type(complaint) is not str and isinstance(complaint, CitedFinding)  # checking a protocol is slow

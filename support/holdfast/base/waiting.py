@@ -8,14 +8,21 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import replace
 from typing import Generic, Protocol, TypeVar
 
 from hamcrest.core.matcher import Matcher
 
-from holdfast.base.explanation import Explanation
-from holdfast.base.matchers.base import ComplaintMatcher, Final, PlainDescription
-from holdfast.base.seen import SEEN, TIMELINE, shortened
+from holdfast.base.errors import AccessDenied as AccessDenied
+from holdfast.base.errors import Broken as Broken
+from holdfast.base.errors import Unknown as Unknown
+from holdfast.base.errors import explanation_of
+from holdfast.base.errors import whole_of as whole_of
+from holdfast.base.explanation import LAST_ERROR, Explanation, complaint_text
+from holdfast.base.matchers.base import ComplaintMatcher, Final, explain_mismatch, promised_by
+from holdfast.base.matchers.base import mismatch as mismatch
+from holdfast.base.timeline import Sight as Sight
+from holdfast.base.timeline import Timeline as Timeline
 
 T = TypeVar("T")
 
@@ -27,8 +34,6 @@ _LAST_LOOK = 1.0  # timeout of the last poll, after the deadline
 _LATEST_LOOK = 5.0  # a poll that the API server delays by more than this beyond the deadline says nothing about it
 _SLOW_CALL = 1.0  # seconds; a quicker API call has delayed nothing
 _SLOW_SHARE = 0.8  # of the limit; a slower success gets a remark in the report
-_KEPT_SIGHTS = 40  # distinct sights kept for the report; more would hide the story
-_SIGHT_LENGTH = 300  # characters of one sight; the whole object belongs into an attachment
 
 
 class Clock(Protocol):
@@ -111,67 +116,6 @@ class Deadline:
         return self._clock.now() >= self.end
 
 
-@dataclass(frozen=True, slots=True)
-class Sight:
-    """One observation, at seconds since the wait began."""
-
-    at: float
-    text: str
-
-
-@dataclass(slots=True)
-class Timeline:
-    """The distinct observations of one wait, in order."""
-
-    sights: list[Sight] = field(default_factory=list)
-
-    def add(self, at: float, text: str) -> None:
-        """Keeps a sight unless it equals the one before."""
-        short = text if len(text) <= _SIGHT_LENGTH else text[:_SIGHT_LENGTH] + "…"
-        if self.sights and self.sights[-1].text == short:
-            return
-        self.sights.append(Sight(at, short))
-        if len(self.sights) > _KEPT_SIGHTS:
-            del self.sights[_KEPT_SIGHTS // 2]  # the beginning and the end tell most
-
-    def __str__(self) -> str:
-        return " | ".join(f"{sight.at:.1f} s {sight.text}" for sight in self.sights)
-
-
-class Broken(AssertionError):
-    """A promise was seen to be broken: behave and the report say "failed".
-
-    Its text is the short form of the message. `whole` is the message where that has more, and else empty.
-    """
-
-    def __init__(self, message: str | Explanation, timeline: Timeline | None = None) -> None:
-        self.explanation = message if isinstance(message, Explanation) else Explanation(message)
-        short, cut = shortened(str(message))
-        super().__init__(short)
-        self.whole = str(message) if cut else ""
-        self.timeline = timeline or Timeline()
-
-
-def whole_of(error: BaseException | None) -> str:
-    """What was cut from an error's message, also where it has taken that over from a Broken; else empty."""
-    found = []
-    while error is not None:
-        found += [error.whole] if isinstance(error, Broken) and error.whole else []
-        error = error.__cause__ or error.__context__
-    return "\n\n".join(found)
-
-
-class Unknown(Exception):
-    """Nothing could be observed, so nothing is known: behave says "error", the report "broken", never green."""
-
-    @property
-    def explanation(self) -> Explanation:
-        """Why the result is inconclusive."""
-        if self.args and isinstance(self.args[0], Explanation):
-            return self.args[0]
-        return Explanation(str(self))
-
-
 class OwnTrouble(Exception):
     """The suite's own way to the cluster is slow, busy or broken. That says nothing about the platform."""
 
@@ -179,14 +123,6 @@ class OwnTrouble(Exception):
 def is_own_trouble(error: BaseException | None) -> bool:
     """Whether an error is an OwnTrouble, or was raised from one."""
     return error is not None and (isinstance(error, OwnTrouble) or is_own_trouble(error.__cause__))
-
-
-class AccessDenied(Unknown):
-    """A server rejects the suite's credentials. `certain`: it said so explicitly, so retrying is useless."""
-
-    def __init__(self, message: str | Explanation, *, certain: bool) -> None:
-        super().__init__(message)
-        self.certain = certain
 
 
 Observe = Callable[[Deadline], T]
@@ -214,30 +150,30 @@ def eventually(
     or Unknown if every poll failed, or if the last came too late or too early to say anything about the deadline.
     """
     clock = _WaitClock(clock)
-    look: _Poller[T] = _Poller(observe, matcher, retrying, clock)
+    poller: _Poller[T] = _Poller(observe, matcher, retrying, clock)
     deadline = Deadline(within, clock)
     wait = pause or _growing_pause(clock)
     while not deadline.over:
-        look.once(deadline)
-        if look.right_for >= lasting:
-            look.refuse_late(reason, within)
-            if look.elapsed > _SLOW_SHARE * within:
-                remark(f"{reason}: took {look.elapsed:.1f} s of {within:g} s")
-            return look.last
-        if look.hopeless:
-            raise look.failure(reason)
-        wait(Deadline(deadline.left(at_most=lasting - look.right_for), clock))  # not beyond the end of `lasting`
-    look.once(Deadline(_LAST_LOOK, clock))
-    if look.right_for >= lasting:
-        look.refuse_late(reason, within)
-        remark(f"{reason}: was only right at the last look, after {look.elapsed:.1f} s of {within:g} s")
-        return look.last
-    if is_own_trouble(look.error) and look.seen_at < within - _LATEST_LOOK:
-        raise Unknown(f"{reason}: nothing could be observed after {look.seen_at:.1f} s.\nLast error: {look.error}")
-    if look.right_for >= 0 and look.interruption:
-        why = f"it was right for the last {look.right_for:.1f} s, and could not be observed before that"
-        raise Unknown(f"{reason}: {why}.\nLast error: {look.interruption}")
-    raise look.failure(reason, f"waited {look.elapsed:.1f} s")
+        poller.once(deadline)
+        if poller.right_for >= lasting:
+            poller.refuse_late(reason, within)
+            if poller.elapsed > _SLOW_SHARE * within:
+                remark(f"{reason}: took {poller.elapsed:.1f} s of {within:g} s")
+            return poller.last
+        if poller.hopeless:
+            raise poller.failure(reason)
+        wait(Deadline(deadline.left(at_most=lasting - poller.right_for), clock))  # not beyond the end of `lasting`
+    poller.once(Deadline(_LAST_LOOK, clock))
+    if poller.right_for >= lasting:
+        poller.refuse_late(reason, within)
+        remark(f"{reason}: was only right at the last look, after {poller.elapsed:.1f} s of {within:g} s")
+        return poller.last
+    if is_own_trouble(poller.error) and poller.seen_at < within - _LATEST_LOOK:
+        raise _inconclusive(f"{reason}: nothing could be observed after {poller.seen_at:.1f} s.", poller.error)
+    if poller.right_for >= 0 and poller.interruption:
+        why = f"it was right for the last {poller.right_for:.1f} s, and could not be observed before that"
+        raise _inconclusive(f"{reason}: {why}.", poller.interruption)
+    raise poller.failure(reason, f"waited {poller.elapsed:.1f} s")
 
 
 def throughout(
@@ -254,23 +190,16 @@ def throughout(
     Raises Broken at the first sight that does not match. An observation that fails ends the wait with its own
     exception: what could not be seen was not seen to hold.
     """
-    look: _Poller[T] = _Poller(observe, matcher, (), clock)
+    poller: _Poller[T] = _Poller(observe, matcher, (), clock)
     deadline = Deadline(during, clock)
     while True:
         last = deadline.over
-        look.once(Deadline(max(_LAST_LOOK, deadline.left()), clock))
-        if look.right_for < 0:
-            raise look.failure(reason, f"held for {look.elapsed:.1f} s of {during:g} s")
+        poller.once(Deadline(max(_LAST_LOOK, deadline.left()), clock))
+        if poller.right_for < 0:
+            raise poller.failure(reason, f"held for {poller.elapsed:.1f} s of {during:g} s")
         if last:
-            return look.last
+            return poller.last
         clock.sleep(deadline.left(at_most=every))
-
-
-def mismatch(matcher: Matcher[T], value: T) -> str:
-    """What a matcher says about a value that it does not accept."""
-    text = PlainDescription()
-    matcher.describe_mismatch(value, text)
-    return str(text)
 
 
 def steadily(seconds: float, clock: Clock = SYSTEM_CLOCK) -> Callable[[Deadline], None]:
@@ -303,11 +232,20 @@ def _growing_pause(clock: Clock) -> Callable[[Deadline], None]:
     return wait
 
 
-def _own_words(value: object) -> str:
-    """What an observation says of itself; empty where that would be Python's repr."""
+def _inconclusive(headline: str, last_error: Exception | None) -> Unknown:
+    """Return the error for a wait whose polls failed. It keeps the fields of the last poll's error."""
+    if last_error is None:
+        return Unknown(headline)
+    return Unknown(explanation_of(last_error).under(headline, LAST_ERROR))
+
+
+def _describe_value(value: object) -> str:
+    """Return an observed value as text, or an empty string if that would be Python's repr."""
     if type(value).__str__ is not object.__str__ or type(value) in (int, float):
         return str(value)
-    parts = [_own_words(one) for one in value] if isinstance(value, list) else []
+    if not isinstance(value, list):
+        return ""
+    parts = [_describe_value(item) for item in value]
     return "; ".join(dict.fromkeys(parts)) if all(parts) else ""
 
 
@@ -354,17 +292,27 @@ class _Poller(Generic[T]):
             self.timeline.add(self.elapsed, f"({error})")
             return
         self.error, self.seen_at = None, self.elapsed
+        complaints: Sequence[str] = ()
         if isinstance(self._matcher, ComplaintMatcher):
-            found = self._matcher.complaints(self.last)
-            right, self.hopeless = not found, any(isinstance(one, Final) for one in found)
+            complaints = self._matcher.complaints(self.last)
+            matches = not complaints
+            self.hopeless = any(isinstance(complaint, Final) for complaint in complaints)
         else:
-            found, right = (), self._matcher.matches(self.last)
-        self.timeline.add(self.elapsed, _own_words(self.last) or ("as promised" if right else self._wrong(found)))
-        self._right_since = min(self._right_since, self._clock.now()) if right else float("inf")
-        self.interruption = self.interruption if right else None
+            matches = self._matcher.matches(self.last)
+        self.timeline.add(self.elapsed, self._describe_poll(complaints, matches=matches))
+        if matches:
+            self._right_since = min(self._right_since, self._clock.now())
+        else:
+            self._right_since = float("inf")
+            self.interruption = None
 
-    def _wrong(self, found: Sequence[str]) -> str:
-        return "; ".join(dict.fromkeys(found)) or mismatch(self._matcher, self.last)
+    def _describe_poll(self, complaints: Sequence[str], *, matches: bool) -> str:
+        if description := _describe_value(self.last):
+            return description
+        if matches:
+            return "as promised"
+        texts = dict.fromkeys(complaint_text(complaint) for complaint in complaints)
+        return "; ".join(texts) or mismatch(self._matcher, self.last)
 
     def refuse_late(self, reason: str, within: float) -> None:
         """Raises Unknown if the API server has delayed the matching poll too long to say anything of the deadline."""
@@ -373,15 +321,19 @@ class _Poller(Generic[T]):
             raise Unknown(f"{reason}: {why}")
 
     def failure(self, reason: str, duration: str = "") -> Exception:
-        took = f" ({duration})" if duration else ""
+        """Return the error that ends a wait which has not succeeded."""
+        suffix = f" ({duration})" if duration else ""
         if isinstance(self.error, AccessDenied):
             return self.error
         if not self._good:
-            return Unknown(f"{reason}: nothing could be observed{took}.\nLast error: {self.error}")
-        short = f"as promised, but only for the last {self.right_for:.1f} s" if self.right_for >= 0 else ""
-        lines = [f"{reason}{took}.", SEEN + (short or mismatch(self._matcher, self.last))]
-        lines += [f"Last error: {self.error}"] if self.error else []
-        wanted = PlainDescription()
-        self._matcher.describe_to(wanted)
-        lines += [f"Promised:  {wanted}", f"{TIMELINE}{self.timeline}"]
-        return Broken("\n".join(lines), self.timeline)
+            return _inconclusive(f"{reason}: nothing could be observed{suffix}.", self.error)
+        headline = f"{reason}{suffix}."
+        if self.right_for >= 0:
+            too_briefly = f"as promised, but only for the last {self.right_for:.1f} s"
+            explanation = Explanation(headline, observations=[too_briefly], details=[promised_by(self._matcher)])
+        else:
+            explanation = explain_mismatch(headline, self._matcher, self.last)
+        details = list(explanation.details)
+        if self.error:
+            details = explanation_of(self.error).quoted(LAST_ERROR) + details
+        return Broken(replace(explanation, details=details, timeline=self.timeline.sights), self.timeline)

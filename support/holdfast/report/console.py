@@ -6,7 +6,10 @@ import io
 import sys
 from typing import Any, TextIO
 
+from holdfast.base.errors import ExplainedError
+from holdfast.base.explanation import Explanation
 from holdfast.report.redaction import readable, redact
+from holdfast.report.stored_explanation import redact_explanation
 
 
 def print_anything() -> None:
@@ -59,5 +62,18 @@ def redact_statement(statement: Any) -> None:
 
 
 def redact_error(error: BaseException) -> None:
-    """Redacts an error's arguments in place; a message built from other attributes is not affected."""
-    error.args = tuple(readable(redact(part)) if isinstance(part, str) else part for part in error.args)
+    """Redact an error's arguments and explanation in place. A message built from other attributes is not affected."""
+    if isinstance(error, ExplainedError) and error.args == (str(error),) and isinstance(error.explanation, Explanation):
+        error.set_message(_printable(str(error)), redact_explanation(error.explanation, _printable))
+    else:
+        error.args = tuple(_redact_argument(argument) for argument in error.args)
+
+
+def _redact_argument(argument: object) -> object:
+    if isinstance(argument, Explanation):
+        return redact_explanation(argument, _printable)
+    return _printable(argument) if isinstance(argument, str) else argument
+
+
+def _printable(text: str) -> str:
+    return readable(redact(text))

@@ -8,9 +8,11 @@ from typing import Generic, TypeVar
 
 from hamcrest.core.base_matcher import BaseMatcher
 from hamcrest.core.description import Description
+from hamcrest.core.matcher import Matcher
 from hamcrest.core.string_description import StringDescription
 
 from holdfast.base.english import plainly
+from holdfast.base.explanation import PROMISED, Detail, Explanation, complaint_text, findings_among
 
 T = TypeVar("T")
 
@@ -50,13 +52,42 @@ class ComplaintMatcher(BaseMatcher[T], Generic[T]):
         description.append_text(self._promise)
 
     def describe_mismatch(self, item: T, mismatch_description: Description) -> None:
-        """What is wrong, worst first; the same words once, with how often they apply."""
-        found = [
-            text if times == 1 else f"{text} ({times} times)" for text, times in Counter(self.complaints(item)).items()
-        ]
-        mismatch_description.append_text("; ".join(found))
+        """Describe what is wrong, worst first."""
+        mismatch_description.append_text("; ".join(_counted(self.complaints(item))))
 
 
 def without_complaints(promise: str, complaints: Callable[[T], Sequence[str]]) -> ComplaintMatcher[T]:
     """A matcher from a promise and the function that finds what speaks against it."""
     return ComplaintMatcher(promise, complaints)
+
+
+def mismatch(matcher: Matcher[T], value: T) -> str:
+    """Return what a matcher says about a value that it does not accept."""
+    description = PlainDescription()
+    matcher.describe_mismatch(value, description)
+    return str(description)
+
+
+def promised_by(matcher: Matcher[T]) -> Detail:
+    """Return what a matcher expects, as a detail for an explanation."""
+    description = PlainDescription()
+    matcher.describe_to(description)
+    return Detail(PROMISED, str(description))
+
+
+def explain_mismatch(headline: str, matcher: Matcher[T], value: T) -> Explanation:
+    """Explain why a matcher does not accept a value, with one observation for each complaint."""
+    describes_complaints = type(matcher).describe_mismatch is ComplaintMatcher.describe_mismatch
+    if isinstance(matcher, ComplaintMatcher) and describes_complaints:
+        complaints = list(matcher.complaints(value))
+    else:
+        complaints = [mismatch(matcher, value)]
+    return Explanation(
+        headline, observations=_counted(complaints), findings=findings_among(complaints), details=[promised_by(matcher)]
+    )
+
+
+def _counted(complaints: Sequence[str]) -> list[str]:
+    """Return the text of each complaint once, with a count if it is repeated."""
+    counts = Counter(complaint_text(complaint) for complaint in complaints)
+    return [text if count == 1 else f"{text} ({count} times)" for text, count in counts.items()]

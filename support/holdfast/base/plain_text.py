@@ -1,0 +1,156 @@
+"""Reads a failure's message back into fields. No other module parses one.
+
+Only two kinds of failure arrive as text: the plain strings that plugins and libraries raise, and the results that
+earlier releases have stored. The labels and phrases here are therefore those of these releases, and stay as they are
+when holdfast's own messages are reworded.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+from holdfast.base import explanation as labels
+from holdfast.base.explanation import Advice, Detail, Explanation, RunStop, Suggestion
+from holdfast.base.shortening import clauses, is_cut, shorten_observations, shorten_timeline
+from holdfast.base.timeline import Sight, render_timeline
+
+SEEN, TIMELINE = "Seen:      ", "Timeline:  "
+CHANGE, PROVE, LOOK_AT = "Change:    ", "Prove:     ", "Look at:   "
+INDENT = " " * len(CHANGE)
+
+_TODAYS_LABELS = {
+    "Known": labels.KNOWN,
+    "Cause": labels.CAUSE,
+    "Seen": labels.SEEN,
+    "Meanwhile": labels.MEANWHILE,
+    "Timeline": labels.TIMELINE,
+    "Remedy": labels.REMEDY,
+    "Also": labels.ALSO,
+    "Afterwards": labels.AFTERWARDS,
+}
+_LABELLED_LINE = re.compile(r"(?P<label>[A-Z][a-z]+(?: [a-z]+)?): +(?P<text>.*)")
+_ADVICE_BLOCK = re.compile(rf"\n({CHANGE}|{PROVE}|{LOOK_AT})(.*)((?:\n{INDENT}.*)*)")
+_FINDING_CODE = re.compile(r"(?:^|(?<=\] ))\[([a-z0-9-]+)\]")
+_SIGHT_SEPARATOR = re.compile(r" \| (?=(?:… \| )?\d+\.\d s )")
+_SIGHT = re.compile(r"(?P<gap>… \| )?(?P<at>\d+\.\d) s (?P<text>.*)")
+_STOPPED = re.compile(r"Not judged: (The run was stopped, because.*)")
+
+
+def parse_message(message: str) -> Explanation:
+    """Return the fields of a message. No line is lost: one that fits no field becomes a detail."""
+    text, advice = split_advice(message)
+    headline, *lines = text.split("\n")
+    fields: dict[str, Any] = {}
+    entries = [_parse_line(line) for line in lines]
+    for position, entry in enumerate(entries):
+        if entry.label in (labels.ALSO, labels.AFTERWARDS):  # the rest is about other errors
+            entries, fields["notes"] = entries[:position], entries[position:]
+            break
+
+    known_defects = _take_leading(entries, labels.KNOWN)
+    causes = _take_leading(entries, labels.CAUSE)
+    meanwhile = [entry.text for entry in entries if entry.label == labels.MEANWHILE]
+    entries = [entry for entry in entries if entry.label != labels.MEANWHILE]
+
+    if any(entry.label == labels.SEEN for entry in entries):
+        fields["context"] = _take_until(entries, labels.SEEN)
+        fields["observations"] = clauses(entries.pop(0).text)
+    details = _take_until(entries, labels.REMEDY)
+    if details and details[-1].label == labels.TIMELINE and (sights := _parse_timeline(details[-1].text)):
+        fields["timeline"] = sights
+        details.pop()
+    remedies = _take_leading(entries, labels.REMEDY)
+    fields["notes"] = [*entries, *fields.get("notes", ())]
+    return Explanation(
+        headline,
+        known_defects=known_defects,
+        causes=causes,
+        meanwhile=meanwhile,
+        details=details,
+        remedies=remedies,
+        advice=advice,
+        stop=_parse_stop(headline),
+        **fields,
+    )
+
+
+def split_advice(message: str) -> tuple[str, Advice]:
+    """Return the message without its advice, and the advice."""
+    changes = []
+    places = []
+    prove = ""
+    for label, text, lines_below in _ADVICE_BLOCK.findall(message):
+        to_copy = lines_below.replace(f"\n{INDENT}", "\n").removeprefix("\n")
+        if label == CHANGE:
+            changes.append(Suggestion(text, to_copy, _FINDING_CODE.findall(text)))
+        elif label == LOOK_AT:
+            places.append(Suggestion(text, to_copy))
+        else:
+            prove = text
+    return _ADVICE_BLOCK.sub("", message), Advice(tuple(changes), prove, tuple(places))
+
+
+def shorten_message(message: str) -> tuple[str, bool]:
+    """Return a plain message with its observations and timeline shortened, and whether anything was cut.
+
+    Every other line stays as it is, and where it is.
+    """
+    headline, *lines = message.split("\n")
+    observed = [line.removeprefix(SEEN) for line in lines if line.startswith(SEEN)]
+    short_lines = [headline]
+    for line in lines:
+        if line.startswith(SEEN):
+            if observations := shorten_observations([line.removeprefix(SEEN)], headline):
+                short_lines.append(SEEN + "; ".join(observations))
+        elif line.startswith(TIMELINE) and (sights := _parse_timeline(line.removeprefix(TIMELINE))):
+            if sights := shorten_timeline(sights, observed[:1]):
+                short_lines.append(TIMELINE + render_timeline(sights))
+        else:
+            short_lines.append(line)
+    short = "\n".join(short_lines)
+    return short, is_cut(short, message)
+
+
+def _parse_line(line: str) -> Detail:
+    if match := _LABELLED_LINE.fullmatch(line):
+        if match["label"] in _TODAYS_LABELS:
+            return Detail(_TODAYS_LABELS[match["label"]], match["text"])
+        detail = Detail(match["label"], match["text"])
+        if str(detail) == line:  # otherwise it is prose that happens to have a colon
+            return detail
+    return Detail("", line)
+
+
+def _take_leading(entries: list[Detail], label: str) -> list[str]:
+    """Remove the entries with this label from the start of the list, and return their texts."""
+    texts = []
+    while entries and entries[0].label == label:
+        texts.append(entries.pop(0).text)
+    return texts
+
+
+def _take_until(entries: list[Detail], label: str) -> list[Detail]:
+    """Remove and return the entries before the first with this label."""
+    taken = []
+    while entries and entries[0].label != label:
+        taken.append(entries.pop(0))
+    return taken
+
+
+def _parse_timeline(text: str) -> list[Sight]:
+    """Return the sights of a timeline, or none if the text is in another format."""
+    sights = []
+    for part in _SIGHT_SEPARATOR.split(text):
+        match = _SIGHT.fullmatch(part)
+        if match is None:
+            return []
+        sights.append(Sight(float(match["at"]), match["text"], after_gap=bool(match["gap"])))
+    return sights
+
+
+def _parse_stop(headline: str) -> RunStop | None:
+    match = _STOPPED.match(headline)
+    if match is None:
+        return None
+    return RunStop(match[1], faults_ended="A fault could NOT be ended." not in headline)

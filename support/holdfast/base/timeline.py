@@ -1,0 +1,48 @@
+"""The timeline of a wait: what its polls observed, and when."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+_KEPT_SIGHTS = 40  # more would hide the story
+_SIGHT_LENGTH = 300  # characters; a whole object belongs in an attachment
+
+
+@dataclass(frozen=True, slots=True)
+class Sight:
+    """What one poll observed."""
+
+    at: float  # seconds since the wait began
+    text: str
+    after_gap: bool = False  # whether entries before it were left out to shorten a message
+
+
+@dataclass(slots=True)
+class Timeline:
+    """The distinct observations of one wait, in order."""
+
+    sights: list[Sight] = field(default_factory=list)
+
+    def add(self, at: float, text: str) -> None:
+        """Record an observation, unless it equals the previous one."""
+        if len(text) > _SIGHT_LENGTH:
+            text = text[:_SIGHT_LENGTH] + "…"
+        if self.sights and self.sights[-1].text == text:
+            return
+        self.sights.append(Sight(at, text))
+        if len(self.sights) > _KEPT_SIGHTS:
+            del self.sights[_KEPT_SIGHTS // 2]  # the beginning and the end matter most
+
+    def __str__(self) -> str:
+        return render_timeline(self.sights)
+
+
+def render_timeline(sights: Iterable[Sight]) -> str:
+    """Return the observations on one line, each with its time."""
+    parts = []
+    for sight in sights:
+        if sight.after_gap:
+            parts.append("…")
+        parts.append(f"{sight.at:.1f} s {sight.text}")
+    return " | ".join(parts)

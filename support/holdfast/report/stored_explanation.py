@@ -1,0 +1,86 @@
+"""An `Explanation` as JSON without secrets, for result files and for the messages of parallel workers."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import asdict, dataclass, replace
+from typing import Any
+
+from holdfast.base.explanation import Advice, Detail, Explanation, RunStop, Suggestion
+from holdfast.base.plain_text import parse_message
+from holdfast.base.timeline import Sight
+from holdfast.report.redaction import redact
+
+
+@dataclass(frozen=True)
+class StoredFinding:
+    """What a result keeps of a finding."""
+
+    code: str
+    text: str
+
+
+def to_json(explanation: Explanation) -> dict[str, Any]:
+    """Return the fields that are not empty, without secrets."""
+    document: dict[str, Any] = _map_strings(_as_document(redact_explanation(explanation)), redact)
+    return document
+
+
+def from_json(document: Mapping[str, Any]) -> Explanation:
+    """Read what `to_json` has written. Keys that a later release has added are ignored."""
+    advice = document.get("advice", {})
+    stop = document.get("stop")
+
+    def details(key: str) -> list[Detail]:
+        return [Detail(item["label"], item["text"]) for item in document.get(key, ())]
+
+    def suggestions(key: str) -> tuple[Suggestion, ...]:
+        return tuple(Suggestion(item["text"], item["copy"], item["codes"]) for item in advice.get(key, ()))
+
+    return Explanation(
+        document.get("headline", ""),
+        causes=document.get("causes", ()),
+        context=details("context"),
+        observations=document.get("observations", ()),
+        details=details("details"),
+        timeline=[Sight(item["at"], item["text"], item["after_gap"]) for item in document.get("timeline", ())],
+        remedies=document.get("remedies", ()),
+        notes=details("notes"),
+        advice=Advice(suggestions("changes"), advice.get("prove", ""), suggestions("look_at")),
+        findings=[StoredFinding(item["code"], item["text"]) for item in document.get("findings", ())],
+        stop=RunStop(stop["summary"], stop["faults_ended"]) if stop else None,
+        known_defects=document.get("known_defects", ()),
+        meanwhile=document.get("meanwhile", ()),
+    )
+
+
+def map_texts(explanation: Explanation, change: Callable[[str], str]) -> Explanation:
+    """Return a copy with `change` applied to every text. The findings stay the same objects."""
+    changed = from_json(_map_strings(_as_document(explanation), change))
+    return replace(changed, findings=explanation.findings)
+
+
+def redact_explanation(explanation: Explanation, redact_text: Callable[[str], str] = redact) -> Explanation:
+    """Return a copy that renders without secrets. Its findings are redacted only by `to_json`."""
+    by_field = map_texts(explanation, redact_text)
+    as_a_whole = redact_text(str(explanation))
+    if as_a_whole == str(by_field):
+        return by_field
+    # A secret spans several fields, such as a private key in a plugin's text, or only its label gives it away.
+    return replace(parse_message(as_a_whole), findings=by_field.findings, stop=by_field.stop)
+
+
+def _as_document(explanation: Explanation) -> dict[str, Any]:
+    findings = [StoredFinding(finding.code, finding.text) for finding in explanation.findings]
+    document = asdict(replace(explanation, findings=findings))
+    return {name: value for name, value in document.items() if getattr(explanation, name)}
+
+
+def _map_strings(value: Any, change: Callable[[str], str]) -> Any:
+    if isinstance(value, str):
+        return change(value)
+    if isinstance(value, dict):
+        return {key: _map_strings(item, change) for key, item in value.items()}
+    if isinstance(value, list | tuple):
+        return [_map_strings(item, change) for item in value]
+    return value
