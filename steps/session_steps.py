@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.checks.web.journeys import sessions
+from holdfast.checks.web import sessions
 from holdfast.runner.grammar import given, then
 from holdfast.scenario.world import BehaveContext
 

@@ -9,7 +9,7 @@ from functools import cached_property
 
 from holdfast.base.matchers import Final
 from holdfast.base.waiting import Deadline
-from holdfast.checks.web.journeys.doing import Customers
+from holdfast.checks.web.customers import Customers
 from holdfast.discovery import namespace
 from holdfast.discovery.changes import mended
 from holdfast.discovery.declared import declared_in, entries_in

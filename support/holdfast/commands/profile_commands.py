@@ -94,7 +94,7 @@ def check(say: Say, *, offline: bool, read_only: bool = False, full: bool = Fals
 def _tell_records(say: Say) -> None:
     for profile in map(load_profile, profile_names()):
         if any(site.actions or site.write for site in profile.web.values()):
-            from holdfast.checks.web.journeys import amount
+            from holdfast.journeys import amount
 
             for line in amount.lines(profile):
                 say(line)

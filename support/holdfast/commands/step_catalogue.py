@@ -14,7 +14,7 @@ from behave.formatter.steps import StepsUsageFormatter
 from behave.matchers import ParseMatcher
 
 from holdfast.base.paths import shipped_dir
-from holdfast.checks.web.journeys import doing
+from holdfast.journeys import step_text
 from holdfast.runner.grammar import successor
 from holdfast.runner.own_steps import registry
 from holdfast.runner.vocabulary import all_victims, closed_lists, registered
@@ -90,7 +90,7 @@ def _unused(kind: str, definition: Any) -> str:
     """No shipped feature can have an action or a store of the user's profile."""
     if not re.search(r":SiteAction}|that it uses", definition.pattern):
         return "(no feature uses it)"
-    action = next(iter(doing.names(registered().profiles)), "signs in")
+    action = next(iter(step_text.names(registered().profiles)), "signs in")
     words = {"who": "a customer", "action": action, "limit": "30 seconds", "store": "database", "name": "orders"}
     words["span"] = words["limit"]
     return f"e.g. {kind.title()} " + re.sub(r"\{(\w+)(:\w+)?\}", lambda one: words[one[1]], definition.pattern)
@@ -120,7 +120,7 @@ def _fitting(system: str) -> Callable[[Iterable[str]], Iterator[str]]:
         kind: [f"{word}, {_runs(meaning)}" if callable(meaning) else word for word, meaning in words.items()]
         for kind, words in closed_lists(system).items()
     }
-    lists["SiteAction"] = [*doing.names(registered().profiles)] or ["(the profile names no `actions` of a website)"]
+    lists["SiteAction"] = [*step_text.names(registered().profiles)] or ["(the profile names no `actions` of a website)"]
     lists["Victim"] = _victims(system)
 
     def paragraphs(types: Iterable[str]) -> Iterator[str]:

@@ -20,7 +20,7 @@ from holdfast.profiles.stores import KINDS
 # What the agent imports, and what `Observer.ask_sql` and `ask_redis` need, which any step may call.
 # So all profiles whose stores need no extra have the same bundle, and share an observer.
 _ALWAYS = ("httpx", "h11", "h2", "python-jsonpath", "psycopg", "redis")
-_OWN_CODE = ("__init__.py", "old_names.*", "observer/agent/*.py", "plugin/__init__.py", "plugin/probe.py")
+_OWN_CODE = ("__init__.py", "old_names.*", "observer/agent/**/*.py", "plugin/__init__.py", "plugin/probe.py")
 _PIECE = 512 * 1024  # bytes; in base64 still below the megabyte that a proxy before an API server often allows
 
 

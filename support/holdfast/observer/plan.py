@@ -102,7 +102,7 @@ class WriteProbe:
 
 @dataclass(frozen=True, slots=True)
 class JourneyProbe:
-    """A customer's actions. `journey`: what agent/journeys.py needs for them, credentials included."""
+    """A customer's actions. `journey`: what the agent's `Performer` needs for them, credentials included."""
 
     name: str
     rate: float

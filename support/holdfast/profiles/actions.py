@@ -10,8 +10,8 @@ from urllib.parse import urlsplit
 
 from pydantic import AfterValidator, BeforeValidator, Field, model_validator
 
-from holdfast.observer.agent import exact
-from holdfast.observer.agent.graphql import DOCUMENT
+from holdfast.observer.agent.journeys import exact
+from holdfast.observer.agent.journeys.graphql import DOCUMENT
 from holdfast.profiles.section import Section
 
 # {name}, {secret:<secret>/<key>} or {env:<VARIABLE>}; in double braces it stands for itself. The agent has the same.

@@ -13,7 +13,7 @@ from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import PROFILE_FILE, examples_dir, workspace_dir
 from holdfast.base.releases import moved_profile
-from holdfast.observer.agent import exact
+from holdfast.observer.agent.journeys import exact
 
 NO_PROFILE = ","  # as HOLDFAST_PROFILE: an empty list, so that the workspace's is not read either
 

@@ -10,7 +10,7 @@ from functools import cache
 from typing import Any
 from urllib.parse import urlsplit
 
-from holdfast.observer.agent import exact
+from holdfast.observer.agent.journeys import exact
 from holdfast.profiles.actions import Action, placeholders
 
 BUILT_IN = ("id", "uuid", "prefix", "customer")

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 from pydantic import Field, TypeAdapter, ValidationError, field_validator, model_validator
 
 from holdfast.base import hosts
-from holdfast.observer.agent import exact
+from holdfast.observer.agent.journeys import exact
 from holdfast.profiles import sentences
 from holdfast.profiles.actions import Action, Sentences
 from holdfast.profiles.background import Background

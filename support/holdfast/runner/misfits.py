@@ -11,7 +11,7 @@ from typing import Any
 
 from behave.step_registry import StepRegistry
 
-from holdfast.checks.web.journeys import doing, rehearsal
+from holdfast.journeys import rehearsal, step_text
 from holdfast.profiles import GENERAL, Profile, known_profiles, profile_names
 from holdfast.profiles.promised import whole_words
 from holdfast.profiles.stores import KINDS
@@ -54,7 +54,7 @@ def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
 def _in_journey(scenario: Any, subjects: Sequence[_Subject], known: StepRegistry) -> Iterator[str]:
     """Actions that lack a value, and those that cannot be meant because a shipped sentence has the same words."""
     profiles = [one.profile for one in subjects if one.profile]
-    if not doing.names(vocabulary.registered().profiles):
+    if not step_text.names(vocabulary.registered().profiles):
         return
     steps, others = [], []
     for step in scenario.all_steps:

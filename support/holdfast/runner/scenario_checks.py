@@ -36,10 +36,10 @@ def unknown_sentences(undefined: Iterable[Any], known: StepRegistry, folder: Pat
 
 def _with_actions(step: Any) -> list[str]:
     """The actions of the profile that it may mean: these are closer to a team than the shipped examples' sentences."""
-    from holdfast.checks.web.journeys import doing
+    from holdfast.journeys import step_text
     from holdfast.runner.vocabulary import registered  # imports every check; an early refusal must not wait for it
 
-    repeated, names = "again and again" in step.name, doing.names(registered().profiles)
+    repeated, names = "again and again" in step.name, step_text.names(registered().profiles)
     text = " ".join(step.name.replace("again and again", "").split())
     close = difflib.get_close_matches(text, [f"the customer {one}" for one in names], cutoff=_ALIKE + 0.1)
     return [f"{'Given again and again' if repeated else step.step_type.title()} {one}" for one in close]

@@ -24,11 +24,11 @@ from holdfast.checks.configuration import secrecy, uses
 from holdfast.checks.quota import quota
 from holdfast.checks.victims import general
 from holdfast.checks.web import visitors
-from holdfast.checks.web.journeys import doing
 from holdfast.checks.workloads import rollout
 from holdfast.clients import jwt
 from holdfast.failover import words as store_words
 from holdfast.failover.store import KINDS
+from holdfast.journeys import step_text
 from holdfast.profiles import GENERAL, Profile, known_profiles, load_profile, profile_names
 from holdfast.profiles.stores import QUEUE, nouns_of
 from holdfast.profiles.systems import SYSTEMS, System, Words, resolved, systems_in
@@ -77,7 +77,7 @@ def _percent(text: str) -> Decimal:
     return Decimal(text.removesuffix(" %"))
 
 
-@parse.with_pattern(doing.WHO)  # type: ignore[untyped-decorator]
+@parse.with_pattern(step_text.WHO)  # type: ignore[untyped-decorator]
 def _who(text: str) -> str:
     """Such as a customer, the customer, another customer, the other customer, the editor, or Alice."""
     return text
@@ -289,7 +289,7 @@ def register(scope: Scope | None = None) -> None:
     for system in scope.systems:
         behave.register_type(**resolved(system.types))
     behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Somebody=_who)
-    behave.register_type(SiteAction=parse.with_pattern(doing.pattern(scope.profiles))(lambda text: text))
+    behave.register_type(SiteAction=parse.with_pattern(step_text.pattern(scope.profiles))(lambda text: text))
 
 
 @team_types_kept()

@@ -8,10 +8,10 @@ from typing import Any
 from holdfast.checks.served import PodIdentities
 from holdfast.checks.web.jobs.interruption import Interruption
 from holdfast.checks.web.jobs.watch import Job, Jobs
-from holdfast.checks.web.journeys.customer import Customer
-from holdfast.checks.web.journeys.doing import understood
-from holdfast.checks.web.journeys.sessions import SignedOut
-from holdfast.observer.agent.journeys import Done
+from holdfast.checks.web.sessions import SignedOut
+from holdfast.journeys.customer import Customer
+from holdfast.journeys.step_text import understood
+from holdfast.observer.agent.journeys.performer import Done
 from holdfast.profiles import Profile
 from support.tests.controls.control import Control, fake, looked_at, thing
 
@@ -27,7 +27,7 @@ def answered(**how: Any) -> Any:
 
 
 _ACTION = Control(
-    "doing._customer",
+    "customers._customer",
     lambda: answered(status=200),
     lambda: answered(status=404, step=0, expected="a status from 200 to 299", came="status 404"),
 )
@@ -41,9 +41,7 @@ CONTROLS: dict[str, Control] = {
         Interruption(met=[_DONE]),
         **_WATCHED,
     ),
-    "session of a customer": looked_at(
-        "journeys/sessions.signed_out", SignedOut(0, 10, ""), SignedOut(1, 10, "status 401")
-    ),
+    "session of a customer": looked_at("web/sessions.signed_out", SignedOut(0, 10, ""), SignedOut(1, 10, "status 401")),
     "answer to an action": _ACTION,
     "answer to an action in time": _ACTION,
     "restarts of a website": looked_at("served.lives", PodIdentities(2, []), PodIdentities(2, ["shop-0"])),

@@ -1,5 +1,5 @@
 """The lab, in which drafts are tried."""
 
-from support.tests.checks.web.journeys.conftest import lab
+from support.tests.journeys.conftest import lab
 
 __all__ = ["lab"]

@@ -10,8 +10,8 @@ from urllib.parse import urlencode
 
 import yaml
 
-from holdfast.commands.init.recording import from_curl, from_har
-from holdfast.commands.init.writer import Drafted
+from holdfast.journeys.drafting.recording import from_curl, from_har
+from holdfast.journeys.drafting.writer import Drafted
 
 HOME = "https://till.example.org"
 TOKEN = "k8Zq3vN1xR7tB2mW9cL4sD6f"

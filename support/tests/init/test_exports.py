@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.commands.init.recording import from_har
-from holdfast.commands.init.recording.exchange import FORM
+from holdfast.journeys.drafting.recording import from_har
+from holdfast.journeys.drafting.recording.exchange import FORM
 from support.tests.init.recordings import HOME, TOKEN, Draft, entry, of_curl, of_har
 
 PARTS = "multipart/form-data; boundary=--cut"

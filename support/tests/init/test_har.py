@@ -10,7 +10,7 @@ import pytest
 
 from holdfast import cli
 from holdfast.base.errors import ExitCode
-from holdfast.commands.init.recording import har
+from holdfast.journeys.drafting.recording import har
 from holdfast.profiles import load_profile
 from support.tests.init.recordings import HOME, TOKEN, entry, of_har, sanitized
 from support.tests.journeys.lab import Lab

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 import yaml
 
-from holdfast.commands.init.openapi import drafted
-from holdfast.observer.agent import templates
+from holdfast.journeys.drafting.openapi import drafted
+from holdfast.observer.agent.journeys import templates
 from holdfast.profiles.actions import placeholders
 from support.tests.journeys.lab import Lab
 from support.tests.journeys.shop import PASSWORDS

@@ -17,9 +17,9 @@ from behave.model import Table
 from hamcrest import equal_to
 
 from holdfast.base.settings import settings_from
-from holdfast.checks.web import read_back, visitors
+from holdfast.checks.web import customers, read_back, visitors
 from holdfast.checks.web.generic_system import GenericSystem
-from holdfast.checks.web.journeys import doing, records, repeated
+from holdfast.journeys import records, repeated
 from holdfast.observer import run
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
@@ -113,10 +113,10 @@ class Scenario:
     world: World
 
     def does(self, who: str, text: str, *table: list[str], within: float = 0.0) -> None:
-        doing.demand_done(self.world, who, text, Table(table[0], rows=table[1:]) if table else None, within)
+        customers.demand_done(self.world, who, text, Table(table[0], rows=table[1:]) if table else None, within)
 
     def repeats(self, who: str, text: str, *table: list[str]) -> None:
-        doing.repeat(self.world, who, text, Table(table[0], rows=table[1:]) if table else None)
+        customers.repeat(self.world, who, text, Table(table[0], rows=table[1:]) if table else None)
 
     def comes(self, how: str) -> Any:
         """As in the shipped promises."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from holdfast.observer.agent.cookies import Cookies, cookie_header, store_cookie
+from holdfast.observer.agent.journeys.cookies import Cookies, cookie_header, store_cookie
 
 URL = "http://www.example.org/cart"
 

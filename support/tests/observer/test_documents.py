@@ -6,9 +6,10 @@ import uuid
 import pytest
 from jsonpath import JSONPathMatch
 
-from holdfast.observer.agent import expectations, reading
-from holdfast.observer.agent.documents import Cache, Document
-from holdfast.observer.agent.expectations import Answer
+from holdfast.observer.agent import reading
+from holdfast.observer.agent.journeys import expectations
+from holdfast.observer.agent.journeys.documents import Cache, Document
+from holdfast.observer.agent.journeys.expectations import Answer
 from holdfast.observer.agent.web import Reply
 
 PATHS = [

@@ -16,7 +16,7 @@ holdfast/checks/quota/quota.py:
 holdfast/checks/victims.py:
   operations: .delete_everything
   fault: deletes every pod of the profile
-holdfast/checks/web/journeys/signing_in.py:
+holdfast/journeys/signing_in.py:
   operations: .delete
   harmless: reads a field of that name
 holdfast/clusters/fault_log.py:
@@ -87,7 +87,7 @@ holdfast/faults/releases.py:
 holdfast/faults/volumes.py:
   operations: rm, rm
   fault: its precheck refuses a volume that already has such files
-holdfast/commands/init/openapi/records.py:
+holdfast/journeys/drafting/openapi/records.py:
   operations: delete
   harmless: reads a field of that name
 holdfast/kube/client.py:

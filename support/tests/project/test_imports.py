@@ -28,7 +28,7 @@ _LAYERS = (
     "scenario",
     "discovery",
     "failover",
-    "stores",
+    "stores journeys",
     "checks",
     "runner plugin",
     "__init__ commands",

@@ -16,8 +16,8 @@ from holdfast.base.waiting import Broken, Unknown
 from holdfast.checks.advice import logs_to_read
 from holdfast.checks.web import causes
 from holdfast.checks.web.causes import causes_of_errors
+from holdfast.checks.web.customers import Customers
 from holdfast.checks.web.generic_system import GenericSystem
-from holdfast.checks.web.journeys.doing import Customers
 from holdfast.checks.workloads import replacement
 from holdfast.discovery import namespace
 from holdfast.report.advice import Advice, Item, split

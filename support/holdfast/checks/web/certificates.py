@@ -16,7 +16,6 @@ from cryptography import x509
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown
-from holdfast.checks.web.authority import names_of, private_ca
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.ingress import ingresses_of, unserved_ingresses
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
@@ -24,6 +23,7 @@ from holdfast.clients.http import Answer
 from holdfast.kube import ApiError
 from holdfast.kube.lookups import stored_text
 from holdfast.report.attach import attach_table
+from holdfast.scenario.platform.authority import names_of, private_ca
 from holdfast.scenario.platform.installation import Installation
 
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]+-----END CERTIFICATE-----", re.ASCII)

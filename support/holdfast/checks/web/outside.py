@@ -11,10 +11,10 @@ from urllib.parse import urlsplit
 
 from holdfast.base.hosts import bracketed
 from holdfast.base.waiting import Unknown
-from holdfast.checks.web.journeys.customer import target_of
 from holdfast.checks.web.pages import BROWSER, open_page, wrong_with
 from holdfast.checks.web.skipped_balancer import skipped_balancer
 from holdfast.clients.http import Answer
+from holdfast.journeys.customer import target_of
 from holdfast.observer.host_network import HostNetwork
 from holdfast.observer.joint_run import joined
 from holdfast.observer.on_host import HostAgent

@@ -8,9 +8,9 @@ from math import inf
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.seen import TIMELINE
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, not_counted
-from holdfast.checks.web.journeys.records import SHOWN_S
-from holdfast.checks.web.journeys.repeated import Journeys
 from holdfast.checks.workloads import fault_window
+from holdfast.journeys.records import SHOWN_S
+from holdfast.journeys.repeated import Journeys
 from holdfast.observer.agent.runs import SPENT
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat

@@ -12,9 +12,9 @@ import yaml
 from holdfast.base.errors import Refusal
 from holdfast.base.paths import PROFILE_FILE
 from holdfast.commands.init import behave_project
-from holdfast.commands.init.joining import joined
-from holdfast.commands.init.openapi import drafted
-from holdfast.commands.init.recording import from_curl, from_har
+from holdfast.journeys.drafting.joining import joined
+from holdfast.journeys.drafting.openapi import drafted
+from holdfast.journeys.drafting.recording import from_curl, from_har
 from holdfast.observer import distributions
 from holdfast.profiles.stores import KINDS
 

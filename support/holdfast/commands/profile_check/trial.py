@@ -14,9 +14,6 @@ from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.checks.web import outside, visitors
 from holdfast.checks.web.generic_system import GenericSystem
-from holdfast.checks.web.journeys import script
-from holdfast.checks.web.journeys.customer import Customer, wrong_answer
-from holdfast.checks.web.journeys.destination import uploaded, uploads_of
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.clients.sql import QuestionFailed
 from holdfast.clusters.base import ClusterProvider
@@ -27,6 +24,9 @@ from holdfast.failover.led import LedStore
 from holdfast.failover.store import LOOK_S
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
+from holdfast.journeys import script
+from holdfast.journeys.customer import Customer, wrong_answer
+from holdfast.journeys.destination import uploaded, uploads_of
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import agents
 from holdfast.observer.install import NAMESPACE, NotInstalled

@@ -24,7 +24,6 @@ from holdfast.base.settings import IN_CLUSTER_VARIABLE, new_run, settings_from
 from holdfast.base.stops import StopNote
 from holdfast.base.terminal import write
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
-from holdfast.checks.web.journeys.destination import uploads_of
 from holdfast.clusters import choice, load_generator
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import archives
@@ -32,6 +31,7 @@ from holdfast.commands.test.plugins import plugin_packages
 from holdfast.faults import intents
 from holdfast.faults.lease import RunLease
 from holdfast.findings import commands
+from holdfast.journeys.destination import uploads_of
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import instances, is_ready
 from holdfast.observer import presence

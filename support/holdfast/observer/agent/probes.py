@@ -189,7 +189,7 @@ class JourneyProbe(_Base):
     """
 
     def __init__(self, spec: Mapping[str, Any]) -> None:
-        from .journeys import Performer  # here, or the process of each SQL writer would wait for httpx
+        from .journeys.performer import Performer  # here, or the process of each SQL writer would wait for httpx
 
         super().__init__(spec, 12.0)  # as a write
         self._customer, self._steps = Performer(spec), spec["steps"]

@@ -12,9 +12,10 @@ from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 from typing import Any
 
-from . import certificates, decoy, grpc, journeys, reading, store_modules
+from . import certificates, decoy, grpc, reading, store_modules
 from .blocking import Threads
 from .failure import words_of
+from .journeys import performer
 from .runs import now
 from .web import Reply, exchange, unread
 
@@ -158,8 +159,8 @@ async def _dns(question: Mapping[str, Any], within: float) -> Answer:
 
 _KINDS: dict[str, Query] = {
     "http": _http,
-    "actions": journeys.once,
-    "actions_for_each": journeys.for_each,
+    "actions": performer.once,
+    "actions_for_each": performer.for_each,
     "grpc": _grpc,
     "certificates": certificates.shown,
     "several": _several,

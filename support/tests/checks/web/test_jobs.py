@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks.web.jobs import interruption, verdict, watch
-from holdfast.checks.web.journeys import amount
+from holdfast.journeys import amount
 from holdfast.profiles import load_profile
 from holdfast.profiles.actions import Action
 from holdfast.profiles.background import Background

@@ -6,10 +6,10 @@ from dataclasses import replace
 import pytest
 
 from holdfast.base.limits import Limits
-from holdfast.checks.web.journeys import readiness
-from holdfast.checks.web.journeys.customer import Customer
 from holdfast.checks.workloads import replacement, rollout
 from holdfast.faults.crashes import PodsKilled, ephemeral, sigkill
+from holdfast.journeys import readiness
+from holdfast.journeys.customer import Customer
 from holdfast.observer.agent import pace, ramp
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.scenario.injection.injector import injector, warm_up

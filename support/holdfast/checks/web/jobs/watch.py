@@ -9,13 +9,13 @@ from math import inf
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
-from holdfast.checks.web.journeys import repeated, script
-from holdfast.checks.web.journeys.customer import Session
-from holdfast.checks.web.journeys.repeated import Journeys
-from holdfast.checks.web.journeys.script import Script
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page
 from holdfast.checks.web.site import SiteInstallation
+from holdfast.journeys import repeated, script
+from holdfast.journeys.customer import Session
+from holdfast.journeys.repeated import Journeys
+from holdfast.journeys.script import Script
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.background import Background
 from holdfast.profiles.website import Journey

@@ -6,10 +6,10 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.checks.web.journeys.repeated import Journeys
 from holdfast.checks.web.reach.counters import COMMAND, TcpState, parse_tcp_state, proven_receivers
 from holdfast.checks.web.reach.routing import Routing, infer_routing
 from holdfast.checks.web.visitors import Visitors
+from holdfast.journeys.repeated import Journeys
 from holdfast.kube import Json
 from holdfast.report.attach import attach_text
 from holdfast.report.inferences import attach_inference

@@ -1,0 +1,109 @@
+"""A journey writes no more than `profile check` says, and a release needs few of its attempts."""
+
+from types import SimpleNamespace
+
+import pytest
+from behave.parser import parse_feature
+
+from holdfast.base.waiting import Unknown
+from holdfast.checks import sample
+from holdfast.checks.web import read_back
+from holdfast.checks.workloads.replacement import Taken
+from holdfast.journeys import amount, repeated
+from holdfast.profiles import Profile
+from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, Traffic
+from holdfast.verdicts.attempts import Attempt
+from support.tests.controls.control import fake
+from support.tests.journeys.lab import API, ORDERS, changed
+from support.tests.journeys.test_proof import LISTED, stopped
+from support.tests.journeys.test_traffic import going, wrong
+
+JOURNEY = {"first": "signs in", "again": "orders 1 ring"}
+FEATURE = """Feature: Orders
+  Scenario: Two at a time
+    Given Ann signs in and orders 3 rings
+    And again and again Ann orders 2 rings
+      | colour |
+      | gold   |
+      | silver |
+    When a new version is released
+  Scenario: Only looking
+    Given again and again Ann signs in and sees the order
+"""
+
+
+def told(monkeypatch, actions, feature="", **site):
+    own = [("features/own.feature", parse_feature(feature))] if feature else []
+    monkeypatch.setattr(amount, "features_that_may_run", lambda: own)
+    monkeypatch.setattr(amount, "is_own", bool)
+    web = {"shop": {"url": "http://shop", "actions": actions, **site}}
+    return amount.lines(Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web}))[1:]
+
+
+def test_the_number_is_told_for_the_profile_and_for_each_own_journey(monkeypatch):
+    actions = changed(API, ORDERS, values={"colour": "gold"}, query={"colour": "{colour}"})
+    assert told(monkeypatch, actions, FEATURE, journey=JOURNEY) == [
+        '  shop, "orders 1 ring": at most 12000, usually about 700',
+        '  shop, "orders 2 rings": at most 24001, usually about 1401',
+    ]
+
+
+def test_a_write_without_a_ledger_counts_and_stays(monkeypatch):
+    (line,) = told(monkeypatch, changed(API, ORDERS, confirmed_by=None, undone_by=None), journey=JOURNEY)
+    assert line.endswith("at most 12000, usually about 700; nothing removes them")
+
+
+def test_by_default_the_limit_ends_no_scenario_early():
+    assert Profile.model_fields["most_journeys"].default >= repeated.RATE * LONGEST_S + IN_RELEASE
+
+
+def test_nothing_is_told_where_nothing_is_written(monkeypatch):
+    assert told(monkeypatch, API) == []
+
+
+def test_the_observer_keeps_the_limit_and_the_ledger_is_then_not_green(lab):
+    scenario = lab.scenario_of(lab.profile(API, journey=JOURNEY).model_copy(update={"most_journeys": 12}))
+    traffic = scenario.comes("writing")
+    traffic.hurry()
+    assert "`most_journeys`" in traffic.run.wait_end(60).end_reason
+    assert 8 < len(lab.shop.orders) <= 12
+    traffic.needed_writes = 0
+    scenario.world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=0.0)
+    with pytest.raises(Unknown, match="`most_journeys`"):
+        read_back.demand_all_there(scenario.world)
+
+
+@pytest.mark.parametrize("actions", [API, LISTED])
+def test_reading_and_removing_take_at_most_a_request_for_each_record(lab, actions):
+    scenario = stopped(lab, actions, 15)
+    records, before = len(lab.shop.orders), len(lab.shop.lines("GET"))
+    assert (wrong(scenario.ledger()), scenario.ends(), len(lab.shop.lines("DELETE"))) == ({}, [], records)
+    assert len(lab.shop.lines("GET")) - before == (records if actions is API else 2)
+
+
+def test_a_list_is_not_fetched_for_each_session(lab):
+    scenario = going(lab, LISTED, "signs in and orders 2 rings", "")
+    before = len(lab.shop.lines("GET"))
+    assert wrong(scenario.ledger()) == {}
+    assert len(lab.shop.lines("GET")) - before == 2
+
+
+@pytest.mark.parametrize(
+    ("failed", "percent", "largest", "awaited"),
+    [
+        (0, 1, 3000, []),
+        (3, 1, 3000, []),
+        (5, 1, 3000, [500]),
+        (31, 1, 3000, []),
+        (5, 0, 3000, []),
+        (5, 1, 0, []),
+        (140, 50, 3000, [340]),
+    ],
+)
+def test_a_sample_grows_only_where_that_decides(monkeypatch, failed, percent, largest, awaited):
+    made = [Attempt("writes", n, n, n, n, "fail" if n < failed else "ok") for n in range(300)]
+    traffic, asked = Traffic(fake(attempts=lambda: made), "", "writes"), []
+    monkeypatch.setattr(Traffic, "largest_sample", lambda *_: largest)
+    monkeypatch.setattr(sample, "await_requests", lambda _, taken, **__: asked.append(taken.needed))
+    sample.enlarge(SimpleNamespace(traffic=traffic), Taken(0.0, 300, by_fault=True), percent)
+    assert asked == awaited

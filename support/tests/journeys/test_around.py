@@ -1,0 +1,84 @@
+"""Journeys in the rest of the product: the agent's ConfigMap, `profile check`, and the subjects of WB-111."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+from behave.parser import parse_file
+
+from holdfast.base.paths import project_dir
+from holdfast.commands.profile_check.trial import _try_site
+from holdfast.journeys import script
+from holdfast.journeys.customer import Customer
+from holdfast.profiles import Profile
+from holdfast.profiles.subject import about
+from holdfast.runner.subjects import for_every_subject, subject_of
+from support.tests.journeys.lab import API, FORMS, Lab, changed
+from support.tests.observer.pod import output_in_pod
+
+ASK = """
+import asyncio, json, sys
+from holdfast.observer.agent import server, queries
+told = asyncio.run(queries.ask(json.loads(sys.argv[1])))
+print(told["step"], told["values"]["order"], told["came"])
+"""
+STORE = {"statefulset": "db", "account": {"secret": "a/b"}}
+
+
+@pytest.mark.process
+@pytest.mark.parametrize("actions", [API, FORMS])
+def test_the_agent_needs_only_its_bundle(lab: Lab, tmp_path: Path, actions: dict[str, Any]) -> None:
+    system = lab.scenario(actions).world.installation
+    customer = Customer(system, system.profile.site.actions)
+    made = customer.script()
+    for sentence in ("signs in", "orders 2 rings", "sees the order"):
+        made.add(script.said_in(customer.actions, sentence))
+    question = json.dumps({"kind": "actions", "seq": "", "within": 60, **customer.told(made.steps)})
+    assert output_in_pod(tmp_path, "-c", ASK, question) == "-1 1"
+
+
+def test_the_check_signs_in_and_writes_nothing(lab: Lab) -> None:
+    journey = {"first": ["signs in", "orders 1 ring"], "again": "sees the order"}
+    system: Any = lab.scenario(API, journey=journey).world.installation
+    wrong, told = _try_site(system)
+    assert (wrong, told.split("; ")[1:3]) == ([], ["secret:clerk/password can be read", "a customer signs in"])
+    assert told.endswith('; not tried: "orders {pieces} ring(s)", "sees the order", "cancels the order"')
+    assert lab.shop.lines("POST") == ["POST /api/login"]
+    stale = changed(API, "signs in", json={"user": "clerk", "password": "{secret:clerk/former}"})
+    system = lab.scenario(stale, journey=journey).world.installation
+    (difference,), _ = _try_site(system)
+    assert difference.startswith("its journey cannot begin")
+    assert difference.endswith('status 401: {"error": "[redacted] is wrong"}')
+
+
+def test_the_check_says_what_it_has_not_tried(lab: Lab) -> None:
+    def told(*actions: Any, **more: Any) -> str:
+        system: Any = lab.scenario(*actions, **more).world.installation
+        return _try_site(system)[1].rpartition("; ")[2]
+
+    pages = {f"reads {name}": {"get": "/"} for name in "abcdefg"}
+    assert told(pages) == 'not tried: "reads a", "reads b", "reads c", "reads d", "reads e" and 2 more'
+    assert told(write={"path": "/n/{id}", "read": "/n/{id}"}) == "not tried: its `write`"
+    halves = {"looks": {"get": "/"}, "agrees": {"post": "/"}, "begins": {"steps": ["looks", "agrees"]}}
+    assert told(halves, journey={"first": "begins", "again": "looks"}) == 'not tried: "agrees", "begins"'
+
+
+def test_wb_111_runs_once_for_each_store_that_a_website_uses() -> None:
+    uses = {"shop": ["orders", "sessions", "orders"], "office": ["users"], "flyer": []}
+    web = {name: {"url": f"http://{name}", "uses": used} for name, used in uses.items()}
+    stores = {"postgres": {"orders": STORE, "users": STORE}, "redis": {"sessions": {"statefulset": "redis"}}}
+    profile = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "x"}, "web": web, **stores})
+    feature = parse_file(str(project_dir() / "features/web/what_it_depends_on.feature"))
+    found = for_every_subject([feature], {"team": profile})
+    crashes = [next(step.name for step in one.walk_scenarios()[0].steps if step.step_type == "when") for one in found]
+    assert list(zip((subject_of(one).entry for one in found), crashes, strict=True)) == [
+        ("shop", 'the database "orders" that it uses crashes'),
+        ("shop", 'the cache "sessions" that it uses crashes'),
+        ("office", 'the database "users" that it uses crashes'),
+        ("flyer", "the database or cache that it uses crashes"),
+    ]
+    assert [name for name in uses if about(profile, name).lacking("web.uses")] == ["flyer"]
+    assert len({one.name for one in found}) == len(found)

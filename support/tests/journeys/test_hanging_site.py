@@ -1,0 +1,94 @@
+"""Reading back and cleaning up give up soon on a website that hangs for good, and sooner after Ctrl-C."""
+
+from types import SimpleNamespace
+
+import pytest
+
+from holdfast.base import interrupts
+from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.waiting import Deadline, Unknown
+from holdfast.scenario.cleanup import interrupted
+from holdfast.scenario.cleanup.recovery import SystemHealth
+from support.tests.journeys.lab import API
+from support.tests.journeys.shop import Told
+from support.tests.journeys.test_clean_up import left, signed_in
+
+WRITTEN = 30
+
+
+def has_written(lab):
+    scenario = signed_in(lab, API)
+    scenario.repeats("Ann", "orders 1 ring")
+    scenario.served(WRITTEN)
+    scenario.world.traffic.stop()
+    return scenario
+
+
+def queries(scenario, monkeypatch):
+    """Those of the observer from now on; before a website that hangs each takes a timeout."""
+    observer, asked = scenario.world.installation.observer, []
+    ask = observer.ask
+    monkeypatch.setattr(
+        observer, "ask", lambda one, within: (one["sessions"] and asked.append(one)) or ask(one, within)
+    )
+    return asked
+
+
+@pytest.mark.parametrize("silence", [Told(0), Told(504)])
+def test_a_few_requests_show_it_and_what_stays_is_named(lab, monkeypatch, silence):
+    scenario = has_written(lab)
+    asked, lab.shop.hook = queries(scenario, monkeypatch), lambda _: silence
+    with pytest.raises(Unknown, match="could not be read"):
+        scenario.ledger()
+    assert len(asked) == 2
+    (told,) = scenario.ends()
+    assert told.startswith(f"{len(left(lab)) - 1} written records could not be deleted; their names begin with hf")
+    assert len(asked) == 4
+    assert len(lab.shop.lines("DELETE")) < WRITTEN / 2
+
+
+def test_a_website_that_hangs_only_under_concurrent_removals_is_cleaned_up(lab, monkeypatch):
+    scenario = has_written(lab)
+    asked = queries(scenario, monkeypatch)
+    lab.shop.hook = lambda one: Told(504) if one.method == "DELETE" and asked[-1]["at_once"] > 1 else None
+    assert (scenario.ends(), left(lab)) == ([], ["old"])
+
+
+def test_after_ctrl_c_requests_have_little_time_and_a_healthy_website_is_cleaned_up(lab, monkeypatch):
+    scenario = has_written(lab)
+    asked = queries(scenario, monkeypatch)
+    monkeypatch.setattr(interrupts, "is_stopping", lambda: True)
+    monkeypatch.setattr("holdfast.journeys.customer._HASTY_S", 9.0)  # the host may be slow
+    assert (scenario.ends(), left(lab)) == ([], ["old"])
+    assert {step["timeout_s"] for one in asked for step in one["steps"]} == {9.0}
+
+
+@pytest.mark.parametrize(("stopping", "store", "ends"), [(True, [], True), (False, [], False), (True, ["down"], False)])
+def test_after_ctrl_c_a_store_is_waited_for_and_a_website_is_not(monkeypatch, stopping, store, ends):
+    monkeypatch.setattr(interrupts, "is_stopping", lambda: stopping)
+    monkeypatch.setattr(interrupted, "SYSTEM_CLOCK", SimpleNamespace(now=iter((0, 60)).__next__))
+    database = SimpleNamespace(name="orders", problems=lambda _: store)
+    system = SimpleNamespace(is_website=True, workloads=[database], profile=SimpleNamespace(kind_of=bool))
+    waiting, seen = interrupted.Impatience(system), SystemHealth(["the website does not serve"])
+    assert waiting.check(seen, Deadline(1)) is seen
+    if ends:
+        with pytest.raises(Refusal, match="does not serve") as refusal:
+            waiting.check(seen, Deadline(1))
+        assert refusal.value.exit_code == ExitCode.INTERRUPTED
+    else:
+        assert waiting.check(seen, Deadline(1)) is seen
+
+
+def test_a_website_that_fails_now_and_then_is_read_and_cleaned_up(lab):
+    scenario = has_written(lab)
+    failures = {(method, one): times for method in ("GET", "DELETE") for times, one in enumerate(left(lab)[-3:], 1)}
+    references = {f"/api/orders/{one['id']}": one["reference"] for one in lab.shop.orders}
+
+    def flaky(asked):
+        which = asked.method, asked.query.get("reference") or references.get(asked.path)
+        failures[which] = failures.get(which, 0) - 1
+        return Told(500) if failures[which] >= 0 else None
+
+    lab.shop.hook = flaky
+    assert not scenario.ledger().lost
+    assert (scenario.ends(), left(lab)) == ([], ["old"])

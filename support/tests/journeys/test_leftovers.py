@@ -1,0 +1,210 @@
+"""What a run leaves in an application is recorded before it is written, and named until somebody ends that."""
+
+import json
+import re
+import time
+from argparse import Namespace
+from datetime import timedelta
+
+import pytest
+
+from holdfast.base.errors import Refusal
+from holdfast.clusters import choice
+from holdfast.commands import cluster_commands
+from holdfast.kube import ApiError
+from holdfast.observer import agents, leftovers
+from holdfast.observer.leftovers import Leftover, Note, Share
+from holdfast.observer.presence import Presence
+from holdfast.report.redaction import REDACTOR
+from holdfast.scenario.cleanup import left_data
+from support.tests.controls.control import fake
+from support.tests.fakes.config_maps import ConfigMaps
+from support.tests.journeys.lab import API, ORDERS, changed
+from support.tests.journeys.shop import Told
+from support.tests.journeys.test_clean_up import left, signed_in, stored_but
+
+
+def notices(lab):
+    return leftovers.notices(lab.cluster.own, "x")
+
+
+def leave(cluster, prefix, run="r1", namespace="x", count=3):
+    note = Note(cluster, namespace, run, Leftover('the website "blog"', "comments", prefix, "Remove them."))
+    note.shares.append(Share(lambda: (count, count)))
+    note.close()
+
+
+@pytest.mark.parametrize("how", ["does", "repeats"])
+def test_the_record_is_there_before_the_first_write_and_gone_after_the_clean_up(lab, how):
+    scenario, seen = signed_in(lab, API), []
+    lab.shop.hook = lambda asked: seen.append(notices(lab)) if asked.line == "POST /api/orders" else None
+    getattr(scenario, how)("Ann", "orders 1 ring")
+    (notice,) = seen[0]
+    assert re.sub(r"\(.*UTC\)", "(then)", notice) == (
+        'Test data in the website "shop" of the namespace x, left by the killed run r7 (then): about 1 records of '
+        f'"orders 1 ring", whose names begin with {(prefix := left(lab)[1][:10])}. Remove them as the action '
+        f'"cancels the order" does. `holdfast status --forget {prefix}` ends this notice.'
+    )
+    assert (scenario.ends(), left(lab), notices(lab)) == ([], ["old"], [])
+
+
+def test_the_count_of_a_killed_run_s_traffic_encloses_what_is_there(lab):
+    scenario = signed_in(lab, API)
+    scenario.repeats("Ann", "orders 1 ring")
+    scenario.served(10)
+    scenario.world.traffic.customer.system.left_data.record()
+    least, most = map(int, re.search(r"about (\d+) to (\d+) records", notices(lab)[0]).groups())
+    assert 10 < least < most
+    assert len(left(lab)) < most
+    scenario.world.suite.faults.made = "a Lease, after whose end the janitor ends the traffic"
+    least, sooner = scenario.world.traffic.estimate(time.monotonic())
+    assert least < sooner < most <= scenario.world.installation.profile.most_journeys
+
+
+def test_the_short_form_of_a_write_is_named_by_its_key_in_the_profile(lab):
+    write = {"path": "/api/orders", "body": {"reference": "{id}"}, "read": "/api/orders?reference={id}"}
+    lab.shop.public = True
+    lab.scenario(write={**write, "remove": "/api/orders/{id}"}).comes("writing")
+    assert "Remove each with DELETE at the path of `write.remove` in the profile." in notices(lab)[0]
+
+
+@pytest.mark.parametrize("why", ["no undo", "refused", "kept on purpose", "answers lost"])
+def test_what_a_run_that_ends_has_not_removed_is_named_with_its_number(lab, why):
+    scenario = signed_in(lab, changed(API, ORDERS, undone_by=None) if why == "no undo" else API)
+    scenario.repeats("Ann", "orders 1 ring")
+    scenario.served()
+    if why == "answers lost":
+        stored_but(lab, Told(0))
+        scenario.tried()
+    scenario.world.traffic.stop()
+    lab.shop.hook = lambda asked: Told(409) if why == "refused" and asked.method == "DELETE" else None
+    scenario.world.clean_ups.run(keep=why == "kept on purpose")
+    (notice,) = notices(lab)
+    assert "not removed by the run r7" in notice
+    assert f"{'up to' if why == 'answers lost' else 'about'} {len(left(lab)) - 1} records" in notice
+    assert ("undone_by" in notice) is (why == "no undo")
+
+
+@pytest.mark.parametrize("status", [409, 503])
+def test_a_run_reports_what_it_leaves_and_counts_only_confirmed_writes_as_records(lab, monkeypatch, status):
+    reported = []
+    monkeypatch.setattr(left_data, "attach_left_record", lambda _, record: reported.append(record))
+    scenario = signed_in(lab, API)
+    scenario.repeats("Ann", "orders 1 ring")
+    scenario.served()
+    lab.shop.hook = lambda _: Told(status)
+    scenario.tried()
+    scenario.world.traffic.stop()
+    lab.shop.hook = lambda _: Told(503)
+    (error,) = scenario.ends()
+    (notice,) = leftovers.describe("x", reported)
+    stored = len(left(lab)) - 1
+    assert error.startswith(f"{stored} written records could not be deleted")
+    assert f"about {stored} records" in notice
+    assert ("more writes are stored is unknown" in notice) is (status == 503)
+    assert notices(lab) == [notice]
+
+
+def test_the_notice_names_undone_by_and_not_the_last_of_its_steps(lab):
+    actions = changed(API, ORDERS, undone_by="withdraws the order")
+    actions["withdraws the order"] = {"steps": ["sees the order", "cancels the order"]}
+    signed_in(lab, actions).does("Ann", "orders 1 ring")
+    assert 'as the action "withdraws the order" does' in notices(lab)[0]
+
+
+def test_a_write_that_was_refused_leaves_no_record(lab):
+    scenario = signed_in(lab, changed(API, ORDERS, undone_by=None))
+    lab.shop.pages["POST /api/orders"] = Told(409)
+    with pytest.raises(AssertionError):
+        scenario.does("Ann", "orders 1 ring")
+    assert (scenario.ends(), notices(lab)) == ([], [])
+
+
+def test_a_record_holds_no_secret_and_is_short(lab):
+    REDACTOR.register("a-secret-in-a-sentence")
+    data = lab.scenario(API).world.installation.left_data
+    data.expect(Leftover("here", f"a-secret-in-a-sentence {'x' * 5000}", "hf1", ""))
+    stored = json.dumps(lab.cluster.own.bodies)
+    assert ("hf1" in stored, "a-secret" in stored, len(stored) < 2000) == (True, False, True)
+
+
+def test_a_record_that_cannot_be_written_is_told(lab, monkeypatch):
+    def refuse(*_):
+        raise ApiError(403, "Forbidden", "by a policy")
+
+    caveats, scenario = [], signed_in(lab, API)
+    monkeypatch.setattr(left_data, "attach_caveat", caveats.append)
+    monkeypatch.setattr(lab.cluster.own, "patch", refuse)
+    scenario.does("Ann", "orders 1 ring")
+    assert f"prefix {left(lab)[1][:10]} was not written" in caveats[0]
+
+
+@pytest.mark.parametrize("killed", [False, True])
+def test_a_run_at_work_is_not_reported_and_one_that_was_killed_just_now_is(monkeypatch, killed):
+    cluster = ConfigMaps()
+    (run := Presence(cluster, "r1")).renew()
+    leave(cluster, "hf1")
+
+    def sleep(seconds):
+        cluster.ahead += 10 * seconds
+        if not killed and cluster.ahead % 10 == 0:
+            run.renew()
+
+    monkeypatch.setattr(leftovers, "SYSTEM_CLOCK", fake(sleep=sleep))
+    monkeypatch.setattr(cluster, "now", lambda begun=cluster.now(): begun + timedelta(seconds=cluster.ahead))  # noqa: B008
+    assert len(leftovers.notices(cluster, "x")) == killed
+    assert leftovers.notices(cluster, "x", own_run="r1") == []
+    assert leftovers.forget(cluster, "x", lambda _: True) == killed
+
+
+def test_records_are_bounded_summed_up_and_apart_for_each_namespace():
+    cluster = ConfigMaps()
+    leave(cluster, "theirs", namespace="y")
+    for number in range(leftovers.MOST + 5):
+        cluster.ahead += 1
+        leave(cluster, f"hf{number:03d}", f"r{number}")
+    (ours,), (theirs,) = (leftovers.notices(cluster, namespace) for namespace in "xy")
+    assert "100 runs, the last r104" in ours
+    assert "about 300 comments, whose names begin with hf005, hf006" in ours
+    assert ("theirs" in ours, "theirs" in theirs, "hf005" in theirs) == (False, True, False)
+
+
+def test_status_names_them_on_an_existing_cluster_until_they_are_forgotten(monkeypatch, capsys):
+    cluster = ConfigMaps()
+    cluster.list = lambda *_, **__: []  # no fault is active
+    monkeypatch.setattr(agents, "open_observer", lambda _: [])
+    platform = fake(status=lambda: fake(name="existing", summary="answers", nodes=[], running=True))
+    where = fake(platform=platform, connect=lambda: cluster, profiles={"p": fake(cluster=fake(namespace="x"))})
+    monkeypatch.setattr(choice, "settle", lambda _: where)
+    for prefix in ("hf1", "hf2", "hf3"):
+        leave(cluster, prefix)
+
+    def named(forget=""):
+        assert cluster_commands.status(Namespace(forget=forget)) == 0
+        return sorted(set(re.findall(r"hf\d", capsys.readouterr().out)))
+
+    assert (named(), named("hf2")) == (["hf1", "hf2", "hf3"], ["hf1", "hf3"])
+    with pytest.raises(Refusal, match="with the prefix hf9"):
+        named("hf9")
+    capsys.readouterr()
+    assert (named("all"), named()) == ([], [])
+
+
+def test_a_store_ends_only_its_own_notices(lab):
+    stores = dict.fromkeys(("orders", "users"), fake(noun="database"))
+
+    def of(subject, run):
+        profile = fake(stores=stores, cluster=fake(namespace="x"))
+        suite = fake(cluster=lab.cluster, profile=profile, run=run)
+        return left_data.LeftData(
+            fake(suite=suite, subject=subject, clean_ups=fake(add=lambda _, end: ends.append(end)))
+        )
+
+    ends = []
+    for subject, prefix in (("orders", "a-1"), ("orders", "b-1"), ("users", "a-2")):
+        of(subject, "killed").expect(Leftover('the store "database"', "tables", prefix, "Remove them."))
+    for end in ends:
+        end()
+    of("orders", "uninstall").swept("tables", -60.0, prefix="a-")
+    told = [re.search(r'the store "(\w+)".* begin with (.*?)\. ', one).groups() for one in notices(lab)]
+    assert sorted(told) == [("orders", "b-1"), ("users", "a-2")]

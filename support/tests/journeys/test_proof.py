@@ -1,0 +1,170 @@
+"""The ledger against websites that give keys again, page their lists, add to records or show them late."""
+
+import itertools
+from math import inf
+from types import SimpleNamespace
+
+import pytest
+
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.checks.web import read_back
+from support.tests.controls.control import fake
+from support.tests.journeys.lab import API, ORDERS, changed
+from support.tests.journeys.shop import Told
+from support.tests.journeys.test_traffic import BY_NUMBER, going, of, wrong
+
+NAMELESS = changed(BY_NUMBER, ORDERS, json={"reference": "the same", "quantity": "{pieces}"})
+LISTED = changed(API, "sees the order", get="/api/orders", expect={"contains": "{id}"})
+
+
+def shown_as(lab, page):
+    """`page` gets the orders that the shop would list, and returns what is shown."""
+
+    def hook(asked):
+        return Told(200, page(lab.shop.answer(asked).body)) if asked.line == "GET /api/orders" else None
+
+    lab.shop.hook = hook
+
+
+def stopped(lab, actions, attempts=5):
+    scenario = going(lab, actions)
+    scenario.served(attempts)
+    world, traffic = scenario.world, scenario.world.traffic
+    traffic.stop()
+    traffic.needed_writes = 3
+    world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"], felt_until=inf)
+    return scenario
+
+
+def test_a_key_that_is_given_again_is_a_loss(lab):
+    scenario = going(lab, NAMELESS)
+
+    def goes_back(_):
+        lab.shop.numbers, lab.shop.hook = itertools.count(2), lambda _: None
+        del lab.shop.orders[1:3]
+
+    lab.shop.hook = goes_back
+    scenario.tried(1)
+    scenario.served(10)
+    scenario.world.traffic.stop()
+    keys = [write["session"]["values"]["order"] for _, write in scenario.world.traffic.writes(0)]
+    assert len(scenario.ledger().lost) == len(keys) - len(set(keys)) > 0
+
+
+def test_a_key_that_all_writes_share_proves_nothing(lab):
+    lab.shop.numbers = itertools.repeat(7)
+    (scenario := going(lab, NAMELESS)).served(1)  # so that some were confirmed before the last mark
+    with pytest.raises(Unknown, match=r'(?s)asks for the same thing.*Remedy: +Send \{id\} in "orders 2 rings"'):
+        scenario.ledger()
+
+
+def test_the_record_that_has_the_key_of_a_lost_one_is_not_removed(lab):
+    scenario = stopped(lab, BY_NUMBER)
+    of(lab, 1)[0]["reference"] = "of a real customer"
+    with pytest.raises(Broken, match="1 is missing"):
+        read_back.demand_all_there(scenario.world)
+    assert (scenario.ends(), [one["reference"] for one in lab.shop.orders]) == ([], ["of a real customer"])
+
+
+PAGES = {
+    "newest first": lambda rows: rows[-4:],
+    "oldest first": lambda rows: rows[:4],
+    "by name": lambda rows: sorted(rows, key=lambda one: one["reference"])[-4:],
+}
+
+
+@pytest.mark.parametrize("order", PAGES)
+def test_what_a_page_of_a_list_lacks_is_not_called_lost(lab, order):
+    shown_as(lab, PAGES[order])
+    scenario = stopped(lab, LISTED)
+    with pytest.raises(Unknown, match=r"(?s)only one page of a list.*ask for it"):
+        scenario.ledger()
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
+def test_a_second_copy_on_such_a_page_is_still_red(lab, monkeypatch):
+    monkeypatch.setattr(read_back, "_LAGGING_S", 0.0)
+    shown_as(lab, PAGES["newest first"])
+    scenario = stopped(lab, LISTED)
+    lab.shop.orders.append(lab.shop.orders[-1])
+    with pytest.raises(Broken, match=r"customers, and 1 is there twice\.\n"):
+        read_back.demand_all_there(scenario.world)
+
+
+def test_a_list_with_room_proves_the_loss_of_its_newest(lab):
+    scenario = stopped(lab, LISTED)
+    del lab.shop.orders[-2:]
+    assert len(scenario.ledger().lost) == 2
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+
+
+def html(rows):
+    cells = (f'<tr><td>{one["reference"]}</td><td><a href="{one.get("invoice")}">x</a></td></tr>' for one in rows)
+    return f"<table>{''.join(cells)}</table>"
+
+
+@pytest.mark.parametrize("page", [list, html])
+def test_a_record_that_repeats_its_id_is_one_and_its_copy_a_second(lab, page):
+    shown_as(lab, page)
+    scenario = stopped(lab, changed(API, "sees the order", expect={"contains": "{id}"}))
+    for one in lab.shop.orders[2:]:
+        one["invoice"] = f"/invoices/{one['reference']}.pdf"
+    assert wrong(scenario.ledger()) == {}
+    lab.shop.orders += of(lab, 3)
+    assert wrong(scenario.ledger()) == {"doubled": ["writes-000003"]}
+
+
+def test_copies_of_all_records_are_not_taken_for_growth(lab):
+    scenario = stopped(lab, API)
+    lab.shop.orders *= 2
+    seen = scenario.ledger()
+    assert len(seen.duplicates) == seen.confirmed
+
+
+@pytest.mark.parametrize(("path", "decides"), [("$[?@.quantity == 2]", True), ("$[0].lines", False)])
+def test_a_count_of_the_records_decides(lab, path, decides):
+    shown_as(lab, lambda rows: [{**one, "lines": ["ring"]} for one in rows])
+    scenario = stopped(lab, changed(API, "sees the order", expect={"json": {path: {"count": 1}}}))
+    lab.shop.orders.append({**of(lab, 1)[0], "quantity": 0})
+    assert scenario.ledger().clean is decides
+
+
+def appearing(lab, monkeypatch, scenario, hidden):
+    """Each look takes 11 s, and misses so many of the newest records; the last number stays."""
+    clock, compare, rows = SimpleNamespace(at=0.0), read_back._compare, list(lab.shop.orders)
+    counts = itertools.chain(hidden, itertools.repeat(hidden[-1]))
+
+    def look(incident):
+        clock.at += 11
+        lab.shop.orders[:] = rows[: len(rows) - next(counts)]
+        return compare(incident)
+
+    monkeypatch.setattr(read_back, "SYSTEM_CLOCK", SimpleNamespace(now=lambda: clock.at))
+    monkeypatch.setattr(read_back, "_compare", look)
+    monkeypatch.setattr("holdfast.base.waiting._FIRST_PAUSE", 0.001)
+    read_back.demand_all_there(scenario.world)
+
+
+@pytest.mark.parametrize("hidden", [[6, 5, 4, 3, 2, 1, 0], [4, 4, 4, 0]])
+def test_late_writes_are_not_lost(lab, monkeypatch, hidden):
+    monkeypatch.setattr(read_back, "attach_caveat", (caveats := []).append)
+    appearing(lab, monkeypatch, stopped(lab, API), hidden)
+    assert caveats == [
+        f"Nothing was lost, but the last confirmed writes were shown only after {11 * (len(hidden) - 2)} s."
+    ]
+
+
+def test_those_that_never_appear_are(lab, monkeypatch):
+    with pytest.raises(Broken, match=r"(?s)2 are missing.*Waited: +55 s; .*`wait_s`"):
+        appearing(lab, monkeypatch, stopped(lab, API), [6, 4, 2])
+
+
+def test_nothing_is_known_when_they_are_still_appearing_at_the_end(lab, monkeypatch):
+    def two_looks(_, look, *__, **___):
+        look(None)
+        look(None)
+        raise Broken("The time is over")
+
+    monkeypatch.setattr("holdfast.scenario.world.World.eventually", two_looks)
+    with pytest.raises(Unknown, match="still appearing"):
+        appearing(lab, monkeypatch, stopped(lab, API), [6, 5])

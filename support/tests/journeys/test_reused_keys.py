@@ -1,0 +1,217 @@
+"""Clean-up removes no record that has been given the key of a lost one, whether or not the ledger was judged."""
+
+import itertools
+import uuid
+from math import inf
+from unittest import mock
+
+import pytest
+
+from holdfast.base.errors import Refusal
+from holdfast.base.waiting import Broken
+from holdfast.faults.releases import Released
+from holdfast.journeys import exposure, once, repeated
+from holdfast.profiles import Profile
+from holdfast.scenario.injection import injector as fault_injection
+from holdfast.scenario.injection.injector import Injected, Injector
+from support.tests.controls.control import fake
+from support.tests.journeys.lab import API, ORDERS, changed
+from support.tests.journeys.shop import Told
+from support.tests.journeys.test_clean_up import BY_ID, left
+from support.tests.journeys.test_proof import LISTED, NAMELESS, PAGES, shown_as, stopped
+from support.tests.journeys.test_traffic import BY_NUMBER, of
+
+UNREAD = changed(API, ORDERS, confirmed_by=None)
+THEIRS = "of a real customer"
+
+
+@pytest.fixture
+def caveats(monkeypatch):
+    found = []
+    for module in (once, repeated):
+        monkeypatch.setattr(module, "attach_caveat", found.append)
+    return found
+
+
+def struck(scenario, over=inf):
+    """By the loss of a node."""
+    faults = [Injected(fake(namespace=""), [], over)]
+    scenario.world.things.put(Injector(scenario.world, None, None, {}, {}, struck=True, injected=faults))
+    return scenario
+
+
+def ordered(lab, actions, sentence="orders 2 rings"):
+    scenario = lab.scenario(actions)
+    scenario.does("Ann", f"signs in and {sentence}")
+    return scenario
+
+
+@pytest.mark.parametrize("actions", [API, BY_NUMBER, LISTED], ids=["search", "number", "list"])
+def test_without_the_ledger(lab, actions, caveats):
+    scenario = stopped(lab, actions)
+    of(lab, 1)[0]["reference"] = THEIRS
+    assert (scenario.ends(), [one["reference"] for one in lab.shop.orders]) == ([], [THEIRS])
+    assert caveats[0].startswith("1 missing records were not deleted")
+
+
+def test_after_everything_was_lost(lab):
+    scenario = stopped(lab, API)
+    for one in lab.shop.orders:
+        one["reference"] = THEIRS
+    assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
+
+
+def test_a_late_record_is_waited_for(lab, monkeypatch):
+    scenario, looks = stopped(lab, API), itertools.count()
+    monkeypatch.setattr("holdfast.journeys.records.SHOWN_S", 60.0)
+    late = of(lab, 1)[0]["reference"]
+    lab.shop.hook = lambda asked: Told(200, []) if late in repr(asked) and not next(looks) else None
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert next(looks) > 1
+
+
+def test_nothing_is_removed_by_its_number_while_it_cannot_be_read(lab):
+    scenario = stopped(lab, API)
+    lab.shop.hook = lambda asked: Told(503, "") if asked.line.startswith("GET") else None
+    (complaint,) = scenario.ends()
+    assert "written records could not be deleted; their names begin with" in complaint
+    assert lab.shop.lines("DELETE") == []
+
+
+TELLING = {"search": API, "number": BY_NUMBER, "list": LISTED}
+BLIND = {"unread": UNREAD, "nameless": NAMELESS}
+
+
+@pytest.mark.parametrize("kind", [*TELLING, *BLIND])
+def test_a_single_write_that_was_lost(lab, kind, caveats):
+    scenario = struck(ordered(lab, (TELLING | BLIND)[kind]))
+    lab.shop.orders[0]["reference"] = THEIRS
+    assert (scenario.ends(), left(lab)) == ([], [THEIRS])
+    assert 'of "orders 2 rings" were not deleted' in caveats[0]
+    assert "key by now (1). Send {id} in that action" in caveats[0]
+
+
+@pytest.mark.parametrize("kind", TELLING)
+def test_a_single_write_that_has_survived_is_removed(lab, kind, caveats):
+    assert (struck(ordered(lab, TELLING[kind])).ends(), left(lab), caveats) == ([], [], [])
+
+
+@pytest.mark.parametrize("kind", BLIND)
+@pytest.mark.parametrize("begin", [ordered, stopped])
+@pytest.mark.parametrize("why", ["no fault", "an earlier fault", "random keys"])
+def test_nothing_stays_where_no_key_can_have_been_given_again(lab, kind, begin, why, caveats):
+    if why == "random keys":
+        lab.shop.numbers = (str(uuid.uuid4()) for _ in itertools.count())
+    scenario = begin(lab, BLIND[kind])
+    if why != "no fault":
+        struck(scenario, inf if why == "random keys" else -1e9)
+    assert (scenario.ends(), left(lab), caveats) == ([], [], [])
+
+
+def test_nor_where_it_is_removed_by_its_id(lab):
+    assert (struck(stopped(lab, changed(BY_ID, ORDERS, confirmed_by=None))).ends(), left(lab)) == ([], [])
+
+
+@pytest.mark.parametrize(
+    "more", [{"headers": {"Idempotency-Key": "{uuid}"}}, {"query": {"reason": "{id}"}}], ids=["header", "query"]
+)
+def test_an_id_beside_the_number_does_not_make_it_safe(lab, more):
+    scenario = struck(ordered(lab, changed(UNREAD, "cancels the order", **more)))
+    assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
+
+
+def test_what_a_step_has_removed_is_not_removed_again(lab, caveats):
+    scenario = ordered(lab, API, "orders 1 ring and cancels the order")
+    lab.shop.numbers = itertools.count(1)
+    lab.shop.order(THEIRS)
+    assert (scenario.ends(), left(lab), caveats) == ([], [THEIRS], [])
+
+
+def test_what_a_step_has_renamed_is_removed(lab):
+    lab.shop.pages["PUT /api/orders/1"] = Told(200)
+    scenario = ordered(lab, API | {"renames it": {"put": "/api/orders/{order}"}}, "orders 1 ring and renames it")
+    lab.shop.orders[0]["reference"] = "renamed"
+    assert (scenario.ends(), left(lab)) == ([], [])
+
+
+def test_the_first_row_of_a_list_is_not_taken_for_a_write_whose_answer_was_lost(lab):
+    lab.shop.order(THEIRS, user="clerk")
+    actions = changed(changed(LISTED, ORDERS, expect={"status": 200}), "sees the order", keep={"order": "$[0].id"})
+    with pytest.raises(Broken):
+        ordered(lab, actions)
+    assert (lab.begun[0].ends(), lab.shop.lines("DELETE")) == ([], [])
+
+
+@pytest.mark.parametrize("kind", BLIND)
+def test_traffic_that_cannot_be_told_from_other_records_stays_and_is_counted(lab, kind, caveats):
+    scenario = struck(stopped(lab, BLIND[kind]))
+    assert (scenario.ends(), lab.shop.lines("DELETE")) == ([], [])
+    assert caveats[0].startswith(f'{len(left(lab))} records of "orders 2 rings" were not deleted')
+
+
+def test_a_missing_record_shows_a_loss_without_a_fault(lab):
+    scenario = stopped(lab, NAMELESS)
+    lab.shop.orders[2]["reference"] = THEIRS
+    del lab.shop.orders[3]
+    assert scenario.ends() == []
+    assert THEIRS in left(lab)
+    assert len(left(lab)) <= 4
+
+
+@pytest.mark.parametrize("order", PAGES)
+def test_a_paged_list_is_emptied_page_by_page(lab, order, caveats):
+    shown_as(lab, PAGES[order])
+    scenario = struck(stopped(lab, LISTED, 10))
+    of(lab, 5)[0]["reference"] = THEIRS
+    assert (scenario.ends(), left(lab)) == ([], [THEIRS])
+    assert caveats[0].startswith("1 records of")
+
+
+@pytest.mark.parametrize(("fault", "done", "stays"), [(False, False, 0), (False, True, 1), (True, False, 1)])
+def test_a_job_without_a_result_is_removed_unless_it_may_be_lost(lab, fault, done, stays):
+    scenario = stopped(lab, API)
+    name, of(lab, 1)[0]["reference"] = of(lab, 1)[0]["reference"], "not shown"
+    scenario.world.traffic.finished = lambda: {name} if done else set()
+    assert ((struck(scenario) if fault else scenario).ends(), len(left(lab))) == ([], stays)
+
+
+def pod(name):
+    return fake(name=name, labels={"pod-template-hash": "5d"} if name.count("-") > 1 else {})
+
+
+FAULTS = {
+    "a pod of the website": (fake(namespace="x"), [pod("app-5d-x1")], False),
+    "a worker": (fake(namespace="x"), [pod("worker-5d-x1")], False),
+    "a release": (Released("x", "app", {}, "version 2", 60), [], False),
+    "another workload": (fake(namespace="x"), [pod("app-db-5d-x1")], True),
+    "its release": (Released("x", "app-db", {}, "version 2", 60), [], True),
+    "a StatefulSet": (fake(namespace="x"), [pod("app-0")], True),
+    "a node": (fake(namespace=""), [pod("app-5d-x1")], True),
+    "a switchover": (fake(namespace="x"), [], True),
+}
+
+
+@pytest.mark.parametrize("name", FAULTS)
+def test_which_faults_may_lose_a_write(lab, name):
+    fault, hit, may = FAULTS[name]
+    site = {"url": "http://shop", "workloads": ["app"], "background": {"workers": ["worker"]}}
+    workloads = {one: {"deployment": one, "port": 80} for one in ("app", "worker", "app-db")}
+    told = {"promises": ["web"], "cluster": {"namespace": "x"}, "web": {"shop": site}, "workloads": workloads}
+    world = lab.scenario_of(Profile.model_validate(told)).world
+    world.things.put(Injector(world, None, None, {}, {}, struck=True, injected=[Injected(fault, hit, 100.0)]))
+    assert exposure.exposed_until(world.installation) == (130.0 if may else -inf)
+
+
+def test_the_injector_notes_when_each_fault_was_over(monkeypatch):
+    for name in ("safety", "history", "guard_of", "attach_text"):
+        monkeypatch.setattr(fault_injection, name, mock.Mock())
+    runner = mock.Mock(**{"inject.side_effect": lambda fault, *_, **__: fake(fault=fault, remedies=(), proof="")})
+    made = Injector(mock.MagicMock(), runner, mock.Mock(explained=set()), {}, {})
+    made.inject(fake(seconds=0, target=""), [], [], calm=1)
+    lasting = made.inject(fake(seconds=60, target=""), [], [], calm=1)
+    assert [one.over < inf for one in made.injected] == [True, False]
+    made.end(lasting)
+    runner.inject.side_effect = Refusal("No.", "Wait.", 2)
+    with pytest.raises(Refusal):
+        made.inject(fake(seconds=0, target=""), [], [], calm=1)
+    assert [one.over < inf for one in made.injected] == [True, True]

@@ -1,0 +1,124 @@
+"""No password, cookie or token reaches a message, an attachment or an error text of the journal."""
+
+from __future__ import annotations
+
+import base64
+import html
+import json
+from typing import Any
+from urllib.parse import quote_plus
+
+import allure
+import pytest
+
+from holdfast.base.waiting import Broken, Unknown
+from support.tests.journeys.lab import API, Lab, changed
+from support.tests.journeys.shop import PASSWORDS, Asked, Told
+from support.tests.journeys.test_requests import SIGN_INS
+from support.tests.journeys.test_traffic import BY_HEADER, going, meanwhile
+
+WAYS = {**SIGN_INS, "header": BY_HEADER}
+PASSWORD = PASSWORDS["clerk"]
+
+
+@pytest.fixture
+def attached(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    found: list[str] = []
+    monkeypatch.setattr(allure, "attach", lambda body, *_: found.append(body))
+    return found
+
+
+def shown(lab: Lab, *texts: Any) -> list[str]:
+    """Those of which the first half is in the texts."""
+    forms = [PASSWORD, html.escape(PASSWORD), quote_plus(PASSWORD), json.dumps(PASSWORD)[1:-1]]
+    hidden = [*forms, *lab.shop.issued, base64.b64encode(f"clerk:{PASSWORD}".encode()).decode()]
+    return [one for one in hidden if any(one[: len(one) // 2] in str(text) for text in texts)]
+
+
+def echo(asked: Asked, padding: int = 0) -> Told:
+    """A debug page, in words that no pattern of the redactor knows."""
+    values = [one.split()[-1] for name in ("authorization", "x-key") if (one := asked.headers[name])]
+    told = f"oops {'.' * padding} {' '.join([*values, *asked.cookies.values()])} {asked.body.decode()}"
+    return Told(500, told, [("Set-Cookie", "visit=; Max-Age=0")])
+
+
+@pytest.mark.parametrize("way", WAYS)
+@pytest.mark.parametrize("padding", [0, 268])  # the second cuts a secret in two
+@pytest.mark.parametrize("failing", [1, 2])
+def test_a_page_that_echoes_them(lab: Lab, attached: list[str], way: str, padding: int, failing: int) -> None:
+    def hook(asked: Asked) -> Told | None:
+        sent = [one for one in lab.shop.asked if one.method == "POST" or one.path == "/api/orders"]
+        return echo(asked, padding) if len(sent) == failing else None
+
+    lab.shop.hook = hook
+    with pytest.raises(Broken, match="status 500: oops") as broken:
+        lab.scenario(WAYS[way]).does("Ann", "signs in and orders 1 ring")
+    assert attached
+    assert shown(lab, broken.value, *attached) == []
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"keep": {"token": "$.typo"}},
+        {"expect": {"status": 201}},
+        {"expect": {"json": {"$.access": {"matches": "^eyJ"}}}},
+        {"expect": {"json": {"$": {"contains": "{secret:clerk/password}"}}}},
+    ],
+)
+def test_a_sign_in_that_is_not_as_expected(lab: Lab, attached: list[str], keys: dict[str, Any]) -> None:
+    with pytest.raises(Unknown) as unknown:
+        lab.scenario(changed(API, "signs in", **keys)).does("Ann", "signs in")
+    assert lab.shop.issued
+    assert shown(lab, unknown.value, *attached) == []
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_the_errors_of_traffic_also_after_a_new_sign_in(lab: Lab, way: str) -> None:
+    scenario = going(lab, WAYS[way])
+    lab.shop.sessions.clear()
+    scenario.served()
+    meanwhile(lab, scenario, echo)
+    assert any("oops" in one for one in scenario.errors())
+    assert shown(lab, *scenario.errors()) == []
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_a_record_that_cannot_be_read_back_or_removed(lab: Lab, way: str) -> None:
+    lab.shop.hook = lambda asked: echo(asked) if asked.query or asked.method == "DELETE" else None
+    with pytest.raises(Unknown, match="cannot be found again") as unknown:
+        going(lab, WAYS[way], "signs in and orders 1 ring", "")
+    (error,) = lab.begun[-1].ends()
+    assert shown(lab, unknown.value, error) == []
+
+
+def test_a_variable_is_sent_and_not_shown(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    actions = changed(API, "signs in", json={"user": "clerk", "password": "{env:SHOP_WORD}"})
+    monkeypatch.delenv("SHOP_WORD", raising=False)
+    with pytest.raises(Unknown, match="the variable SHOP_WORD is not set"):
+        lab.scenario(actions).does("Ann", "signs in")
+    monkeypatch.setenv("SHOP_WORD", "from-the-machine")
+    with pytest.raises(Unknown, match=r"\[redacted\] is wrong"):
+        lab.scenario(actions).does("Ann", "signs in")
+    assert lab.shop.asked[-1].json["password"] == "from-the-machine"
+
+
+def test_a_secret_that_is_not_there_is_told_with_the_keys_that_are(lab: Lab) -> None:
+    with pytest.raises(Unknown, match="The Secret clerk in x has the keys former, password"):
+        lab.scenario(changed(API, "signs in", json={"password": "{secret:clerk/pw}"})).does("Ann", "signs in")
+
+
+@pytest.mark.parametrize("way", WAYS)
+def test_the_journal_has_no_session(lab: Lab, way: str) -> None:
+    going(lab, WAYS[way], "signs in and orders 1 ring", "").errors()
+    (journal,) = (one.read_text() for one in lab.folder.rglob("*.ndjson"))
+    assert '"facts"' in journal
+    assert shown(lab, journal) == []
+
+
+def test_a_token_that_another_action_keeps(lab: Lab) -> None:
+    lab.shop.pages["POST /keys"] = Told(201, {"value": "made-up-for-one-test"})
+    lab.shop.hook = lambda asked: echo(asked) if asked.method == "GET" else None
+    gets, uses = {"post": "/keys", "keep": {"mine": "$.value"}}, {"get": "/", "headers": {"X-Key": "{mine}"}}
+    with pytest.raises(Broken, match=r"oops \[redacted\]"):
+        lab.scenario({"gets a key": gets, "uses it": uses}).does("Ann", "gets a key and uses it")

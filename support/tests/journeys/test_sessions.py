@@ -1,0 +1,100 @@
+"""Customers stay signed in, and a new sign-in does not hide that they were signed out."""
+
+from __future__ import annotations
+
+import itertools
+from typing import Any
+
+import pytest
+
+from holdfast.base.errors import Skipped
+from holdfast.base.limits import Limits
+from holdfast.base.waiting import Broken, Unknown
+from holdfast.checks.web import sessions
+from holdfast.journeys import customer
+from holdfast.scenario.world import World
+from support.tests.journeys.lab import API, Lab
+from support.tests.journeys.shop import Asked, Told
+from support.tests.journeys.test_traffic import KINDS, going
+
+
+@pytest.fixture(autouse=True)
+def few(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sessions, "CUSTOMERS", 3)
+
+
+def signed_in(lab: Lab, actions: dict[str, Any] = API, settle: float = 60) -> World:
+    world = lab.scenario(actions, journey={"first": "signs in", "again": "orders 1 ring"}).world
+    world.suite.limits = Limits(settle=settle)
+    sessions.sign_in(world)
+    return world
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_one_lost_session_is_found_and_nothing_is_written(lab: Lab, kind: str) -> None:
+    world = signed_in(lab, KINDS[kind])
+    sessions.demand_signed_in(world)
+    del lab.shop.sessions[next(token for token, user in lab.shop.sessions.items() if user)]
+    with pytest.raises(Broken, match=r"^1 of 3 customers were signed out.*\nSeen: +GET \S+ .* status (401|302)"):
+        sessions.demand_signed_in(world)
+    assert len(lab.shop.lines("POST")) == 3
+
+
+@pytest.mark.parametrize(
+    "leaves", [{"get": "/logout"}, {"get": "/?do=sign_out"}, {"get": "/note/{id}", "undone_by": "cancels the order"}]
+)
+def test_a_get_that_changes_something_is_not_sent(lab: Lab, leaves: dict[str, Any]) -> None:
+    journey = {"first": "signs in", "again": ["orders 1 ring", "leaves"]}
+    sessions.sign_in(lab.scenario(API | {"leaves": leaves}, journey=journey).world)
+    assert {one.path for one in lab.shop.asked} == {"/", "/api/login", "/api/orders"}
+    assert not any("do" in one.query for one in lab.shop.asked)
+
+
+def test_sessions_that_only_one_pod_knows_are_red_before_the_fault(lab: Lab) -> None:
+    turn = itertools.cycle([None, Told(401)])
+    lab.shop.hook = lambda asked: next(turn) if asked.query else None
+    with pytest.raises(Broken, match="although nothing was broken"):
+        signed_in(lab)
+
+
+def test_an_account_with_one_session_at_a_time_is_judged_by_that_one(lab: Lab) -> None:
+    lab.shop.hook = lambda asked: lab.shop.sessions.clear() if asked.method == "POST" else None
+    assert sessions.signed_out(signed_in(lab)) == sessions.SignedOut(0, 1, "")
+
+
+def test_pages_that_anybody_sees_prove_nothing(lab: Lab) -> None:
+    lab.shop.public = True
+    with pytest.raises(Skipped, match="tells a customer from a stranger"):
+        signed_in(lab)
+
+
+def test_a_website_that_is_down_is_neither_green_nor_red(lab: Lab) -> None:
+    world = signed_in(lab, settle=0.01)
+    lab.shop.hook = lambda _: Told(503)
+    with pytest.raises(Unknown, match="not known who is still signed in"):
+        sessions.demand_signed_in(world)
+
+
+def test_a_token_that_has_ended_as_announced_is_no_broken_promise(lab: Lab) -> None:
+    def announces(asked: Asked) -> Told | None:
+        return Told(200, lab.shop.answer(asked).body | {"expires_in": 0.001}) if asked.method == "POST" else None
+
+    lab.shop.hook = announces
+    world = signed_in(lab)
+    lab.shop.sessions.clear()
+    with pytest.raises(Unknown, match="ended as announced"):
+        sessions.demand_signed_in(world)
+
+
+def test_traffic_that_has_signed_in_again_was_signed_out(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    caveats: list[str] = []
+    monkeypatch.setattr(customer, "attach_caveat", caveats.append)
+    scenario = going(lab, API)
+    scenario.world.suite.limits = Limits()
+    sessions.demand_signed_in(scenario.world)
+    lab.shop.sessions.clear()
+    scenario.served()
+    with pytest.raises(Broken, match="customers were signed out"):
+        sessions.demand_signed_in(scenario.world)
+    assert scenario.ends() == []
+    assert "were refused as signed out" in caveats[0]

@@ -1,0 +1,56 @@
+"""A removal that looks its record up in a list does not fetch that list for each record."""
+
+import pytest
+
+from support.tests.init.recordings import TOKEN, entry, of_har
+from support.tests.journeys.lab import API, ORDERS, changed
+from support.tests.journeys.shop import Told
+from support.tests.journeys.test_proof import PAGES, shown_as, stopped
+
+
+def looked_up(where="$[?@.reference == '{id}'].id"):
+    finds = {"get": "/api/orders", "keep": {"order": where}}
+    actions = API | {"finds it": finds, "removes it": {"steps": ["finds it", "cancels the order"]}}
+    return changed(actions, ORDERS, keep=None, confirmed_by=None, undone_by="removes it")
+
+
+def test_one_list_serves_all(lab):
+    assert (stopped(lab, looked_up(), 10).ends(), lab.shop.orders) == ([], [])
+    assert len(lab.shop.lines("GET /api/orders")) == 1
+
+
+def test_a_page_is_fetched_afresh_for_a_record_that_it_lacks(lab):
+    shown_as(lab, lambda rows: PAGES["oldest first"](rows) + rows[4:8])
+    assert (stopped(lab, looked_up(), 15).ends(), lab.shop.orders) == ([], [])
+
+
+def test_and_for_each_record_once_a_removal_was_refused(lab):
+    scenario, tokens = stopped(lab, looked_up(), 10), []
+
+    def each_page_allows_one(asked):
+        if asked.line == "GET /api/orders":
+            tokens.append(1)
+        return Told(409) if asked.method == "DELETE" and not (tokens and tokens.pop()) else None
+
+    lab.shop.hook, records = each_page_allows_one, len(lab.shop.orders)
+    assert (scenario.ends(), lab.shop.orders) == ([], [])
+    assert len(lab.shop.lines("DELETE")) <= records + 8
+
+
+def test_a_row_that_is_taken_by_its_place_is_looked_up_each_time(lab):
+    scenario = stopped(lab, changed(looked_up("$[0].id"), "finds it", query={"reference": "{id}"}))
+    records = len(lab.shop.orders)
+    assert (scenario.ends(), lab.shop.orders, len(lab.shop.lines("GET /api/orders"))) == ([], [], records)
+
+
+@pytest.mark.parametrize("again", [1, 2])
+def test_a_draft_keeps_the_number_and_the_token_from_one_request(tmp_path, again):
+    page = f'<html><input type="hidden" name="csrf" value="{TOKEN}"><a href="/notes/4">Milk</a></html>'
+    entries = [
+        entry("POST /notes", 302, "", form={"title": "Milk"}, got={"Location": "/notes"}),
+        *[entry("GET /notes", answer=page)] * again,
+        entry("DELETE /notes/4", 204, sent={"X-Csrf-Token": TOKEN}),
+    ]
+    actions = of_har(tmp_path, entries).actions
+    assert actions["finds the note"]["keep"].keys() == {"note", "csrf"}
+    assert len(actions["removes the note"]["steps"]) == 2
