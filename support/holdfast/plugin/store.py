@@ -43,7 +43,7 @@ from holdfast.findings import rules
 from holdfast.findings.finding import Change, Finding, Rule, Stops
 from holdfast.kube.workloads import mounts_only_ephemeral
 from holdfast.observer.leftovers import Leftover
-from holdfast.observer.plan import ProbePlan, StoreProbe
+from holdfast.observer.plan import LONGEST_S, ProbePlan, StoreProbe
 from holdfast.observer.run import ObserverError
 from holdfast.profiles.model import Account
 from holdfast.profiles.section import Section
@@ -56,7 +56,7 @@ from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.judging.blame import blamed
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, Workload
-from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, Writers, new_ledger
+from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic, Writers, new_ledger
 from holdfast.scenario.world import World
 from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique
 from holdfast.verdicts.history import Checker, History, Operation, ReadBack, Reading
