@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from collections import Counter
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from math import inf
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -11,21 +12,20 @@ from holdfast.base.waiting import Unknown
 from holdfast.checks import sample
 from holdfast.checks.autoscaler.latency import read_latency
 from holdfast.checks.autoscaler.peak_record import LoadPeak
-from holdfast.checks.served_statistics import Served as Served
-from holdfast.checks.served_statistics import statistics_of, with_gaps
 from holdfast.checks.web.causes import causes_of_errors
 from holdfast.checks.workloads import fault_window, rollout
 from holdfast.checks.workloads.replacement import Deletion, Taken, await_full_number
 from holdfast.failover.failover import Failover
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.incident import Incident
+from holdfast.scenario.judging.outages import longest_gaps
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import in_words
 from holdfast.verdicts.gaps import Unserved
-from holdfast.verdicts.own_load import REMEDY, has_certain_failure
+from holdfast.verdicts.own_load import REMEDY, has_certain_failure, latency_when_spared, own_failures
 from holdfast.verdicts.verdict import came_with_our_rate, service
 
 # Requests without which nothing is said.
@@ -36,26 +36,77 @@ _UNAVAILABLE = 503
 _SHOWN = 3  # different answers that show the pattern
 USUAL_PERCENT = 1.0  # of failures, for a step that names none: a later one may judge the same sample
 SERVED = "served"  # in place of a group's name: every request that succeeded
+_KNOWN_PERCENTILE = 95  # the only one that the observer computes itself
+
+
+@dataclass(frozen=True, slots=True)
+class Served:
+    """Statistics of the requests since a fault or change. Times are in seconds."""
+
+    requests: int
+    failed: int
+    told: Sequence[str]  # the errors of the failed requests
+    p95: float  # of the successes' latency
+    needed: int  # with fewer requests, the result is inconclusive
+    causes: Sequence[str] = ()  # what was wrong meanwhile
+    hidden: Sequence[str] = ()  # what breaks the promise although a retry on another pod has hidden it
+    gap: float = 0.0  # the upper bound of the longest time without a success, on the worst endpoint
+    pause: float = 0.0  # the longest time without a request
+    waited: Sequence[float] = ()  # the sorted latencies of the successes; empty if only `p95` is known
+    groups: Mapping[str, Served] = field(default_factory=dict)  # the statistics of each group that is judged alone
+    effect: fault_window.FaultWindow | None = None  # the requests while pods came and went
+    with_dense: Served | None = None  # including the dense requests, which an error rate leaves out
+    unsent: tuple[float, float] = (0.0, 0.0)  # the failures and successes that slow phases have left out
+    without_own: Served | None = None  # without the failures that came and went with the observer's rate, if any did
+    own: Collection[tuple[str, int]] = ()  # probe and sequence number of those failures
+    when_spared: float = inf  # the usual latency at the lowest rate, if trouble returned when the observer sped up
+    unserved: Mapping[str, Unserved] = field(default_factory=dict)  # both bounds of `gap`, by endpoint
+    # Counts the same requests again, for when writes have turned out to be lost.
+    recount: Callable[[], Served] | None = field(default=None, compare=False, repr=False)
+
+    @property
+    def everybody(self) -> Served:
+        """The statistics of all requests, including the dense ones."""
+        return self.with_dense or self
+
+    @property
+    def percent_failed(self) -> float:
+        """The error rate as it would have been without slow phases."""
+        return 100 * (self.failed + self.unsent[0]) / max(1.0, self.requests + sum(self.unsent))
+
+    def within(self, percent: float) -> float:
+        """Return this percentile of the successes' latency. Raise Unknown if it was not measured."""
+        if self.waited:
+            return self.waited[min(len(self.waited) - 1, int(len(self.waited) * percent / 100))]
+        if percent != _KNOWN_PERCENTILE:
+            raise Unknown(f"the time is known in which {_KNOWN_PERCENTILE} % were served, not {percent:g} %")
+        return self.p95
+
+    def __str__(self) -> str:
+        return f"{self.failed} of {self.requests} failed, 95 % within {self.p95:.2f} s"
 
 
 def served(world: World, *, only_none_failed: bool = False, percent: float = USUAL_PERCENT) -> Served:
-    """Stops the traffic and evaluates it. Raises Unknown when the observer did not keep its schedule.
+    """Stop the traffic and return its statistics. Raise Unknown if the observer did not keep its schedule.
 
-    `only_none_failed`: no share will be taken of it, so dense requests count towards the sample, too.
-    `percent`: the share of failures for which the sample must be large enough.
+    The sample is made large enough to judge an error rate of `percent`. With `only_none_failed`, the caller computes no
+    error rate, so dense requests count towards the sample too.
     """
-    known = world.things.find(Served)
-    if known is None:
-        known = _read(world, percent, dense_count=only_none_failed)
-        world.things.put(known)  # no request is added any more
-    return known.recount() if known.recount and world.traffic.lost else known
+    statistics = world.things.find(Served)
+    if statistics is None:
+        statistics = _collect(world, percent, dense_count=only_none_failed)
+        world.things.put(statistics)  # the traffic has stopped, so later steps judge the same requests
+    if statistics.recount and world.traffic.results.lost_writes:
+        return statistics.recount()
+    return statistics
 
 
-def _read(world: World, percent: float, *, dense_count: bool) -> Served:
+def _collect(world: World, percent: float, *, dense_count: bool) -> Served:
+    """Collect the sample that suits the scenario: that of a load spike, of a fault, or of replaced pods."""
     if world.things.find(LoadPeak):
         return _during_growth(world)
     incident = world.find_incident(Incident)
-    if incident and (world.things.find(Taken) is None or incident.traffic.journal):
+    if incident and (world.things.find(Taken) is None or incident.traffic.probes.stopped):
         return _during(incident)
     return _since_taken(world, world.things.get(Taken), percent, dense_count=dense_count)
 
@@ -69,34 +120,37 @@ def _during_growth(world: World) -> Served:
 
 
 def _during(incident: Incident) -> Served:
-    """From the fault until some seconds after its end, or until an earlier verdict has stopped the traffic."""
-    if incident.traffic.journal is None:
+    """Count from the fault until some seconds after its end, or until an earlier verdict stopped the traffic."""
+    traffic = incident.traffic
+    needed = traffic.spec.min_requests_since_fault
+    if not traffic.probes.stopped:
         incident.await_end()
-        if incident.traffic.goes_on:
-            sample.await_requests(
-                incident.world, Taken(incident.fault, incident.traffic.needed_in_failure), dense_count=False
-            )
-    traffic, journal = incident.traffic, incident.traffic.stop()
+        if traffic.spec.continues_after_verdict:
+            sample.await_requests(incident.world, Taken(incident.fault, needed), dense_count=False)
+    journal = traffic.stop()
     attempts = _of_groups(traffic, journal) or journal.attempts(traffic.leading)
     if journal.interrupted:
         raise Unknown(f"the customers were interrupted: {journal.end_reason}")
-    causes = taken_out(incident).complaints() if isinstance(incident, Failover) and incident.noun == CACHE else ()
-    steady = [one for one in attempts if one.extra != "dense"]
+    causes: Sequence[str] = ()
+    if isinstance(incident, Failover) and incident.noun == CACHE:
+        causes = taken_out(incident).complaints()
+    steady = [attempt for attempt in attempts if attempt.extra != "dense"]
 
     def count() -> Served:
-        since, needed = incident.fault, traffic.needed_in_failure
-        seen, everybody = (statistics_of(traffic, some, since, needed, causes) for some in (steady, attempts))
-        return replace(with_gaps(seen, traffic, since), with_dense=everybody, recount=count)
+        statistics = statistics_of(traffic, steady, incident.fault, needed, causes)
+        with_dense = statistics_of(traffic, attempts, incident.fault, needed, causes)
+        return replace(with_gaps(statistics, traffic, incident.fault), with_dense=with_dense, recount=count)
 
     return count()
 
 
 def _since_taken(world: World, taken: Taken, percent: float, *, dense_count: bool) -> Served:
-    """From the first pod deletion until the last one is replaced and enough requests were made."""
-    traffic, deletion = world.traffic, world.things.find(Deletion)
+    """Count from the first pod's deletion until the last one is replaced and enough requests were made."""
+    traffic = world.traffic
+    deletion = world.things.find(Deletion)
     if deletion:
         await_full_number(world, deletion.part)
-    over = fault_window.await_end(world) if taken.by_fault and not rollout.is_stuck(world) else inf
+    fault_ended = fault_window.await_end(world) if taken.by_fault and not rollout.is_stuck(world) else inf
     is_release = bool(rollout.open_releases(world))
     already_broken = False
 
@@ -114,30 +168,98 @@ def _since_taken(world: World, taken: Taken, percent: float, *, dense_count: boo
         sample.await_requests(world, taken, dense_count=dense_count, unless=is_release_broken)
     if already_broken:
         taken = replace(taken, needed=0)
-        traffic.thin_out()
+        traffic.lower_rate()
     if rollback is None:
         rollback = fault_window.roll_back(world, dense=not already_broken)
     if taken.by_fault:
         sample.enlarge(world, taken, percent)
     journal = traffic.stop()
-    attempts, pause = _of_groups(traffic, journal) or journal.attempts(), sample.longest_pause(traffic)
-    steady = [one for one in attempts if one.extra != "dense"]
-    told = {f"status {one.status}: {one.error}" for one in attempts if one.start >= taken.since and not one.ok}
-    failed_at = [traffic.run.to_suite_time(one.end) for one in attempts if one.start >= taken.since and not one.ok]
-    causes = [*causes_of_errors(world, told, failed_at), *fault_window.of_rollback(attempts, rollback)]
-    effect = fault_window.count(traffic, attempts, taken.since, min(over, rollback)) if taken.by_fault else None
+    attempts = _of_groups(traffic, journal) or journal.attempts()
+    pause = sample.longest_pause(traffic)
+    steady = [attempt for attempt in attempts if attempt.extra != "dense"]
+    failures = [attempt for attempt in attempts if attempt.start >= taken.since and not attempt.ok]
+    errors = {f"status {attempt.status}: {attempt.error}" for attempt in failures}
+    failed_at = [traffic.run.to_suite_time(attempt.end) for attempt in failures]
+    causes = [*causes_of_errors(world, errors, failed_at), *fault_window.of_rollback(attempts, rollback)]
+    effect = None
+    if taken.by_fault:
+        effect = fault_window.count(traffic, attempts, taken.since, min(fault_ended, rollback))
 
     def count() -> Served:
-        seen = statistics_of(traffic, steady, taken.since, taken.needed, causes, pause)
-        dense = taken.by_fault and len(steady) < len(attempts)
-        everybody = statistics_of(traffic, attempts, taken.since, taken.needed, causes, pause) if dense else None
-        return replace(with_gaps(seen, traffic, taken.since), effect=effect, with_dense=everybody, recount=count)
+        statistics = statistics_of(traffic, steady, taken.since, taken.needed, causes, pause)
+        with_dense = None
+        if taken.by_fault and len(steady) < len(attempts):
+            with_dense = statistics_of(traffic, attempts, taken.since, taken.needed, causes, pause)
+        return replace(with_gaps(statistics, traffic, taken.since), effect=effect, with_dense=with_dense, recount=count)
 
     return count()
 
 
 def _of_groups(traffic: Traffic, journal: Journal) -> list[Attempt]:
-    return [traffic.noticed(one) for name in traffic.groups for one in journal.attempts(name)]
+    """Return the attempts of every group of customers, as the clients saw them."""
+    attempts: list[Attempt] = []
+    for probe in traffic.spec.groups:
+        attempts.extend(traffic.noticed(attempt) for attempt in journal.attempts(probe))
+    return attempts
+
+
+def statistics_of(
+    traffic: Traffic,
+    attempts: Sequence[Attempt],
+    since: float,
+    needed: int,
+    causes: Sequence[str],
+    pause: float = 0.0,
+) -> Served:
+    """Compute the statistics of the attempts since a moment, in total and for each group of customers."""
+    journal = traffic.run.journal
+    load_failures = own_failures(journal, since)  # these came and went with the observer's rate
+    slow_phases = [phase for phase in journal.slow_phases if phase.start >= since]
+
+    def count(selected: Sequence[Attempt], min_requests: int) -> Served:
+        until = max((attempt.start for attempt in selected), default=since)
+        totals = service([traffic.in_the_end(attempt) for attempt in selected], since, until)
+        return Served(
+            requests=totals.attempts,
+            failed=totals.failed,
+            told=[f"{times} x {error}" for error, times in Counter(totals.errors).most_common()],
+            p95=totals.p95,
+            needed=min_requests,
+            causes=[*causes, *traffic.explain(totals.errors)],
+            pause=pause,
+            waited=totals.waited,
+            unsent=(totals.failed_unsent, totals.served_unsent),
+        )
+
+    def count_with_load_effects(selected: Sequence[Attempt], min_requests: int) -> Served:
+        unaffected = [attempt for attempt in selected if (attempt.probe, attempt.seq) not in load_failures]
+        without_own = count(unaffected, 0) if len(unaffected) < len(selected) else None
+        return replace(
+            count(selected, min_requests),
+            without_own=without_own,
+            own=load_failures,
+            when_spared=latency_when_spared(selected, slow_phases),
+        )
+
+    group_by_probe = traffic.spec.groups
+    group_names = sorted(set(group_by_probe.values()))
+    groups = {}
+    for name in group_names:
+        group_attempts = [attempt for attempt in attempts if group_by_probe.get(attempt.probe) == name]
+        groups[name] = count_with_load_effects(group_attempts, needed // len(group_names))
+    return replace(count_with_load_effects(attempts, needed), groups=groups)
+
+
+def with_gaps(seen: Served, traffic: Traffic, since: float) -> Served:
+    """Add each endpoint's longest time without a success, and have the report count its gaps from `since` too."""
+    gaps = longest_gaps(traffic, since)
+    traffic.results.gaps_judged_since = since
+    gaps_by_title = {traffic.all_titles.get(probe, probe): gap for probe, gap in gaps.items()}
+    without_own = seen.without_own
+    if without_own:
+        without_own = replace(without_own, unserved=longest_gaps(traffic, since, seen.own))
+    longest = max((gap.upper for gap in gaps.values()), default=inf)
+    return replace(seen, gap=longest, unserved=gaps_by_title, without_own=without_own)
 
 
 def turned_away_at_most(percent: float) -> ComplaintMatcher[Served]:
@@ -240,21 +362,22 @@ class Waits:
 
 
 def waits(incident: Incident) -> Waits:
-    """Medians of the successes. Raises Unknown when there were too few requests."""
+    """Return the median latency with and without the fault. Raise Unknown if there were too few requests."""
     incident.await_end()
-    journal, ends = incident.traffic.stop(), incident.in_effect + incident.injection.fault.seconds
+    journal = incident.traffic.stop()
+    ends = incident.in_effect + incident.injection.fault.seconds
     attempts = journal.attempts(incident.traffic.leading)
     before = service(attempts, journal.steady_since, incident.fault)
     meanwhile = service(attempts, incident.in_effect, ends)
-    if min(before.attempts - before.failed, meanwhile.attempts) < incident.traffic.needed_in_failure:
+    if min(before.attempts - before.failed, meanwhile.attempts) < incident.traffic.spec.min_requests_since_fault:
         raise Unknown(f"too few customers came: {before.attempts} before, {meanwhile.attempts} meanwhile")
-    # Before the fault holdfast hurries and checks the cluster, which can itself make answers slow.
+    # Before the fault holdfast raises the rate and checks the cluster, which can itself make answers slow.
     after = service(attempts, ends, inf)
     usual = min(before.p50, after.p50) if after.attempts - after.failed >= _FOR_A_MEDIAN else before.p50
     if meanwhile.failed * 2 < meanwhile.attempts:  # the median of the successes then stands for most requests
         return Waits(usual, meanwhile.p50)
-    told = f"{meanwhile.failed} of {meanwhile.attempts} customers got nothing: {next(iter(meanwhile.errors))}"
-    return Waits(usual, meanwhile.p50, told)
+    failures = f"{meanwhile.failed} of {meanwhile.attempts} customers got nothing: {next(iter(meanwhile.errors))}"
+    return Waits(usual, meanwhile.p50, failures)
 
 
 def grew_by(least: float, most: float) -> ComplaintMatcher[Waits]:

@@ -1,10 +1,11 @@
-"""A queue's consumers during a fault: when they get messages again, whether they get all, and in which order."""
+"""Checks of a queue's consumers after a fault: how soon they get messages again, whether all arrive, and in order."""
 
 from __future__ import annotations
 
 import contextlib
+from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from math import inf
 
 from holdfast.base.errors import Skipped
@@ -17,9 +18,10 @@ from holdfast.failover.failover import Failover
 from holdfast.observer.run import ObserverError
 from holdfast.report.attach import attach_table
 from holdfast.report.outages import PublishedOutage
-from holdfast.scenario.incident import Incident, Judged, incident_of, keeps_the_promise
+from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.judging.blame import blamed
 from holdfast.scenario.judging.comparison import Compared, has_no_differences
+from holdfast.scenario.judging.judgement import Judged, keeps_the_promise
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts import deliveries
@@ -29,141 +31,187 @@ from holdfast.verdicts.history import History, ReadBack, Seen
 from holdfast.verdicts.ledger import examples, named
 from holdfast.verdicts.order import InOrder
 
-_SHOW_IT_WORKS = 10  # deliveries before the fault
+_MIN_DELIVERIES = 10  # before the fault, to show that the consumer works
 
 
-@dataclass(frozen=True, slots=True)
-class _Read:
-    """What was read back after one fault, for every step that judges it."""
-
-    incident: Incident
-    read: ReadBack
-
-
-@dataclass(frozen=True, slots=True)
-class _Kept:
-    """The limit that the consumers had kept when a step asked, perhaps before the lost member was back."""
+@dataclass(slots=True)
+class _ConsumerChecks:
+    """What the steps about consumers have established for one incident."""
 
     incident: Incident
-    limit: float
+    kept_limit: float | None = None  # the consumers recovered within it, perhaps before the lost member returned
+    read_back: ReadBack | None = None  # read once, for every step that judges it
+
+
+def _checks_of(world: World, incident: Incident) -> _ConsumerChecks:
+    checks = world.things.find(_ConsumerChecks)
+    if checks is None or checks.incident is not incident:
+        checks = _ConsumerChecks(incident)
+        world.things.put(checks)
+    return checks
 
 
 def begin(world: World, noun: str) -> None:
-    """Starts a consumer of the scenario's messages. Raises Unknown unless it soon gets some."""
+    """Start a consumer of the scenario's messages. Raise Unknown unless it soon receives some."""
     traffic = world.traffic
-    name = any_store_of(world.installation, noun).read_beside(traffic)
-    traffic.titles = {name: "reads", **traffic.titles}
+    probe = any_store_of(world.installation, noun).read_beside(traffic)
+    traffic.spec = replace(traffic.spec, titles={probe: "reads", **traffic.spec.titles})
 
-    def lacking(_: Deadline) -> list[str]:
-        attempts = traffic.attempts(name)
-        got = len(History([Seen(attempts, 0.0)], ledger=traffic.ledger).deliveries)
-        return [] if got >= _SHOW_IT_WORKS else [f"it got {got}", *[one.error for one in attempts if one.error][-1:]]
+    def problems(_: Deadline) -> list[str]:
+        attempts = traffic.attempts(probe)
+        delivered = len(History([Seen(attempts, 0.0)], ledger=traffic.ledger).deliveries)
+        if delivered >= _MIN_DELIVERIES:
+            return []
+        errors = [attempt.error for attempt in attempts if attempt.error]
+        return [f"it got {delivered}", *errors[-1:]]
 
-    enough: ComplaintMatcher[list[str]] = without_complaints(f"{_SHOW_IT_WORKS} deliveries", list)
+    enough: ComplaintMatcher[list[str]] = without_complaints(f"{_MIN_DELIVERIES} deliveries", list)
     reason = f"holdfast's reader gets no messages from the {noun} before any fault, so nothing was stopped"
     try:
-        eventually(lacking, enough, world.suite.limits.warm_up, reason, retrying=(ObserverError,))
+        eventually(problems, enough, world.suite.limits.warm_up, reason, retrying=(ObserverError,))
     except Broken as broken:
-        raise Unknown(str(broken)) from broken
+        raise Unknown(broken.explanation) from broken
 
 
 def demand_messages_again(world: World, noun: str, limit: float) -> None:
-    """Raises Broken when the consumers of any partition got no new message for longer than `limit` after the fault."""
+    """Raise Broken if the consumers of any partition got no new message for longer than `limit` after the fault."""
     incident = incident_of(world)
     traffic = incident.traffic
-    if not traffic.consumers:
+    if not traffic.spec.consumers:
         raise Unknown(f'nobody has read: say "a reader takes the messages from the {noun}" before the failure')
-    if traffic.settled_until == inf and not incident.given_up:  # no step has waited for the writers yet
+    if traffic.watch.settled_until == inf and not incident.given_up:  # no step has waited for the writers yet
         incident.settle(limit)
-    _demand_back(world, noun, limit, incident.in_effect)
-    world.things.put(_Kept(incident, limit))
+    _require_recovery(world, noun, limit, sent_after=incident.in_effect)
+    _checks_of(world, incident).kept_limit = limit
 
 
-def _demand_back(world: World, noun: str, limit: float, since: float, *, again: bool = False) -> None:
-    """`since`: only messages that were sent later show that the consumers are back."""
+def _require_recovery(world: World, noun: str, limit: float, *, sent_after: float, is_recheck: bool = False) -> None:
+    """Judge and publish the consumers' longest pause. Only a message from after `sent_after` shows their recovery."""
     incident = incident_of(world)
     traffic = incident.traffic
+    _await_deliveries(incident, limit, sent_after, within=limit + world.suite.limits.settle)
 
-    def undecided(_: Deadline) -> list[str]:
-        pause = _longest_pause(incident, limit, since)
-        over = traffic.journal is not None or pause.upper < inf or pause.lower > limit
-        return [] if over else [str(pause)]
-
-    decided: ComplaintMatcher[list[str]] = without_complaints("deliveries of new messages", list)
-    with contextlib.suppress(Broken):  # the verdict says it better
-        eventually(undecided, decided, limit + world.suite.limits.settle, "Readers", retrying=(ObserverError,))
-    if ended := [run.journal.end_reason for run in traffic.runs if run.journal.interrupted]:
-        raise Unknown(f"the observer did not come to its end: {ended[0]}")
-    pause = _longest_pause(incident, limit, since)
-    figures = [(f"readers{f' of {pause.key}' if pause.key else ''} without a new message", str(pause))]
-    causes = [*incident.causes, *blamed(world, incident.hindrances), *_told(traffic, incident.fault)]
+    pause = _longest_pause(incident, limit, sent_after)
+    readers = f"readers of {pause.key}" if pause.key else "readers"
+    figures = [(f"{readers} without a new message", str(pause))]
+    causes = [*incident.causes, *blamed(world, incident.hindrances), *_describe_errors(traffic, incident.fault)]
     judged = Judged(pause.judge(limit), causes, figures).attach("What readers got")
-    if judged.verdict.kind == "broken" or (judged.verdict.kept and not again):
-        most = None if pause.upper == inf else pause.upper
-        tried = sum(one.start >= incident.fault for one in traffic.attempts(*traffic.consumers))
-        PublishedOutage("readers", pause.lower, most, float(limit), tried, one_of_several=True).attach()
+    if judged.verdict.kind == "broken" or (judged.verdict.kept and not is_recheck):
+        upper_bound = None if pause.upper == inf else pause.upper
+        reads = sum(attempt.start >= incident.fault for attempt in traffic.attempts(*traffic.spec.consumers))
+        PublishedOutage("readers", pause.lower, upper_bound, float(limit), reads, one_of_several=True).attach()
     reason = f"Readers of the {noun} did not get messages again in time: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"new messages within {limit:g} s", figure_told=True), reason)
 
 
-def _longest_pause(incident: Incident, limit: float, since: float) -> Pause:
+def _await_deliveries(incident: Incident, limit: float, sent_after: float, within: float) -> None:
+    """Wait until the consumers' pause has ended or exceeds the limit. Raise Unknown if the observer was lost."""
     traffic = incident.traffic
-    sent, read = traffic.attempts(*traffic.writers), traffic.attempts(*traffic.consumers)
-    failed = (one.start for one in sent if one.probe == traffic.leading and not one.ok and one.outcome != "open")
-    seen_until = max((one.start for one in read if one.outcome != "open"), default=incident.fault)
-    history = History([Seen([*sent, *read], 0.0)], incident.fault, traffic.ledger)
-    if not (found := deliveries.pauses(history, max([since, *failed]), seen_until)):
+
+    def undecided(_: Deadline) -> list[str]:
+        pause = _longest_pause(incident, limit, sent_after)
+        if traffic.probes.stopped or pause.upper < inf or pause.lower > limit:
+            return []
+        return [str(pause)]
+
+    decided: ComplaintMatcher[list[str]] = without_complaints("deliveries of new messages", list)
+    with contextlib.suppress(Broken):  # the verdict explains a timeout better
+        eventually(undecided, decided, within, "Readers", retrying=(ObserverError,))
+    for run in traffic.runs:
+        if run.journal.interrupted:
+            raise Unknown(f"the observer did not come to its end: {run.journal.end_reason}")
+
+
+def _longest_pause(incident: Incident, limit: float, sent_after: float) -> Pause:
+    """Return the worst pause in deliveries among the partitions. Raise Unknown if nothing was ever delivered."""
+    traffic = incident.traffic
+    writes = traffic.attempts(*traffic.writers)
+    reads = traffic.attempts(*traffic.spec.consumers)
+    for write in writes:
+        if write.probe == traffic.leading and not write.ok and write.outcome != "open":
+            sent_after = max(sent_after, write.start)
+    observed_until = max((read.start for read in reads if read.outcome != "open"), default=incident.fault)
+    history = History([Seen([*writes, *reads], 0.0)], incident.fault, traffic.ledger)
+    pauses = deliveries.pauses(history, sent_after, observed_until)
+    if not pauses:
         raise Unknown("no message was delivered, not even before the fault")
-    return deliveries.worst(found, limit)
+    return deliveries.worst(pauses, limit)
 
 
-def _told(traffic: Traffic, fault: float) -> Sequence[str]:
-    errors = [one.error for one in traffic.attempts(*traffic.consumers) if one.error and one.end >= fault]
-    return [f"readers were told: {max(dict.fromkeys(errors), key=errors.count)}"] if errors else []
+def _describe_errors(traffic: Traffic, since: float) -> Sequence[str]:
+    """Return the consumers' most frequent error since that moment as a cause, if they had any."""
+    reads = traffic.attempts(*traffic.spec.consumers)
+    errors = Counter(read.error for read in reads if read.error and read.end >= since)
+    return [f"readers were told: {error}" for error, _ in errors.most_common(1)]
 
 
 def demand_all_delivered(world: World, noun: str) -> None:
-    """Raises Broken unless every confirmed message was delivered or is still to be had. Repeats are only counted."""
-    incident, read = incident_of(world), _read_back(world, noun)
-    own = [one for one in any_store_of(world.installation, noun).checkers if isinstance(one, AtLeastOnce)]
-    found = [*ledger.judged_by(own or [AtLeastOnce()], incident, noun, read).found]
-    twice = max([deliveries.repeats(read.history), *(len(one.duplicates) for one in read.verdicts)])
-    accepted, lost = max(one.confirmed for one in read.verdicts), max(len(one.lost) for one in read.verdicts)
-    figures = [("accepted", accepted), ("came again", twice)]
-    what = f"has lost {lost} of the {accepted} messages" if lost else "has other messages than those"
-    attach_table("The messages", ["figure", "value"], [(name, str(count)) for name, count in figures])
-    # What a drain has found will be delivered. What a log has behind the consumers' position will not.
-    if not found and not any(one.drained for one in read.readings) and (missed := deliveries.skipped(read.history)):
-        found = [f"the readers have passed over {len(missed)} stored messages{examples(named(set(missed)))}"]
-        what = f"has not delivered {len(missed)} of the {accepted} messages"
-        if read.history.unrecorded:
-            raise Unknown(
-                f"{found[0]}, or got them in one of {read.history.unrecorded} attempts that were not recorded"
-            )
-    expect(Compared("accepted messages", found), has_no_differences(), f"The {noun} {what} that it had accepted")
+    """Raise Broken unless every confirmed message was delivered or is still queued. Redeliveries are only counted."""
+    incident = incident_of(world)
+    read_back = _read_back(world, noun)
+    history = read_back.history
+    store = any_store_of(world.installation, noun)
+    checkers = [checker for checker in store.checkers if isinstance(checker, AtLeastOnce)] or [AtLeastOnce()]
+    differences = list(ledger.judged_by(checkers, incident, noun, read_back).found)
+
+    accepted = max(verdict.confirmed for verdict in read_back.verdicts)
+    lost = max(len(verdict.lost) for verdict in read_back.verdicts)
+    stored_twice = max(len(verdict.duplicates) for verdict in read_back.verdicts)
+    repeated = max(deliveries.repeats(history), stored_twice)
+    attach_table("The messages", ["figure", "value"], [("accepted", str(accepted)), ("came again", str(repeated))])
+    problem = f"has lost {lost} of the {accepted} messages" if lost else "has other messages than those"
+
+    # A message that a drain has found would still be delivered. One behind the consumers' position in a log would not.
+    drained = any(reading.drained for reading in read_back.readings)
+    if not differences and not drained:
+        skipped = deliveries.skipped(history)
+        if skipped:
+            difference = f"the readers have passed over {len(skipped)} stored messages{examples(named(set(skipped)))}"
+            if history.unrecorded:
+                raise Unknown(
+                    f"{difference}, or got them in one of {history.unrecorded} attempts that were not recorded"
+                )
+            differences = [difference]
+            problem = f"has not delivered {len(skipped)} of the {accepted} messages"
+    reason = f"The {noun} {problem} that it had accepted"
+    expect(Compared("accepted messages", differences), has_no_differences(), reason)
 
 
 def demand_in_order(world: World, noun: str) -> None:
-    """Raises Broken when a message stands before one that was accepted before it was sent.
+    """Raise Broken if a message has overtaken one that was accepted before it was sent.
 
-    Also when consumers that were back in time have stopped at the return of the lost member.
+    Also raise it if the consumers recovered in time, but stalled when the lost member returned.
     """
-    kept, incident = world.things.find(_Kept), world.find_incident(Incident)
-    if kept and kept.incident is incident and incident.traffic.journal is None:
-        if isinstance(incident, Failover):
-            incident.see_through()
-        now = max(one.start for one in incident.traffic.attempts(incident.traffic.leading))
-        _demand_back(world, noun, kept.limit, now, again=True)
-    checker = next((one for one in any_store_of(world.installation, noun).checkers if isinstance(one, InOrder)), None)
-    if checker is None:
+    _recheck_recovery(world, noun)
+    store = any_store_of(world.installation, noun)
+    checkers = [checker for checker in store.checkers if isinstance(checker, InOrder)]
+    if not checkers:
         raise Skipped(f"the {noun} promises no order")
-    verdict = min((verdict for _, verdict in checker.check(_read_back(world, noun))), key=lambda one: one.rank)
-    judged = Judged(verdict).attach("The order of the messages")
+    verdicts = [verdict for _, verdict in checkers[0].check(_read_back(world, noun))]
+    worst = min(verdicts, key=lambda verdict: verdict.rank)
+    judged = Judged(worst).attach("The order of the messages")
     expect(judged, keeps_the_promise("first deliveries in order"), f"The {noun} has changed the order of messages")
 
 
+def _recheck_recovery(world: World, noun: str) -> None:
+    """If an earlier step saw the consumers recover, require that they still get messages once the fault is over."""
+    incident = world.find_incident(Incident)
+    if incident is None:
+        return
+    traffic = incident.traffic
+    limit = _checks_of(world, incident).kept_limit
+    if limit is None or traffic.probes.stopped:
+        return
+    if isinstance(incident, Failover):
+        incident.see_through()
+    last_write = max(attempt.start for attempt in traffic.attempts(traffic.leading))
+    _require_recovery(world, noun, limit, sent_after=last_write, is_recheck=True)
+
+
 def _read_back(world: World, noun: str) -> ReadBack:
-    incident, known = incident_of(world), world.things.find(_Read)
-    if known is None or known.incident is not incident:
-        world.things.put(known := _Read(incident, ledger.read_everywhere(incident, noun)))
-    return known.read
+    """Return what the store holds after the incident, reading it on first use."""
+    incident = incident_of(world)
+    checks = _checks_of(world, incident)
+    if checks.read_back is None:
+        checks.read_back = ledger.read_everywhere(incident, noun)
+    return checks.read_back

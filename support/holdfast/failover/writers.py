@@ -1,24 +1,23 @@
-"""holdfast's own writers to a store: one on each way in, all in one run and one ledger."""
+"""holdfast's own writers to a store: one for each endpoint, all in one run and one ledger."""
 
 from __future__ import annotations
 
-import contextlib
 from collections.abc import Callable, Mapping, Sequence
 from typing import Self
 
 from holdfast.failover.base import BaseStore
 from holdfast.failover.way_in import WayIn
 from holdfast.kube import ApiError
-from holdfast.observer.plan import ProbePlan, ProbeSpec, Spec
+from holdfast.observer.plan import LONGEST_S, ProbePlan, ProbeSpec, Spec
 from holdfast.profiles.ways import Way
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.traffic import LONGEST_S, Writers
+from holdfast.scenario.traffic import Writers
 
-FURTHER = r"way-\d+"  # the names of all probes but the leading one
+FURTHER = r"way-\d+"  # matches the names of all probes but the leading one
 
 
 class WayWriters(Writers):
-    """A writer on each way in. A verdict is about the slowest, and the confirmed writes of all are read back."""
+    """A writer for each endpoint. The verdict is about the slowest to recover, and all their writes are read back."""
 
     @classmethod
     def start(
@@ -33,31 +32,45 @@ class WayWriters(Writers):
         left: Sequence[Spec] = (),
         seconds: float = LONGEST_S,
     ) -> Self:
-        """`probe` makes the writer of a way from its name and its rate. `rate`: steady writes a second of all together.
+        """Start a writer for each of the endpoints `ways`.
 
-        `leading` names the probe of the first way. `left`: see ProbePlan.
+        `probe` builds a writer from its endpoint, name and rate. The first one is named `leading`. They share `rate`,
+        the steady writes per second. `left` and `seconds` are passed to the ProbePlan.
         """
         for missed in store.missed_ways():
             attach_caveat(f'The store "{store.name}": {missed}. To measure it, add it to `writes_to` in the profile.')
-        named = {f"way-{number}" if number > 1 else leading: way for number, way in enumerate(ways, 1)}
-        each = store.system.capped(rate) / len(named)
-        plan = ProbePlan([probe(way, name, each) for name, way in named.items()], seconds, left)
-        titles = {name: way.title for name, way in named.items()}
-        proxied = [name for name, way in named.items() if _has_proxy(store, way)]
-        run, beside = store.system.observer.start(plan), list(named)[1:]
-        groups = titles if beside else {}
-        return cls(run, ledger, leading, beside=beside, titles=titles, groups=groups, members=store, proxied=proxied)
+        endpoints: dict[str, Way] = {}
+        for number, endpoint in enumerate(ways, 1):
+            name = leading if number == 1 else f"way-{number}"
+            endpoints[name] = endpoint
+        rate_per_writer = store.system.capped(rate) / len(endpoints)
+        probes = [probe(endpoint, name, rate_per_writer) for name, endpoint in endpoints.items()]
+        plan = ProbePlan(probes, seconds, left)
+
+        titles = {name: endpoint.title for name, endpoint in endpoints.items()}
+        peers = list(endpoints)[1:]
+        proxied = [name for name, endpoint in endpoints.items() if _has_proxy(store, endpoint)]
+        run = store.system.observer.start(plan)
+        groups = titles if peers else {}
+        # Keywords rather than a whole `spec`, which would discard the defaults of a plugin's subclass.
+        return cls(run, ledger, leading, members=store, beside=peers, titles=titles, groups=groups, proxied=proxied)
 
     @property
     def writers(self) -> Sequence[str]:
-        return (*super().writers, *self.beside)
+        """Every probe whose confirmed writes are read back, including that of each endpoint."""
+        return (*super().writers, *self.spec.peer_probes)
 
     @property
     def all_titles(self) -> Mapping[str, str]:
-        return {**super().all_titles, **self.titles}
+        """The title of each probe in charts. An endpoint's title takes precedence over the general one."""
+        return {**super().all_titles, **self.spec.titles}
 
 
-def _has_proxy(store: BaseStore, way: Way) -> bool:
-    with contextlib.suppress(ApiError):
-        return bool(way.port) and "." not in way.name and WayIn(store, way.name).look().proxied
-    return False
+def _has_proxy(store: BaseStore, endpoint: Way) -> bool:
+    """Return whether the endpoint is a Service that is known to lead to a proxy in front of the store."""
+    if not endpoint.port or "." in endpoint.name:
+        return False
+    try:
+        return WayIn(store, endpoint.name).look().proxied
+    except ApiError:
+        return False

@@ -1,4 +1,4 @@
-"""What a run has, made once and never changed: settings, profile, cluster, provider, limits, and the observer."""
+"""The state that all scenarios of a run share: settings, profile, cluster, timeouts, observer and fault session."""
 
 from __future__ import annotations
 
@@ -27,24 +27,24 @@ class Component(Protocol):
     name: str  # as the profile calls it
 
     def problems(self, deadline: Deadline) -> list[str]:
-        """What is wrong now; empty when it is healthy."""
+        """Return what is wrong with the component now, or an empty list if it is healthy."""
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Which of it forbids to break anything now. What is only set wrongly does not: the promises judge that."""
+        """Return the problems that forbid a fault now. A bad setting is not one of them: the promises judge that."""
 
 
 class FaultSession(Protocol):
-    """Where faults are injected, for as long as the run has the cluster to itself."""
+    """The run's exclusive right to inject faults into the cluster, held through a Lease."""
 
     @property
     def runner(self) -> FaultRunner:
-        """Injects and ends."""
+        """The runner that injects and reverts faults."""
 
     def check_lease(self) -> None:
-        """Raises Refusal when this run's Lease has expired, or another actor has reverted its faults."""
+        """Raise Refusal if this run's Lease has expired, or another actor has reverted its faults."""
 
     def release(self) -> None:
-        """Gives the cluster free for other runs."""
+        """Release the Lease, so that other runs can inject faults."""
 
 
 class Lazy(Generic[T]):
@@ -57,48 +57,48 @@ class Lazy(Generic[T]):
     def __init__(self, make: Callable[[], T]) -> None:
         self._make = make
         self._lock = threading.Lock()
-        self.made: T | None = None  # before its first use
-        self._failed: Exception | None = None
+        self.made: T | None = None  # None until the first use
+        self._error: Exception | None = None
 
     def __call__(self) -> T:
         with self._lock:
-            if self._failed is not None:
-                raise self._failed
+            if self._error is not None:
+                raise self._error
             if self.made is None:
-                self.made = self._try()
+                self.made = self._make_or_remember_error()
             return self.made
 
-    def _try(self) -> T:
+    def _make_or_remember_error(self) -> T:
         try:
             return self._make()
         except ApiError:
             raise
         except Exception as error:
-            self._failed = error
+            self._error = error
             raise
-        except BaseException:  # Ctrl-C: the clean-ups that follow must not wait for it anew
-            self._failed = Unknown("The run was stopped before this was ready.")
+        except BaseException:  # Ctrl-C: the clean-ups that follow must not wait for it again
+            self._error = Unknown("The run was stopped before this was ready.")
             raise
 
 
 class Once:
-    """Remembers what was done, for what a run does only once although every scenario could."""
+    """Tracks the tasks that any scenario may trigger, but that a run does only once."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._done: set[str] = set()
 
     def first(self, what: str) -> bool:
-        """True for the first call with this key; thread-safe."""
+        """Return whether this is the first call with this key. It is thread-safe."""
         with self._lock:
-            new = what not in self._done
+            is_first = what not in self._done
             self._done.add(what)
-            return new
+            return is_first
 
 
 @dataclass(frozen=True, slots=True)
 class Suite:
-    """The run's own."""
+    """The state of a run. It is created once, and each scenario reaches it as `world.suite`."""
 
     settings: Settings
     profile: Profile
@@ -106,22 +106,22 @@ class Suite:
     platform: ClusterProvider
     limits: Limits
     observer: Lazy[Observer]  # installed in the cluster when it is first used
-    faults: Lazy[FaultSession]  # takes the cluster for this run when it is first used
+    faults: Lazy[FaultSession]  # acquires the Lease when it is first used
     once: Once = field(default_factory=Once)
-    # Entry of the profile, or "" -> how it was set up when the first scenario about it began.
+    # Profile entry ("" for the whole platform) -> its configuration when its first scenario began.
     set_up: dict[str, str] = field(default_factory=dict)
     stop: StopWatch = field(default_factory=StopWatch)
     left: Sequence[str] = ()  # notices of the test data that earlier runs have left
 
     def check_lease(self) -> None:
-        """Raises Refusal once the Lease is lost or a stop condition has tripped: later observations prove nothing."""
+        """Raise Refusal once the Lease is lost or a stop condition has tripped: later observations prove nothing."""
         self.stop.demand()
         if self.faults.made:
             self.faults.made.check_lease()
 
     @property
     def run(self) -> str:
-        """The name of this run, in everything that it creates."""
+        """The name of this run, which is part of everything that it creates."""
         return self.settings.run
 
 

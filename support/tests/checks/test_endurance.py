@@ -12,7 +12,7 @@ from holdfast.checks import served
 from holdfast.checks.calls import backoff, call_counts
 from holdfast.checks.calls.proxy import CallProxy
 from holdfast.checks.diagnosis import faults_of_others
-from holdfast.checks.served_statistics import statistics_of
+from holdfast.checks.served import statistics_of
 from holdfast.checks.web.endurance import MEMORY, Endurance, needs_no_more
 from holdfast.clients.sql import place_of
 from holdfast.faults.base import Injection

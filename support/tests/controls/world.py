@@ -33,7 +33,7 @@ from support.tests.controls.control import THING, Later
 from support.tests.controls.table import CONTROLS
 from support.tests.fakes.shop_profile import SHOP
 
-_FOLDERS = "autoscaler calls checks configuration quota scenario stores web workloads"
+_FOLDERS = "autoscaler calls checks configuration failover journeys quota scenario stores web workloads"
 # Modules by their last name, and by that of their folder where two have the same, such as "redis/failover".
 # Of several with one name the first is meant that has what is asked for: that of a component before that of a system.
 _MODULES = [

@@ -7,7 +7,7 @@ import pytest
 
 from holdfast.base.waiting import Unknown
 from holdfast.checks import served
-from holdfast.checks.served_statistics import statistics_of, with_gaps
+from holdfast.checks.served import statistics_of, with_gaps
 from holdfast.observer.agent.result import Result
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.response_times import lowered_rate

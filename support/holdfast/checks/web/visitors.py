@@ -17,8 +17,9 @@ from holdfast.checks.web.pages import wrong_with as wrong_with
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.journeys import repeated
 from holdfast.journeys.customer import target_of
-from holdfast.observer.plan import HttpProbe, ProbePlan
-from holdfast.scenario.traffic import LONGEST_S, THROUGH, Traffic
+from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan
+from holdfast.scenario.traffic import THROUGH, Traffic
+from holdfast.scenario.traffic.spec import TrafficSpec
 
 LOOKS = "looks"
 PATIENT = "patiently using the website"
@@ -38,7 +39,7 @@ class Visitors(Traffic):
     system: SiteInstallation | None = None
 
     def request(self) -> tuple[str, Mapping[str, str]]:
-        """See Traffic: the profile's page."""
+        """Return the URL and headers of the profile's page."""
         assert self.system is not None
         probe = _page_probe(self.system, LOOKS, 1.0)
         return probe.urls[0], probe.headers
@@ -51,7 +52,7 @@ class Visitors(Traffic):
             for name, address in entrances.items()
         ]
         if probes:
-            self.others.append(self.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
+            self.probes.extra_runs.append(self.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
 
 
 def _page_probe(system: SiteInstallation, name: str, rate: float, base: str = "") -> HttpProbe:
@@ -79,17 +80,29 @@ def _other_backends(system: SiteInstallation, page: HttpProbe) -> dict[str, Http
 
 
 def _look(system: SiteInstallation, rate: float, sending_s: float = 0.0, patience: float = 0.0) -> Visitors:
+    """Start requests for the profile's page, and for a path of each other workload behind the same Ingress."""
     page = _page_probe(system, LOOKS, rate)
     page = replace(page, sending_s=sending_s, within=max(page.within, patience), connect_s=patience)
-    others = _other_backends(system, page)
-    run = system.observer.start(ProbePlan([page, *others.values()], LONGEST_S, yields=True))
-    made = Visitors(run, "", LOOKS, beside=[one.name for one in others.values()], system=system, dense=True)
-    made.titles, made.most, made.needed_in_effect = {LOOKS: "looks at pages"}, _MOST_LOOKS, _IN_EFFECT
-    made.target, made.sending_s, made.patience = target_of(system), sending_s, patience
-    if others:
-        made.groups = {LOOKS: system.profile.site.page, **{one.name: part for part, one in others.items()}}
-        made.titles = {**made.titles, **{one.name: f"requests to the {part}" for part, one in others.items()}}
-    return made
+    backends = _other_backends(system, page)
+    run = system.observer.start(ProbePlan([page, *backends.values()], LONGEST_S, yields=True))
+
+    titles = {LOOKS: "looks at pages"}
+    groups = {LOOKS: system.profile.site.page} if backends else {}
+    for workload, probe in backends.items():
+        titles[probe.name] = f"requests to the {workload}"
+        groups[probe.name] = workload
+    spec = TrafficSpec(
+        peer_probes=[probe.name for probe in backends.values()],
+        groups=groups,
+        max_rate=_MOST_LOOKS,
+        dense_during_fault=True,
+        response_timeout_s=patience,
+        sending_s=sending_s,
+        min_requests_in_effect=_IN_EFFECT,
+        target=target_of(system),
+        titles=titles,
+    )
+    return Visitors(run, "", LOOKS, spec=spec, system=system)
 
 
 def _look_slowly(system: SiteInstallation, rate: float) -> Visitors:
@@ -106,10 +119,10 @@ def _use(system: SiteInstallation, rate: float, patience: float = 0.0) -> Traffi
 
 
 def _use_patiently(system: SiteInstallation, rate: float) -> Traffic:
-    """Never denser during a fault: every request may hang."""
-    made = _use(system, rate, _PATIENCE_S)
-    made.patience, made.dense = _PATIENCE_S, False
-    return made
+    """Start traffic with a long timeout. Its rate is not raised during a fault, because every request may hang."""
+    traffic = _use(system, rate, _PATIENCE_S)
+    traffic.spec = replace(traffic.spec, response_timeout_s=_PATIENCE_S, dense_during_fault=False)
+    return traffic
 
 
 def _write(system: SiteInstallation, rate: float) -> Traffic:

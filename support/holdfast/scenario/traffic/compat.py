@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Any, Self
 
 from holdfast.base.waiting import Deadline
 from holdfast.observer.run import ProbeRun
-from holdfast.scenario.judging.promised_return import PromisedReturn
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.traffic.probes import RateCeiling
 from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.scenario.traffic.spec import TrafficSpec
+from holdfast.scenario.traffic.watch import PromisedReturn
 from holdfast.verdicts.attempts import Journal
 from holdfast.verdicts.ledger import StoredRow
 

@@ -1,11 +1,15 @@
-"""Begins traffic under guard: refuses a fault while the traffic fails already, and traffic to an overloaded target."""
+"""Starts a scenario's traffic under guard; see `begin`.
+
+The guard rejects a fault while the traffic already fails, and rejects traffic to a target that it has overloaded
+before. Until the first fault it keeps the observer's brake armed, which ends a run when most attempts fail or hang.
+"""
 
 from __future__ import annotations
 
 import contextlib
 from collections import Counter
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from math import inf
 from pathlib import Path
 
@@ -22,17 +26,40 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.traffic.response_times import attach_response_times
 from holdfast.scenario.traffic.slow_traffic import describe_low_rate
 from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt, Braked
+from holdfast.verdicts.attempts import Attempt, Braked, Journal
 
-_FEW = 3  # confirmed attempts that show that traffic without a warm-up works
-_TRIED_S = 60.0  # after the brake, until attempts under way and the single ones that follow have ended
-_SILENT_S, _SLOWER = 2.0, 2  # without an answer for so long, beyond this multiple of the slowest one, the target hangs
-_SHOWN = 3  # different errors
-_LOWER = "Lower most_per_second in the profile, or give it more capacity"
+_MIN_SUCCESSES = 3  # enough to show that traffic without a warm-up works
+_BRAKING_TIMEOUT_S = 60.0  # for the attempts in flight, and the single trial attempts after the brake, to end
+# A target hangs if it has not responded for this long, plus this multiple of its slowest response.
+_SILENCE_S = 2.0
+_SLOWEST_RESPONSE_FACTOR = 2
+_ERRORS_SHOWN = 3
+_LOWER_THE_RATE = "Lower most_per_second in the profile, or give it more capacity"
+
+
+def begin(world: World, traffic: Traffic) -> None:
+    """Make this the scenario's traffic, and register its stop: it would otherwise run until its own deadline.
+
+    Raise Refusal if this run's traffic has overloaded the same target before.
+    """
+    world.traffic = traffic
+    if traffic.spec.max_rate:
+        traffic.spec = replace(traffic.spec, max_rate=world.installation.pace(traffic.spec.max_rate))
+    world.clean_ups.add("stop the customers", lambda: _stop_and_report(traffic))
+    guard_of(world).watch(traffic)
+
+
+def guard_of(world: World) -> TrafficGuard:
+    """Return the scenario's guard, creating it on first use."""
+    guard = world.things.find(TrafficGuard)
+    if guard is None:
+        guard = TrafficGuard(world)
+        world.things.put(guard)
+    return guard
 
 
 class TrafficFails(Refusal):
-    """`our_doing`: whether the target was well until holdfast's traffic came."""
+    """The traffic fails without a fault. `our_doing` is set if the target was healthy until that traffic began."""
 
     def __init__(self, sentence: str, remedy: str, seen: str, *, our_doing: bool = False) -> None:
         super().__init__(sentence, f"{remedy}\nSeen:      {seen}", ExitCode.UNSAFE_TARGET)
@@ -41,207 +68,241 @@ class TrafficFails(Refusal):
 
 @dataclass(slots=True)
 class TrafficGuard:
-    """Watches a scenario's traffic until the first fault under it. From then on attempts may fail on purpose."""
+    """Guards a scenario's traffic until the first fault under it. From then on, attempts are expected to fail."""
 
     world: World
     traffic: Traffic | None = None
     struck: bool = False  # whether the scenario has had a fault, perhaps before its traffic began
 
     def watch(self, traffic: Traffic) -> None:
-        """For traffic that has just begun. Raises Refusal if an earlier scenario has overloaded its target."""
+        """Guard traffic that has just begun. Raise Refusal if an earlier scenario has overloaded its target."""
         self.traffic = traffic
-        if (note := self._note(traffic.target)).exists():
+        target = traffic.spec.target
+        note = self._overload_note(target)
+        if note.exists():
             traffic.stop()
-            sentence = f"Not tried: {traffic.target} failed under holdfast's own traffic earlier in this run."
-            raise TrafficFails(sentence, f"{_LOWER}.", note.read_text(encoding="utf-8"), our_doing=True)
-        for run in self._runs:  # releasing the brake also ends the ramp: during a fault, traffic is open-loop
+            sentence = f"Not tried: {target} failed under holdfast's own traffic earlier in this run."
+            raise TrafficFails(sentence, f"{_LOWER_THE_RATE}.", note.read_text(encoding="utf-8"), our_doing=True)
+        for run in self._guarded_runs:
+            # Releasing the brake also ends the ramp, because traffic during a fault must keep a fixed schedule.
             run.brake(armed=not self.struck)
 
     def add_companion(self, writer: Traffic, target: str) -> None:
         """Guard a store's writer beside the scenario's traffic, and wait until it works. Raise Refusal or Unknown."""
-        run, traffic = writer.run, self.world.find_traffic()
+        run = writer.run
+        traffic = self.world.find_traffic()
         if traffic:
-            traffic.companions.append(run)
-            traffic.companion_targets |= dict.fromkeys((writer.leading, *writer.beside), target)
+            traffic.probes.companion_runs.append(run)
+            for probe in writer.endpoint_probes:
+                traffic.probes.companion_targets[probe] = target
         self.arm()
+        within = self.world.suite.limits.warm_up
         try:
-            run.wait_confirmed(
-                _FEW, writer.leading, self.world.suite.limits.warm_up, unless=lambda: bool(run.journal.braked)
-            )
+            run.wait_confirmed(_MIN_SUCCESSES, writer.leading, within, unless=lambda: bool(run.journal.braked))
         except Unknown as error:
-            raise Unknown(f"holdfast's own writes to {target} were not confirmed. {error}") from error
-        self._demand_unbraked()
-        if not self._guarded:  # nothing else will tell the writer that a fault begins
+            headline = f"holdfast's own writes to {target} were not confirmed. {error.explanation.headline}"
+            raise Unknown(replace(error.explanation, headline=headline)) from error
+        self._require_not_braked()
+        if not self._guarded_traffic:  # nothing else will release the writer's brake when a fault begins
             run.brake(armed=False)
 
     def arm(self) -> None:
-        """Has the observer end the traffic when most of it fails or hangs, until the next mark."""
-        for run in self._runs:
+        """Arm the observer's brake until the next mark in the journal."""
+        for run in self._guarded_runs:
             run.brake(armed=True)
 
     def warm_up(self) -> None:
-        """Waits until the traffic succeeds steadily. Raises Refusal when it keeps failing, else as Traffic does."""
+        """Wait until the traffic succeeds steadily. Raise Refusal if it keeps failing, or Unknown on a timeout."""
         self.arm()
         try:
             self.world.traffic.warm_up(self.world.suite.limits.warm_up)
         except Unknown:
-            self._demand_well()
+            self._require_healthy()
             raise
-        self._demand_well()
+        self._require_healthy()
 
     def admit(self, markers: Sequence[Marker]) -> Sequence[Marker]:
-        """Raises Refusal when attempts fail. Returns the markers for the fault, which check again at its mark.
+        """Allow a fault, or raise Refusal if attempts fail. Return the markers to inject it with.
 
-        Guards, and the preparation of some faults, take seconds between the two.
+        They check the traffic again just before the injection, because the other guards and the preparation of some
+        faults take seconds.
         """
-        traffic = self._guarded
-        if traffic and traffic.run.journal.steady_since == -inf:  # no warm-up
-            if self.struck:  # it has begun during a fault
-                traffic = None
-            else:
-                self._await_first(traffic)
+        traffic = self._guarded_traffic
         if traffic is None:
-            return [_Passed(self), *markers]
+            return [_ReleaseBrake(self), *markers]
+        warmed_up = traffic.run.journal.steady_since > -inf
+        if not warmed_up:
+            if self.struck:  # the traffic began during a fault, so it may fail
+                return [_ReleaseBrake(self), *markers]
+            self._await_first_successes(traffic)
         self.arm()
-        failures = traffic.failures
-        for run in self._runs:
+        for run in self._guarded_runs:
             if run.read().is_ramping:
-                run.wait_ramped(self.world.suite.limits.warm_up, unless=lambda: bool(failures()))
-        self._read()
-        self._demand_well()
+                run.wait_ramped(self.world.suite.limits.warm_up, unless=lambda: bool(traffic.failures()))
+        self._read_journals()
+        self._require_healthy()
         return [*markers, _LastCheck(self)]
 
     def let_fail(self) -> None:
-        """A fault begins now, so failures no longer end the traffic. Call it for one that passes no `Injector`."""
-        for run in self._runs:
+        """Release the brake because a fault begins. Call this for a fault that does not go through the `Injector`."""
+        for run in self._guarded_runs:
             run.brake(armed=False)
-        self._pass()
+        self._stop_guarding()
 
     def check_at(self, mark: str) -> None:
-        """Raises Refusal for what has failed before this mark, the last thing before a fault."""
-        for run in self._runs:
+        """Raise Refusal if an attempt has failed before this mark. This is the last check before a fault."""
+        for run in self._guarded_runs:
             if mark in run.marks:
                 run.read_past(mark)
             else:
                 run.brake(armed=False)
                 run.read()
-        self._demand_well()
-        self._pass()
+        self._require_healthy()
+        self._stop_guarding()
 
     def braked(self) -> Braked | None:
-        """Why the observer has ended the traffic; None while it goes on."""
-        with contextlib.suppress(ObserverError):  # whoever needs the journal says so
-            self._read()
-        return next(filter(None, (run.journal.braked for run in self._runs)), None)
+        """Return why the observer has ended the traffic, or None while it runs."""
+        with contextlib.suppress(ObserverError):  # the next step that needs the journal reports it
+            self._read_journals()
+        run = self._braked_run()
+        return run.journal.braked if run else None
 
     def demand_going(self) -> None:
-        """Raises Refusal if the observer has ended the traffic."""
+        """Raise Refusal if the observer has ended the traffic."""
         if self.braked():
-            self._demand_unbraked()
+            self._require_not_braked()
 
     @property
-    def _guarded(self) -> Traffic | None:
+    def _guarded_traffic(self) -> Traffic | None:
         traffic = self.traffic
-        return traffic if traffic and not traffic.faulted and traffic.journal is None else None
+        if traffic is None or traffic.watch.fault_began or traffic.probes.stopped:
+            return None
+        return traffic
 
     @property
-    def _runs(self) -> list[ProbeRun]:
-        return traffic.runs if (traffic := self._guarded) else []
+    def _guarded_runs(self) -> list[ProbeRun]:
+        traffic = self._guarded_traffic
+        return traffic.runs if traffic else []
 
-    def _read(self) -> None:
-        for run in self._runs:
+    def _braked_run(self) -> ProbeRun | None:
+        for run in self._guarded_runs:
+            if run.journal.braked:
+                return run
+        return None
+
+    def _read_journals(self) -> None:
+        for run in self._guarded_runs:
             run.read()
 
-    def _pass(self) -> None:
+    def _stop_guarding(self) -> None:
         self.struck = True
         if self.traffic:
-            self.traffic.faulted = True
+            self.traffic.watch.fault_began = True
 
-    def _await_first(self, traffic: Traffic) -> None:
-        """An early failure is harmless if a row of successes follows."""
+    def _await_first_successes(self, traffic: Traffic) -> None:
         within = self.world.suite.limits.warm_up
-        traffic.run.wait_confirmed(_FEW, traffic.leading, within, unless=lambda: bool(traffic.failures()))
-        if traffic.failures():
+        traffic.run.wait_confirmed(_MIN_SUCCESSES, traffic.leading, within, unless=lambda: bool(traffic.failures()))
+        if traffic.failures():  # an early failure is harmless if a streak of successes follows
             self.warm_up()
 
-    def _demand_well(self) -> None:
-        self._demand_unbraked()
-        if (traffic := self._guarded) is None:
+    def _require_healthy(self) -> None:
+        """Raise Refusal if the traffic was braked, has failed since its warm-up, or gets no responses."""
+        self._require_not_braked()
+        traffic = self._guarded_traffic
+        if traffic is None:
             return
-        if failed := traffic.failures():
-            blamed = _target_of(traffic, failed[-1].probe)
-            failed = [attempt for attempt in failed if _target_of(traffic, attempt.probe) == blamed]
-            errors = Counter(map(_error_of, failed)).most_common(_SHOWN)
-            seen = "; ".join(f"{count} x {text}" for text, count in errors)
-            raise self._fails_already(traffic, failed[-1].probe, errors[0][0], seen)
-        for probe in (traffic.leading, *traffic.beside):
-            if silent := _silence(traffic.run.journal.attempts(probe)):
-                told = f"no answer for {silent:.0f} s"
-                raise self._fails_already(traffic, probe, told, told)
+        failures = traffic.failures()
+        if failures:
+            probe = failures[-1].probe
+            target = _target_of(traffic, probe)
+            errors = Counter(_error_of(attempt) for attempt in failures if _target_of(traffic, attempt.probe) == target)
+            frequent_errors = errors.most_common(_ERRORS_SHOWN)
+            most_frequent, _ = frequent_errors[0]
+            summary = "; ".join(f"{count} x {error}" for error, count in frequent_errors)
+            raise self._reject_failing_target(traffic, probe, most_frequent, summary)
+        for probe in traffic.endpoint_probes:
+            silent_s = _silence(traffic.run.journal.attempts(probe))
+            if silent_s:
+                error = f"no answer for {silent_s:.0f} s"
+                raise self._reject_failing_target(traffic, probe, error, error)
 
-    def _demand_unbraked(self) -> None:
-        traffic = self._guarded
-        run = next((one for one in self._runs if one.journal.braked), None)
-        if traffic is None or run is None:
+    def _require_not_braked(self) -> None:
+        """If the observer has ended one run, stop the others and raise Refusal."""
+        traffic = self._guarded_traffic
+        braked_run = self._braked_run()
+        if traffic is None or braked_run is None:
             return
-        for other in (one for one in self._runs if one is not run):
-            with contextlib.suppress(ObserverError, Unknown):
-                other.stop(0.0)
+        for run in self._guarded_runs:
+            if run is not braked_run:
+                with contextlib.suppress(ObserverError, Unknown):
+                    run.stop(0.0)
         with contextlib.suppress(Unknown):
-            run.wait_end(_TRIED_S)
-        assert run.journal.braked
-        raise self._explained(traffic, run, run.journal.braked)
-
-    def _explained(self, traffic: Traffic, run: ProbeRun, braked: Braked) -> TrafficFails:
-        """The traffic counts as the cause only if the target served when it began, or again when it had ended."""
+            braked_run.wait_end(_BRAKING_TIMEOUT_S)
+        braked = braked_run.journal.braked
+        assert braked
         if exhausted_setting(braked.error):
-            return self._fails_already(traffic, braked.probe, braked.error, braked.error)
-        seen = f"{braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
-        if not (braked.well_at_first or (braked.recovered and braked.ever_served)):
-            return self._fails_already(traffic, braked.probe, braked.error, seen)
-        before = Counter(int(one.start) for one in run.journal.attempts() if one.start < braked.at)
-        rate = max(*before.values(), sum(run.journal.rates.values()))
-        seen = f"up to {rate:.0f} attempts a second, ended after {braked.at - run.journal.begin:.0f} s; {seen}"
-        target, stopped = _target_of(traffic, braked.probe), f"so that was stopped and {self._nothing}"
-        if braked.recovered:
-            sentence, remedy = f"holdfast's own traffic overloaded {target}, {stopped}.", f"{_LOWER}."
-            seen += "; single attempts succeeded afterwards"
-        else:
-            sentence = f"Under holdfast's own traffic {target} began to fail, {stopped}."
-            remedy = f"{_LOWER}; if it fails without that traffic too, mend that first."
-            seen += "; single attempts still failed afterwards"
-        with contextlib.suppress(OSError):  # the result says it all the same
-            (note := self._note(target)).parent.mkdir(parents=True, exist_ok=True)
-            note.write_text(redact(seen), encoding="utf-8")
-        traffic.invalid = True
-        return TrafficFails(sentence, remedy, seen, our_doing=True)
+            raise self._reject_failing_target(traffic, braked.probe, braked.error, braked.error)
+        summary = f"{braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
+        # The traffic counts as the cause only if the target worked when it began, or again after it had ended.
+        if braked.well_at_first or (braked.recovered and braked.ever_served):
+            raise self._reject_overloaded_target(traffic, braked_run.journal, braked, summary)
+        raise self._reject_failing_target(traffic, braked.probe, braked.error, summary)
 
-    def _fails_already(self, traffic: Traffic, probe: str, error: str, seen: str) -> TrafficFails:
-        traffic.invalid = True
-        with contextlib.suppress(ObserverError, Unknown):  # the clean-up waits for the attempts under way
+    def _reject_overloaded_target(
+        self, traffic: Traffic, journal: Journal, braked: Braked, summary: str
+    ) -> TrafficFails:
+        """Invalidate the measurement, leave a note that keeps later scenarios off the target, and return the error."""
+        attempts_by_second = Counter(int(attempt.start) for attempt in journal.attempts() if attempt.start < braked.at)
+        peak_rate = max(*attempts_by_second.values(), sum(journal.rates.values()))
+        duration_s = braked.at - journal.begin
+        observations = [f"up to {peak_rate:.0f} attempts a second, ended after {duration_s:.0f} s", summary]
+        target = _target_of(traffic, braked.probe)
+        consequence = f"so that was stopped and {self._nothing_broken}"
+        if braked.recovered:
+            sentence = f"holdfast's own traffic overloaded {target}, {consequence}."
+            remedy = f"{_LOWER_THE_RATE}."
+            observations.append("single attempts succeeded afterwards")
+        else:
+            sentence = f"Under holdfast's own traffic {target} began to fail, {consequence}."
+            remedy = f"{_LOWER_THE_RATE}; if it fails without that traffic too, mend that first."
+            observations.append("single attempts still failed afterwards")
+        with contextlib.suppress(OSError):  # this scenario's result reports the overload even without the note
+            note = self._overload_note(target)
+            note.parent.mkdir(parents=True, exist_ok=True)
+            note.write_text(redact("; ".join(observations)), encoding="utf-8")
+        traffic.results.invalid = True
+        return TrafficFails(sentence, remedy, "; ".join(observations), our_doing=True)
+
+    def _reject_failing_target(self, traffic: Traffic, probe: str, error: str, summary: str) -> TrafficFails:
+        """Invalidate the measurement, stop the traffic, and return the error for a target that fails by itself."""
+        traffic.results.invalid = True
+        with contextlib.suppress(ObserverError, Unknown):  # the clean-up waits for the attempts in flight
             traffic.run.stop(0.0)
-        error, target = " ".join(error.split()), _target_of(traffic, probe)
-        requests = "holdfast's own writes" if probe in traffic.companion_targets else "Requests"
-        sentence = f"{requests} to {target} failed before the fault ({error}), so {self._nothing}."
-        remedy = "Mend that, then run it again; if it comes of the load, lower most_per_second in the profile."
-        if setting := exhausted_setting(error):
+        error = " ".join(error.split())
+        target = _target_of(traffic, probe)
+        requests = "holdfast's own writes" if probe in traffic.probes.companion_targets else "Requests"
+        sentence = f"{requests} to {target} failed before the fault ({error}), so {self._nothing_broken}."
+        setting = exhausted_setting(error)
+        if setting:
             remedy = (
                 f"The server has no free connection. Raise {setting}, or shrink the applications' connection pools."
             )
-        return TrafficFails(sentence, remedy, f"{traffic.all_titles.get(probe, probe)}: {seen}")
+        else:
+            remedy = "Mend that, then run it again; if it comes of the load, lower most_per_second in the profile."
+        return TrafficFails(sentence, remedy, f"{traffic.all_titles.get(probe, probe)}: {summary}")
 
     @property
-    def _nothing(self) -> str:
+    def _nothing_broken(self) -> str:
         return "nothing more was broken" if self.struck else "nothing was broken"
 
-    def _note(self, target: str) -> Path:
+    def _overload_note(self, target: str) -> Path:
         suite = self.world.suite
         return overload_note(results_dir(), f"{suite.run} {suite.profile.cluster.namespace} {target}")
 
 
 @dataclass(slots=True)
 class _LastCheck:
-    """A marker that follows all others. The first of a fault's marks comes just before its injection."""
+    """A marker that checks the traffic after the others have set a fault's first mark, just before its injection."""
 
     guard: TrafficGuard
 
@@ -251,8 +312,8 @@ class _LastCheck:
 
 
 @dataclass(slots=True)
-class _Passed:
-    """A marker for a fault that needs no check."""
+class _ReleaseBrake:
+    """A marker that only releases the brake, for a fault that needs no check of the traffic."""
 
     guard: TrafficGuard
 
@@ -262,50 +323,41 @@ class _Passed:
         return 0.0
 
 
-def guard_of(world: World) -> TrafficGuard:
-    """The scenario's guard."""
-    if (found := world.things.find(TrafficGuard)) is None:
-        world.things.put(found := TrafficGuard(world))
-    return found
-
-
-def begin(world: World, traffic: Traffic) -> None:
-    """Makes it the scenario's traffic and registers its end; it would otherwise go on until its own deadline.
-
-    Raises Refusal when traffic of this run has overloaded the same target before.
-    """
-    world.traffic = traffic
-    traffic.most = world.installation.pace(traffic.most) if traffic.most else 0.0
-    world.clean_ups.add("stop the customers", lambda: _stop(traffic))
-    guard_of(world).watch(traffic)
-
-
-def _stop(traffic: Traffic) -> None:
+def _stop_and_report(traffic: Traffic) -> None:
+    """Stop the traffic, and attach each endpoint's response times to the report."""
     journal = traffic.stop_all()
-    if journal.marks and (note := describe_low_rate(journal, traffic.leading, traffic.target)):
-        attach_caveat(note)
-    for name in (traffic.leading, *traffic.beside):
-        attempts = [traffic.in_the_end(one) for one in journal.attempts(name)]
-        attach_response_times(journal.of(attempts), name, traffic.all_titles.get(name, name))
+    if journal.marks:
+        caveat = describe_low_rate(journal, traffic.leading, traffic.spec.target)
+        if caveat:
+            attach_caveat(caveat)
+    for probe in traffic.endpoint_probes:
+        attempts = [traffic.in_the_end(attempt) for attempt in journal.attempts(probe)]
+        attach_response_times(journal.of(attempts), probe, traffic.all_titles.get(probe, probe))
 
 
 def _target_of(traffic: Traffic, probe: str) -> str:
     """Return the component that a probe sends its requests to."""
-    return traffic.companion_targets.get(probe, traffic.target)
+    return traffic.probes.companion_targets.get(probe, traffic.spec.target)
 
 
 def _error_of(attempt: Attempt) -> str:
-    """With its HTTP status: the body alone may look harmless."""
-    error, status = attempt.error or "no answer", f"status {attempt.status}"
-    return f"{status}: {error}" if attempt.status >= 400 and status not in error else error
+    """Return an attempt's error with its HTTP status, because the body alone may look harmless."""
+    error = attempt.error or "no answer"
+    status = f"status {attempt.status}"
+    if attempt.status >= 400 and status not in error:
+        return f"{status}: {error}"
+    return error
 
 
 def _silence(attempts: Sequence[Attempt]) -> float:
-    """Seconds for which the latest attempts have all gone unanswered; 0 when that is usual."""
-    served = [one for one in attempts if one.ok]
-    if not served:
+    """Return for how many seconds the latest attempts have had no response, or 0 if that is usual for the target."""
+    successes = [attempt for attempt in attempts if attempt.ok]
+    if not successes:
         return 0.0
-    last_response = max(attempt.end for attempt in served)
-    unanswered = [attempt.start for attempt in attempts if attempt.start > last_response]
-    silent = unanswered[-1] - unanswered[0] if unanswered else 0.0
-    return silent if silent > _SILENT_S + _SLOWER * max(one.seconds for one in served) else 0.0
+    last_response = max(attempt.end for attempt in successes)
+    unanswered = [attempt for attempt in attempts if attempt.start > last_response]
+    if not unanswered:
+        return 0.0
+    silent_s = unanswered[-1].start - unanswered[0].start
+    usual_s = _SILENCE_S + _SLOWEST_RESPONSE_FACTOR * max(attempt.seconds for attempt in successes)
+    return silent_s if silent_s > usual_s else 0.0

@@ -1,4 +1,4 @@
-"""How quickly a probe was answered, before anything was done to the system and from then on."""
+"""Reports a probe's response times, separately for before and after the first fault or change."""
 
 from __future__ import annotations
 
@@ -11,30 +11,42 @@ from holdfast.report.caveats import attach_caveat
 from holdfast.report.metrics import Answers
 from holdfast.verdicts.attempts import Attempt, Journal
 
-NORMAL, _SINCE = "in normal operation", "while something was broken, changed or repaired"
+NORMAL = "in normal operation"
+_DISTURBED = "while something was broken, changed or repaired"
 
 
 def attach_response_times(journal: Journal, probe: str, who: str) -> None:
-    attempts = [one for one in journal.attempts(probe) if one.start >= journal.steady_since]
-    begun = bisect_left(attempts, min(journal.marks.values(), default=inf), key=lambda one: one.planned)
-    for when, found in ((NORMAL, attempts[:begun]), (_SINCE, attempts[begun:])):
-        if found:
-            answers_of(who, when, found).attach()
-    if told := lowered_rate(attempts[begun:], journal.planned_rates.get(probe, 0.0)):
-        attach_caveat(f"{who}: {told}")
+    """Attach the probe's response times to the report under the title `who`, with a caveat if its rate was lowered."""
+    attempts = [attempt for attempt in journal.attempts(probe) if attempt.start >= journal.steady_since]
+    first_mark = min(journal.marks.values(), default=inf)
+    split = bisect_left(attempts, first_mark, key=lambda attempt: attempt.planned)
+    before, after = attempts[:split], attempts[split:]
+    if before:
+        answers_of(who, NORMAL, before).attach()
+    if after:
+        answers_of(who, _DISTURBED, after).attach()
+    caveat = lowered_rate(after, journal.planned_rates.get(probe, 0.0))
+    if caveat:
+        attach_caveat(f"{who}: {caveat}")
 
 
 def lowered_rate(attempts: Sequence[Attempt], planned: float) -> str:
-    """Empty unless most steady successes came at less than the planned rate: a verdict then holds for that load."""
-    slots = [one.slot for one in attempts if one.ok and not one.extra]
-    if not (slots and (slot := median_low(slots))):
+    """Return a caveat if most steady successes came at less than the planned rate, or else an empty string.
+
+    A verdict then holds only for that lower load.
+    """
+    intervals = [attempt.slot for attempt in attempts if attempt.ok and not attempt.extra]
+    interval = median_low(intervals) if intervals else 0.0
+    if not interval:  # an attempt at the planned rate records no interval
         return ""
-    rate = round(1 / slot, 0 if slot <= 1 else 2)
+    decimals = 0 if interval <= 1 else 2
+    rate = round(1 / interval, decimals)
     return f"holdfast asked about {rate:g} times a second, not {planned:.3g}, since the target strained or refused."
 
 
 def answers_of(who: str, when: str, attempts: Sequence[Attempt]) -> Answers:
-    """How quickly these were answered, each counted from the moment at which it was to begin."""
-    planned = [one.planned for one in attempts] or [0.0]
-    lengths = (one.end - one.planned if one.ok else None for one in attempts)
-    return Answers.of(who, when, max(planned) - min(planned), lengths)
+    """Summarise the response times of these attempts, each counted from its planned start."""
+    planned_starts = [attempt.planned for attempt in attempts]
+    duration = max(planned_starts) - min(planned_starts) if attempts else 0.0
+    response_times = (attempt.end - attempt.planned if attempt.ok else None for attempt in attempts)
+    return Answers.of(who, when, duration, response_times)

@@ -14,15 +14,16 @@ from typing import Protocol
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown, briskly, eventually
 from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
-from holdfast.scenario.judging.promised_return import FULL_STRENGTH_S as FULL_STRENGTH_S
-from holdfast.scenario.judging.promised_return import PromisedReturn as PromisedReturn
-from holdfast.scenario.judging.promised_return import doubts
 from holdfast.scenario.traffic import slow_traffic
 from holdfast.scenario.traffic.probes import Probes
 from holdfast.scenario.traffic.spec import TrafficSpec
-from holdfast.verdicts.attempts import Attempt, Row, newest_row
-from holdfast.verdicts.downtime import HOLD_S
+from holdfast.verdicts.attempts import Attempt, Journal, Row, newest_row
+from holdfast.verdicts.downtime import HOLD_S, Moment, back_since, downtime
+from holdfast.verdicts.relapses import Relapses, relapses
 
+FULL_STRENGTH_S = 120.0  # the system must be healthy again this soon after every fault, whatever the scenario says
+
+_BEYOND_LIMIT_S = 10.0  # an outage is watched this much longer than its limit, so that a narrow miss gets both bounds
 _MAX_FAILING_SECONDS = 5  # a warm-up ends once attempts have failed in this many different seconds
 _EXTENSION_S = 30.0  # long enough for several requests at the lowest rate that a profile may set
 
@@ -151,7 +152,7 @@ class Watch:
         for attempts in attempts_by_endpoint:
             streak = newest_row(attempts, since)
             streaks.append(streak)
-            too_short, too_early = doubts(attempts, streak, since, self.promised)
+            too_short, too_early = check_relapses(attempts, streak, since, self.promised)
             needs_longer_streak |= too_short
             needs_more_time |= too_early
 
@@ -254,6 +255,56 @@ class Watch:
 
     def _read_endpoints(self) -> list[list[Attempt]]:
         return [self.traffic.run.attempts(probe) for probe in self.traffic.endpoint_probes]
+
+
+@dataclass(frozen=True, slots=True)
+class PromisedReturn:
+    """The promise that service returns within `limit` seconds of an outage's start, or of the moment `since`.
+
+    It lengthens the watch after a relapse, and shortens it once it is clearly broken. Times are the observer's.
+    """
+
+    limit: float
+    fault: float
+    since: Moment | None = None
+
+    def keeps_open(self, seen: Relapses, newest: float) -> bool:
+        """Return whether there was a relapse, and the promised time is not yet over at the moment `newest`."""
+        if seen.count == 0:
+            return False
+        counted_from = self.since.before if self.since else seen.first_failure
+        return newest <= counted_from + self.limit
+
+    def is_long_broken(self, attempts: Sequence[Attempt], journal: Journal, *, soon: bool = True) -> bool:
+        """Return whether the outage has exceeded the limit by so much that the watch can end.
+
+        Unless `soon` is set, the watch lasts at least as long as the clean-up would wait for the recovery anyway.
+        """
+        threshold = self.limit + _BEYOND_LIMIT_S
+        if not soon:
+            threshold = max(threshold, FULL_STRENGTH_S)
+        late_attempts = (attempt for attempt in attempts if attempt.start - self.fault > threshold)
+        if all(attempt.ok or attempt.outcome == "open" for attempt in late_attempts):
+            return False
+        if any(phase.raised is not None and phase.start >= self.fault for phase in journal.slow_phases):
+            return False  # the observer is still finding out whether its own rate is the cause
+        if self.since:
+            return back_since(attempts, self.since, self.fault).lower > threshold
+        return downtime(attempts, self.fault).lower > threshold
+
+
+def check_relapses(
+    attempts: Sequence[Attempt], row: Row, since: float, promised: PromisedReturn | None
+) -> tuple[bool, bool]:
+    """Return whether relapses call for a longer streak than `row`, and whether they call for more time."""
+    finished = [attempt for attempt in attempts if attempt.start < row.horizon]
+    if promised is None:
+        relapsed = relapses(finished, since)
+        needs_more_time = False
+    else:
+        relapsed = relapses(finished, promised.fault, promised.since)
+        needs_more_time = bool(finished) and promised.keeps_open(relapsed, finished[-1].start)
+    return relapsed.row < relapsed.row_needed, needs_more_time
 
 
 def _have_lasted(streaks: Sequence[Row]) -> bool:

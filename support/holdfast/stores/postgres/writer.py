@@ -11,12 +11,12 @@ from holdfast.clients.sql import QuestionFailed, host_list_timeout, place_of
 from holdfast.failover.store import LOOK_S
 from holdfast.failover.writers import WayWriters
 from holdfast.kube.quantities import amount
-from holdfast.observer.plan import ProbePlan, Spec
+from holdfast.observer.plan import LONGEST_S, ProbePlan, Spec
 from holdfast.profiles.ways import Way
 from holdfast.scenario.guards.safety import demand_room
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import DIRECT, LONGEST_S, MINORITY, Traffic, new_ledger
+from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic, new_ledger
 from holdfast.stores.postgres import host_lists, ways
 from holdfast.stores.postgres.accounts import SLOW_RATE
 from holdfast.stores.postgres.cluster import Postgres, postgres_of
@@ -25,7 +25,9 @@ _RATE = 10.0  # writes per second: new connections, each costs the primary a pro
 # Beside other writers, which give the finer timing. Ten a second took a seventh of two slow CPUs and saturated them.
 _BESIDE_RATE = 5.0
 # Under a lower CPU limit the sign-ins, at about 10 ms each, would starve the server and slow down its restart.
-_LITTLE_CPU, _GENTLE_RATE, _GENTLE_MOST = 0.3, 4.0, 20.0
+_LITTLE_CPU = 0.3
+_GENTLE_RATE = 4.0
+_GENTLE_MAX_RATE = 20.0
 
 _PROBE = f"{__package__}.probe"
 _LEFT_S = 3.0  # seconds to remove leftovers: the janitor, which requests it, waits for five
@@ -71,41 +73,53 @@ def direct_probe(system: Installation, name: str, host: str, ledger: str, rate: 
 
 
 def write(system: Installation) -> Traffic:
-    """Starts a writer on each way in, which opens a new connection for each row."""
-    database, ledger = postgres_of(system), new_ledger(system)
+    """Start a writer for each endpoint. It opens a new connection for each row."""
+    database = postgres_of(system)
+    ledger = new_ledger(system)
     host_lists.report_assumed_timeout(database.entry)
     database.demand_access()
-    ways.wrong_with(database)  # which raises if a way is shut or foreign; the writers measure all else
+    ways.wrong_with(database)  # raises if an endpoint is blocked or leads elsewhere; the writers measure the rest
     demand_room(database)
     # Registered first, so that it runs after the writers have ended and the database has recovered.
     system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
     try:
         database.own_table.make(ledger)
     except QuestionFailed:
-        database.view(Deadline(LOOK_S))  # which tells if a pooler keeps the suite out
+        database.view(Deadline(LOOK_S))  # raises a clearer error if a pooler rejects holdfast
         raise
-    gentle, named = _has_little_cpu(database), database.entry.ways
+    has_little_cpu = _has_little_cpu(database)
+    endpoints = database.entry.ways
 
-    def probe(way: Way, name: str, rate: float) -> DirectProbe:
-        return direct_probe(system, name, ways.address_of(database, way), ledger, rate)
+    def probe(endpoint: Way, name: str, rate: float) -> DirectProbe:
+        return direct_probe(system, name, ways.address_of(database, endpoint), ledger, rate)
 
-    left = map(direct_probe(system, DIRECT, database.leader_address, ledger).asking, database.own_table.left(ledger))
-    rate = _GENTLE_RATE if gentle else max(_RATE, _BESIDE_RATE * len(named))
-    start = partial(WayWriters.start, database, probe=probe, ledger=ledger, leading=DIRECT, left=list(left))
+    leader_probe = direct_probe(system, DIRECT, database.leader_address, ledger)
+    clean_up_queries = [leader_probe.asking(statement) for statement in database.own_table.left(ledger)]
+    start = partial(WayWriters.start, database, probe=probe, ledger=ledger, leading=DIRECT, left=clean_up_queries)
     if database.slowly_for:
-        return replace(start(named[:1], rate=SLOW_RATE, seconds=database.slowly_for), most=0.0)
-    writers = start(named, rate=rate)
-    return replace(writers, most=_GENTLE_MOST, dense=False) if gentle else writers
+        writers = start(endpoints[:1], rate=SLOW_RATE, seconds=database.slowly_for)
+        writers.spec = replace(writers.spec, max_rate=0.0)
+    elif has_little_cpu:
+        writers = start(endpoints, rate=_GENTLE_RATE)
+        writers.spec = replace(writers.spec, max_rate=_GENTLE_MAX_RATE, dense_during_fault=False)
+    else:
+        writers = start(endpoints, rate=max(_RATE, _BESIDE_RATE * len(endpoints)))
+    return writers
 
 
 def _has_little_cpu(database: Postgres) -> bool:
-    containers = (one for pod in database.system.parts.bodies(database.name) for one in pod["spec"]["containers"])
-    own = (one.get("resources", {}) for one in containers if one["name"] == database.entry.container)
-    return any(amount(one.get("limits", {}).get("cpu", 1)) < _LITTLE_CPU for one in own)
+    """Return whether any member's CPU limit is too low for the usual rate."""
+    for pod in database.system.parts.bodies(database.name):
+        for container in pod["spec"]["containers"]:
+            if container["name"] == database.entry.container:
+                cpu_limit = container.get("resources", {}).get("limits", {}).get("cpu", 1)
+                if amount(cpu_limit) < _LITTLE_CPU:
+                    return True
+    return False
 
 
 def write_beside(system: Installation, traffic: Traffic, pod: Pod, *, keeps: bool = False) -> None:
-    """Starts a writer on a member's own node that writes directly to that member."""
+    """Start a writer on a member's node that writes directly to that member. With `keeps`, it reuses its connection."""
     probe = replace(direct_probe(system, MINORITY, pod.ip, traffic.ledger), keeps=keeps)
-    traffic.must_write.append(MINORITY)
-    traffic.others.append(system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node))
+    traffic.probes.required_writers.append(MINORITY)
+    traffic.probes.extra_runs.append(system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node))

@@ -4,23 +4,25 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from functools import partial
 from math import inf
 from typing import Any
 
 from holdfast.base.english import the
+from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Unknown
 from holdfast.failover.writers import WayWriters
 from holdfast.kube import NotFound
 from holdfast.observer.agent.ledger_ids import NO_ROOM
 from holdfast.observer.leftovers import Share
-from holdfast.observer.plan import ProbePlan, StoreProbe
+from holdfast.observer.plan import LONGEST_S, ProbePlan, StoreProbe
 from holdfast.profiles.ways import Way
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import CACHE, LONGEST_S, Traffic, new_ledger
+from holdfast.scenario.traffic import CACHE, Traffic, new_ledger
 from holdfast.stores.redis import keys as own_keys
 from holdfast.stores.redis import shards
 from holdfast.stores.redis.answering import Answering
@@ -37,33 +39,36 @@ _SERVERS = Way("servers")  # where the profile names no way in
 
 
 class CacheWriters(WayWriters):
-    """A program is served when its SET is accepted; the ledger needs those that a replica has, too."""
+    """Writers to a Redis. An accepted SET is a success, but it counts for the ledger only once a replica has it."""
 
     def warm_up(self, within: float) -> None:
         try:
             super().warm_up(within)
             self.fill_ledger(-inf, within)
         finally:
-            self._demand_room()
+            self._require_free_memory()
 
-    def settle(self, since: float, within: float, spent: Callable[[], bool] = bool) -> None:
-        self._demand_room()
+    def settle(self, since: float, within: float, spent: Callable[[], bool] = lambda: False) -> None:
+        self._require_free_memory()
         super().settle(since, within, spent)
-        self._demand_room()
+        self._require_free_memory()
 
-    def _demand_room(self) -> None:
-        if any(one.status == NO_ROOM for one in self.attempts(self.leading, *self.beside, _BESIDE)):
-            raise Unknown(
-                "holdfast has stopped writing, since the cache's memory was about to be full\n"
-                "Remedy:    Raise its `maxmemory`, or lower most_per_second in the profile."
-            )
+    def _require_free_memory(self) -> None:
+        """Raise Unknown if a writer has stopped in order not to fill the server's memory."""
+        if any(attempt.status == NO_ROOM for attempt in self.attempts(*self.endpoint_probes, _BESIDE)):
+            headline = "holdfast has stopped writing, since the cache's memory was about to be full"
+            remedy = "Raise its `maxmemory`, or lower most_per_second in the profile."
+            raise Unknown(Explanation(headline, remedies=[remedy]))
 
     def fill_ledger(self, since: float, within: float) -> None:
-        def copied() -> int:
-            return sum(one.outcome == "ok" and one.start >= since for one in self.run.attempts(self.leading))
+        """Wait until enough writes since that moment have reached a replica."""
 
-        if self.journal is None:
-            self.watch.await_successes(copied, within)
+        def count_replicated() -> int:
+            attempts = self.run.attempts(self.leading)
+            return sum(attempt.outcome == "ok" and attempt.start >= since for attempt in attempts)
+
+        if not self.probes.stopped:
+            self.watch.await_successes(count_replicated, within)
 
 
 def write_copied(system: Installation) -> Traffic:
@@ -104,12 +109,16 @@ def _key(redis: Redis, ledger: str, attempt: Attempt) -> str:
 
 
 def write_beside(redis: Redis, traffic: Traffic, master: Pod) -> str:
-    """A writer on the master's node that is content with its OK, as most programs are. It is not in the ledger."""
-    host, rate = with_port(master.ip, redis.entry.port), redis.system.capped(_RATE)
+    """Start a writer on the master's node, and return its name.
+
+    Like most programs, it does not wait for a replica. Its writes are not in the ledger.
+    """
+    host = with_port(master.ip, redis.entry.port)
+    rate = redis.system.capped(_RATE)
     settings = {**redis.login, "host": host, **_keys(redis), "waits": False, "keeps": True}
     probe = StoreProbe(PROBE, _BESIDE, rate, traffic.ledger, settings)
-    traffic.titles = {**traffic.titles, _BESIDE: "writes on its node"}
-    traffic.others.append(redis.system.observer.start(ProbePlan([probe], LONGEST_S), node=master.node))
+    traffic.spec = replace(traffic.spec, titles={**traffic.spec.titles, _BESIDE: "writes on its node"})
+    traffic.probes.extra_runs.append(redis.system.observer.start(ProbePlan([probe], LONGEST_S), node=master.node))
     return _BESIDE
 
 
@@ -143,9 +152,13 @@ def services_of(workload: Answering) -> list[str]:
 
 
 def read_at(incident: Incident, pod: Pod, place: str) -> LedgerVerdict:
+    """Compare the writes of every endpoint with the keys that this pod has."""
     traffic = incident.traffic
-    attempts = [one for name in (traffic.leading, *traffic.beside) for one in traffic.run.attempts(name)]
-    return compare(attempts, stored(redis_of(incident.system), pod, traffic.ledger, attempts), place, incident.fault)
+    attempts: list[Attempt] = []
+    for probe in traffic.endpoint_probes:
+        attempts.extend(traffic.run.attempts(probe))
+    rows = stored(redis_of(incident.system), pod, traffic.ledger, attempts)
+    return compare(attempts, rows, place, incident.fault)
 
 
 def stored(redis: Redis, pod: Pod, ledger: str, attempts: Sequence[Attempt]) -> list[StoredRow]:
