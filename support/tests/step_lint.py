@@ -16,8 +16,8 @@ _GRAMMAR = {"given", "when", "then"}
 
 
 def check_steps(folder: Path) -> list[str]:
-    """One line per finding in the step files of a folder."""
-    return [text for file in sorted(folder.glob("*.py")) for text in _check(file)]
+    """One line per finding in the step files of a folder and its subfolders."""
+    return [text for file in sorted(folder.rglob("*.py")) for text in _check(file)]
 
 
 def _check(file: Path) -> Iterator[str]:

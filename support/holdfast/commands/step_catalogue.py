@@ -81,9 +81,16 @@ def _runs(function: Any) -> str:
         function = type(function)
     # behave executes a step file without importing it, so its functions have no module.
     file = Path(code.co_filename) if code and function.__module__ in (None, "builtins") else None
-    module = f"{file.resolve().parent.name}.{file.stem}" if file else function.__module__
+    module = _module_name(file.resolve()) if file else function.__module__
     name = function.__qualname__.partition(".<locals>")[0]  # a closure is found in the function that makes it
     return f"runs {module}:{name}" + "".join(f", if {key} is set" for key in sorted(needed))
+
+
+def _module_name(step_file: Path) -> str:
+    """Return the dotted name of a step file, such as `steps.failure_steps`."""
+    if step_file.parent.match("steps/examples"):
+        return f"steps.examples.{step_file.stem}"
+    return f"{step_file.parent.name}.{step_file.stem}"
 
 
 def _unused(kind: str, definition: Any) -> str:

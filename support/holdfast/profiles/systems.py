@@ -30,7 +30,7 @@ class System:
     former_words: Mapping[str, Mapping[str, str]] | str = field(default_factory=dict)  # type -> old word -> today's
     victims: Sequence[Any] | str = ()  # each a Victim
     types: Mapping[str, Callable[[str], object]] | str = field(default_factory=dict)  # for behave.register_type
-    steps: Sequence[str | Path] = ()  # step files; a relative name is a glob in the folder of the shipped steps
+    steps: Sequence[str | Path] = ()  # step files; a relative name is a glob in the shipped steps/ and steps/examples/
     features: Path | None = None  # of another package: the folder that holds `<name>/` and `requirements/`
 
 

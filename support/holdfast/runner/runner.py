@@ -182,9 +182,16 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
 
     def load_step_definitions(self, extra_step_paths: Iterable[str] | None = None) -> None:
         """The shipped steps, then the workspace's."""
-        # An environment.py of release 0.1 registers the types itself, and its steps/ holds all steps.
-        if not self.uses_holdfast or ("vocabulary" in self.hooks and "lifecycle" in self.hooks):
+        if not self.uses_holdfast:
             super().load_step_definitions(extra_step_paths)
+            return
+        # An environment.py of release 0.1 registers the types itself, and its steps/ holds all steps.
+        if "vocabulary" in self.hooks and "lifecycle" in self.hooks:
+            step_paths = list(extra_step_paths or ())
+            examples = Path(self.base_dir, self.config.steps_dir, "examples")
+            if examples.is_dir():
+                step_paths.append(str(examples))
+            super().load_step_definitions(step_paths)
             return
         from holdfast.runner import vocabulary
 

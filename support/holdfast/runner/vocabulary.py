@@ -1,4 +1,11 @@
-"""The parameter types of the steps, and the loading of the step files of the systems in play."""
+"""Registers the parameter types of the steps with behave, and loads the step files.
+
+In a pattern such as `{victim:Victim} {loss:Loss}`, most types accept a closed list of words. Each word has a meaning,
+which is what the step function receives: "the leading database" becomes a `Victim`. The lists depend on the `Scope`
+of the run, because profiles, stores and systems all add words.
+
+Start at `load`. `_general_words` shows which module defines the words of each type.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +32,6 @@ from holdfast.checks.quota import quota
 from holdfast.checks.victims import general
 from holdfast.checks.web import visitors
 from holdfast.checks.workloads import rollout
-from holdfast.clients import jwt
 from holdfast.failover import words as store_words
 from holdfast.failover.store import KINDS
 from holdfast.journeys import step_text
@@ -40,29 +46,307 @@ from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.victim import Victim, merged
 from holdfast.scenario.judging import refusals
 
+# Parameter type -> word -> meaning.
+WordsByType = dict[str, dict[str, object]]
+
+# The Host header that customers send. The empty one stands for the host of the Ingress.
+NAMES = {"its public name": "", "an unknown name": "nobody.invalid"}
+# Each system makes these tokens itself.
+_INVALID_CREDENTIALS = (
+    "no sign-in",
+    "an altered sign-in",
+    "an expired sign-in",
+    "a forged sign-in",
+    "a sign-in without a signature",
+)
+_NO_SYSTEM = ""  # the owner of the general words
+_MATCHES_NOTHING = "(?!)"
+_SECONDS_PER_UNIT = {"millisecond": 0.001, "second": 1, "minute": 60, "hour": 3600}
+
+
+# The scope
+
+
+@dataclass(frozen=True, slots=True)
+class Scope:
+    """The profiles and systems whose words and steps a run can use."""
+
+    profiles: Sequence[Profile]
+    systems: Sequence[System]
+    stores: Iterable[str] = ()  # names of stores in addition to those in the profiles
+    folders: Iterable[str] = ()  # feature folders; one that is named after a kind of store brings that kind in
+
+    @property
+    def kinds(self) -> list[str]:
+        """The keys of the kinds of store that a feature folder or a profile names."""
+        kinds = []
+        for key in KINDS:
+            if key in self.folders or any(profile.section(key) for profile in self.profiles):
+                kinds.append(key)
+        return kinds
+
+    @property
+    def nouns(self) -> Sequence[str]:
+        """What steps call the stores in this scope, such as "database"."""
+        nouns = list(nouns_of(self.kinds))
+        if QUEUE in self.folders:
+            nouns.append(QUEUE)
+        return list(dict.fromkeys(nouns))
+
+
+@dataclass(slots=True)
+class _State:
+    """What has been registered with behave. It is global, because behave's registries are."""
+
+    scope: Scope | None = None
+    systems_by_file: dict[Path, list[str]] = field(default_factory=dict)  # has every loaded step file
+    preferred_systems: list[str] = field(default_factory=list)  # those of the running scenario
+
+
+_STATE = _State()
+
+
+def scope_of(folders: Iterable[str], chosen: Iterable[str] = ()) -> Scope:
+    """Return the scope of these feature folders and chosen profiles, with the shipped profile of each system in it."""
+    folders = list(folders)
+    profiles = readable(chosen).values()
+    promised_folders: list[str] = []
+    for profile in profiles:
+        promised_folders.extend(profile.promises)
+    systems = systems_in([*promised_folders, *folders])
+    shipped_profiles = readable(system.name for system in systems if system.name in known_profiles())
+    return with_nouns(Scope([*shipped_profiles.values(), *profiles], systems, folders=folders))
+
+
+def readable(names: Iterable[str]) -> dict[str, Profile]:
+    """Load the valid profiles among these. The run reports the mistakes of an invalid one when it needs it."""
+    profiles = {}
+    for name in names:
+        with suppress(Refusal):
+            profiles[name] = load_profile(name)
+    return profiles
+
+
+def with_nouns(scope: Scope) -> Scope:
+    """Return a copy of the scope in which steps may also call each store by its noun."""
+    return replace(scope, stores=scope.nouns)
+
+
+def registered() -> Scope:
+    """Return the scope of the parameter types that behave knows now."""
+    return _STATE.scope or Scope((), ())
+
+
+def _full_scope() -> Scope:
+    """Return the scope of every installed system and store, and of the chosen profiles."""
+    return scope_of([*SYSTEMS, *KINDS, QUEUE], profile_names())
+
+
+def _scope_to_list(system: str) -> Scope:
+    """Return the scope of a system. For any other name, return the registered scope, or else the full one."""
+    if system in SYSTEMS:
+        return scope_of([system])
+    return _STATE.scope or _full_scope()
+
+
+# Step files
+
+
+def load(features: Iterable[str | Path] | None = None) -> None:
+    """Register the types, and load the shared steps and those of the systems that the run needs.
+
+    It needs the systems that the chosen profiles promise, and those in whose folders these feature files lie. Without
+    features, or if neither a profile nor its folder says what a feature tests, all systems are loaded.
+    After `register()` this does nothing, because that caller brings its own copy of the steps.
+    """
+    if _STATE.scope is not None:
+        return
+    folders = {system_of(str(file)) for file in features or ()}
+    if features is None or (not profile_names() and folders - {*SYSTEMS, *GENERAL}):
+        _load(_full_scope())
+    else:
+        _load(scope_of(sorted(folders), profile_names()))
+
+
+@parse_matcher()
+@team_types_kept()
+def _load(scope: Scope) -> None:
+    register(scope)
+    prefer_own_steps()
+    _STATE.systems_by_file = _step_files(scope)
+    # behave gives these names to every step file without an import.
+    step_globals: dict[str, object] = {"use_step_matcher": behave.use_step_matcher}
+    setup_step_decorators(step_globals)
+    with PathManager([str(folder) for folder in _shipped_step_folders()]):
+        for file, system_names in _STATE.systems_by_file.items():
+            # Two systems may have a type of the same name. A step keeps the types that it was defined with.
+            for system in systems_in(system_names):
+                behave.register_type(**resolved(system.types))
+            exec_file(str(file), dict(step_globals))
+            behave.use_default_step_matcher()
+
+
+def _step_files(scope: Scope) -> dict[Path, list[str]]:
+    """Return the step files of a scope in the order of matching, each with the systems that name it."""
+    systems_by_file: dict[Path, list[str]] = {}
+    for file in _shipped_step_files("*.py"):
+        belongs_to_store = file.stem.removesuffix("_steps") in KINDS
+        if not belongs_to_store and not _needs_other_example(file, scope):
+            systems_by_file[file.resolve()] = []
+    for key in scope.kinds:
+        for file in kind_step_files(key):
+            systems_by_file[file.resolve()] = []
+    for system in scope.systems:
+        for file in _system_step_files(system):
+            systems_by_file.setdefault(file.resolve(), []).append(system.name)
+    # Journeys come last, or behave would reject a shipped step that an action of a profile happens to match.
+    files = sorted(systems_by_file, key=lambda file: file.name == "journey_steps.py")
+    return {file: systems_by_file[file] for file in files}
+
+
+def _shipped_step_folders() -> list[Path]:
+    library = shipped_dir() / "steps"
+    return [library, library / "examples"]
+
+
+def _shipped_step_files(pattern: str) -> list[Path]:
+    """Return the shipped step files that match a glob.
+
+    They are sorted as if both folders were one, so a file's folder has no effect on which step matches first.
+    """
+    relative_paths: dict[Path, Path] = {}
+    for folder in _shipped_step_folders():
+        for file in folder.glob(pattern):
+            relative_paths[file] = file.relative_to(folder)
+    return sorted(relative_paths, key=lambda file: relative_paths[file])
+
+
+def _needs_other_example(file: Path, scope: Scope) -> bool:
+    """Return whether a step file imports from the examples, but from none that is in the scope."""
+    imported = re.findall(rf"^(?:from|import) {examples_dir().name}\.(\w+)", file.read_text("utf-8"), re.MULTILINE)
+    packages_in_scope = {system.name.replace("-", "_") for system in scope.systems}
+    return bool(imported) and packages_in_scope.isdisjoint(imported)
+
+
+def _system_step_files(system: System) -> Iterator[Path]:
+    for path_or_glob in system.steps:
+        if Path(path_or_glob).is_absolute():
+            yield Path(path_or_glob)
+        else:
+            yield from _shipped_step_files(str(path_or_glob))
+
+
+def kind_step_files(key: str) -> list[Path]:
+    """Return the step files of a kind of store: the shipped one with its name, and those that its package names."""
+    return [*(shipped_dir() / "steps").glob(f"{key}_steps.py"), *KINDS[key].steps]
+
+
+def owners_of(file: str) -> list[str] | None:
+    """Return the systems that name a step file: none for a shared file, and None if `load` has not loaded it."""
+    return _STATE.systems_by_file.get(Path(file).resolve())
+
+
+def is_shipped(file: str) -> bool:
+    """Return whether `load` has loaded this file from the shipped `steps/` or `steps/examples/`."""
+    if owners_of(file) is None:
+        return False
+    return Path(file).resolve().parent in [folder.resolve() for folder in _shipped_step_folders()]
+
+
+def everything() -> AbstractContextManager[None]:
+    """Load the steps and words of all systems for a `with` block, to explain a step that is out of scope."""
+    return only(_full_scope())
+
+
+@contextmanager
+def only(scope: Scope) -> Iterator[None]:
+    """Replace behave's steps and words by those of this scope for a `with` block."""
+    saved_scope = _STATE.scope
+    saved_files = _STATE.systems_by_file
+    saved_steps = registry.steps
+    saved_types = dict(ParseMatcher.TYPE_REGISTRY)
+    registry.clear()
+    try:
+        _load(scope)
+        yield
+    finally:
+        _STATE.scope = saved_scope
+        _STATE.systems_by_file = saved_files
+        registry.steps = saved_steps
+        ParseMatcher.TYPE_REGISTRY.update(saved_types)
+
+
+# Parameter types. `holdfast steps` shows the docstring of a converter after the name of its type.
+
+
+@parse_matcher()
+def register(scope: Scope | None = None) -> None:
+    """Register the parameter types of a scope, by default the full one. This must happen before steps are loaded."""
+    scope = scope or _full_scope()
+    _STATE.scope = scope
+    owners = words_by_owner(scope)
+    for type_name in _merge_words(*owners.values()):
+        words_by_system = {owner: words.get(type_name, {}) for owner, words in owners.items()}
+        general_words = words_by_system.pop(_NO_SYSTEM)
+        behave.register_type(**{type_name: _one_of(general_words, words_by_system)})
+    for system in scope.systems:
+        behave.register_type(**resolved(system.types))
+    behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Somebody=_somebody)
+    behave.register_type(SiteAction=parse.with_pattern(step_text.pattern(scope.profiles))(lambda text: text))
+
+
+@team_types_kept()
+def register_meanwhile() -> None:
+    """Register the types for steps that are defined before `load`, or under another runner. `load` still runs."""
+    register()
+    _STATE.scope = None
+
+
+def prefer(systems: Iterable[System]) -> None:
+    """Let these systems decide the meaning of a word that several systems define."""
+    _STATE.preferred_systems = [system.name for system in systems]
+
+
+def _one_of(
+    general_words: Mapping[str, object], words_by_system: Mapping[str, Mapping[str, object]] | None = None
+) -> object:
+    """Return a parameter type that accepts these words, and converts each to its meaning."""
+    owners = {_NO_SYSTEM: general_words, **(words_by_system or {})}
+    all_words: set[str] = set()
+    for words in owners.values():
+        all_words.update(words)
+    # A regular expression takes the first alternative that fits, and one word may be the beginning of another.
+    longest_first = sorted(all_words, key=lambda word: (-len(word), word))
+    pattern = "|".join(re.escape(word) for word in longest_first)
+
+    @parse.with_pattern(pattern or _MATCHES_NOTHING)  # type: ignore[untyped-decorator]
+    def convert(text: str) -> object:
+        search_order = [*_STATE.preferred_systems, *owners]
+        owner = next(name for name in search_order if text in owners.get(name, ()))
+        return owners[owner][text]
+
+    return convert
+
 
 class Duration(float):
-    """Seconds that know how they were written: "30 seconds", "2 minutes", "500 milliseconds"."""
+    """A number of seconds that prints as the step has it: "30 seconds", "2 minutes", "500 milliseconds"."""
 
     text: str
 
     def __new__(cls, seconds: float, text: str) -> Duration:
-        made = super().__new__(cls, seconds)
-        made.text = text
-        return made
+        duration = super().__new__(cls, seconds)
+        duration.text = text
+        return duration
 
     def __str__(self) -> str:
         return self.text
 
 
-_SECONDS = {"millisecond": 0.001, "second": 1, "minute": 60, "hour": 3600}
-
-
-@parse.with_pattern(rf"(?:[1-9]\d*(?:\.\d+)?|0\.0*[1-9]\d*) (?:{'|'.join(_SECONDS)})s?")  # type: ignore[untyped-decorator]
+@parse.with_pattern(rf"(?:[1-9]\d*(?:\.\d+)?|0\.0*[1-9]\d*) (?:{'|'.join(_SECONDS_PER_UNIT)})s?")  # type: ignore[untyped-decorator]
 def _duration(text: str) -> Duration:
     """Such as 500 milliseconds, 1.5 seconds, 30 seconds or 2 minutes."""
     number, unit = text.split()
-    return Duration(float(number) * _SECONDS[unit.rstrip("s")], text)
+    return Duration(float(number) * _SECONDS_PER_UNIT[unit.rstrip("s")], text)
 
 
 @parse.with_pattern(r"\d+")  # type: ignore[untyped-decorator]
@@ -78,88 +362,48 @@ def _percent(text: str) -> Decimal:
 
 
 @parse.with_pattern(step_text.WHO)  # type: ignore[untyped-decorator]
-def _who(text: str) -> str:
+def _somebody(text: str) -> str:
     """Such as a customer, the customer, another customer, the other customer, the editor, or Alice."""
     return text
 
 
-@dataclass(frozen=True, slots=True)
-class Scope:
-    """The profiles and systems whose words are meant."""
-
-    profiles: Sequence[Profile]
-    systems: Sequence[System]
-    stores: Iterable[str] = ()  # names of stores beyond those of the profiles
-    folders: Iterable[str] = ()  # of features; one may be named like a kind of store
-
-    @property
-    def kinds(self) -> list[str]:
-        """The kinds of stores in play."""
-        return [key for key in KINDS if key in self.folders or any(one.section(key) for one in self.profiles)]
-
-    @property
-    def nouns(self) -> Sequence[str]:
-        """What sentences call the stores in play."""
-        return list(dict.fromkeys([*nouns_of(self.kinds), *([QUEUE] if QUEUE in self.folders else [])]))
+# Words
 
 
-@dataclass(slots=True)
-class _State:
-    """Global, as behave's registries of types and steps are."""
-
-    scope: Scope | None = None  # what is registered
-    files: dict[Path, list[str]] = field(default_factory=dict)  # those loaded, each with its systems
-    preferred: list[str] = field(default_factory=list)  # the systems of the running scenario
-
-
-_STATE = _State()
-# Host names under which customers visit; empty: the one of the Ingress.
-NAMES = {"its public name": "", "an unknown name": "nobody.invalid"}
-
-
-def readable(names: Iterable[str]) -> dict[str, Profile]:
-    """Those of these profiles that load; the run refuses the others with their mistakes when it needs them."""
-    found = {}
-    for name in names:
-        with suppress(Refusal):
-            found[name] = load_profile(name)
-    return found
+def words_by_owner(scope: Scope) -> dict[str, WordsByType]:
+    """Return the words of each system, including its former words. The general words are under the empty name."""
+    general_words = _general_words(scope)
+    owners = {_NO_SYSTEM: general_words}
+    for system in scope.systems:
+        system_words = _merge_words(resolved(system.words), _victim_words(resolved(system.victims)))
+        current_words = _merge_words(general_words, system_words)
+        for type_name, renamed in resolved(system.former_words).items():
+            meanings = system_words.setdefault(type_name, {})
+            for old_word, new_word in renamed.items():
+                meanings[old_word] = current_words[type_name][new_word]
+        owners[system.name] = system_words
+    return owners
 
 
-def scope_of(folders: Iterable[str], chosen: Iterable[str] = ()) -> Scope:
-    """What these folders of features and these profiles name, with the shipped profile of each such system."""
-    profiles, folders = readable(chosen).values(), list(folders)
-    systems = systems_in([*(folder for profile in profiles for folder in profile.promises), *folders])
-    shipped = readable(one.name for one in systems if one.name in known_profiles())
-    return with_nouns(Scope([*shipped.values(), *profiles], systems, folders=folders))
+def closed_lists(system: str = "") -> WordsByType:
+    """Return the words that one system can use, or all loaded systems, without former words."""
+    scope = _scope_to_list(system)
+    system_words = [resolved(member.words) for member in scope.systems]
+    return _merge_words(_general_words(scope), *system_words, _victim_words(_victims(scope)))
 
 
-def with_nouns(scope: Scope) -> Scope:
-    """The scope in which each store in play may be called by its noun, too."""
-    return replace(scope, stores=scope.nouns)
-
-
-def _named(system: str = "") -> Scope:
-    """That of one system; for any other name, everything that is installed or chosen."""
-    return scope_of([system]) if system in SYSTEMS else scope_of([*SYSTEMS, *KINDS, QUEUE], profile_names())
-
-
-def _listed(system: str) -> Scope:
-    return _STATE.scope if _STATE.scope and system not in SYSTEMS else _named(system)
-
-
-def _of_all(scope: Scope) -> Words:
-    """The words that belong to no system."""
-    named, victims = _parts(scope), _general_victims(scope, scope.kinds)
-    of_stores = [*map(store_words.words, scope.nouns), *(KINDS[key].words for key in scope.kinds)]
-    others: Words = {
-        "Part": named,
-        "Complete": [*named, WHOLE_SYSTEM, WEBSITE],
+def _general_words(scope: Scope) -> WordsByType:
+    """Return the words that belong to no system."""
+    part_names = _parts(scope)
+    victim_words = _victim_words(_general_victims(scope, scope.kinds))
+    words: Words = {
+        "Part": part_names,
+        "Complete": [*part_names, WHOLE_SYSTEM, WEBSITE],
         "Doing": list(visitors.DOING),
         "Site": [WEBSITE],
         "Group": [served.SERVED],
         "Back": incident.BACK,
-        # Concurrency; 0: unlimited.
+        # How many requests run at once; 0 means all of them.
         "Timing": {"at the same moment": 0, "one after the other": 1},
         "Subject": leaders(scope),
         "Subjects": {
@@ -169,229 +413,123 @@ def _of_all(scope: Scope) -> Words:
         "Callers": network_policies.CALLERS,
         "Targets": network_policies.TARGETS,
         "Load": nodes.LOADS,
-        **_of_victims(victims),
-        "Trouble": [*_of_victims(victims)["Trouble"], *disturbances.troubles([*scope.nouns, *named])],
+        **victim_words,
+        "Trouble": [*victim_words["Trouble"], *disturbances.troubles([*scope.nouns, *part_names])],
         "Moment": list(dependencies.MOMENTS),
         "Times": call_counts.TIMES,
         "Reason": list(refusals.OF_THE_PLATFORM),
-        "Credentials": list(jwt.FORGERIES),
-        # General steps that only systems have words for.
+        "Credentials": _INVALID_CREDENTIALS,
+        # Shared steps use these three types, but only systems have words for them.
         "Thing": (),
         "Pretence": (),
         "Trial": (),
         "Name": NAMES,
-        "Release": rollout.releases(named),
+        "Release": rollout.releases(part_names),
         "Used": uses.USES,
         "Readable": secrecy.PLACES,
         "Demand": quota.demands(),
     }
-    return _merged(others, *of_stores)
+    noun_words = [store_words.words(noun) for noun in scope.nouns]
+    kind_words = [KINDS[key].words for key in scope.kinds]
+    return _merge_words(words, *noun_words, *kind_words)
 
 
-def _of_victims(victims: Sequence[Victim]) -> Words:
-    return {
-        "Victim": {one.name: one for one in victims},
-        "Loss": [loss for one in victims for loss in one.losses],
-        "Trouble": [trouble for one in victims for trouble in one.troubles],
-    }
-
-
-def _merged(*sources: Words) -> dict[str, dict[str, object]]:
-    found: dict[str, dict[str, object]] = {}
-    for kind, words in (item for source in sources for item in source.items()):
-        found.setdefault(kind, {}).update(words if isinstance(words, Mapping) else {word: word for word in words})
-    return found
-
-
-def words_by_owner(scope: Scope) -> dict[str, dict[str, dict[str, object]]]:
-    """System ("" for none) -> parameter type -> word -> meaning, former words included."""
-    found = {"": _merged(_of_all(scope))}
-    for system in scope.systems:
-        own = found[system.name] = _merged(resolved(system.words), _of_victims(resolved(system.victims)))
-        today = _merged(found[""], own)
-        for kind, former in resolved(system.former_words).items():
-            own.setdefault(kind, {}).update({old: today[kind][new] for old, new in former.items()})
-    return found
-
-
-def closed_lists(system: str = "") -> dict[str, dict[str, object]]:
-    """Parameter type -> word -> meaning, of one system or of all that are loaded, without former words."""
-    scope = _listed(system)
-    return _merged(_of_all(scope), *(resolved(one.words) for one in scope.systems), _of_victims(_victims(scope)))
+def _merge_words(*sources: Words) -> WordsByType:
+    """Join the words of each type. A later source overrides the meaning that an earlier one gives to a word."""
+    result: WordsByType = {}
+    for source in sources:
+        for type_name, words in source.items():
+            meanings = words if isinstance(words, Mapping) else {word: word for word in words}
+            result.setdefault(type_name, {}).update(meanings)
+    return result
 
 
 def parts(system: str = "") -> dict[str, str]:
-    """The names that profiles give to workloads and stores."""
-    return _parts(_named(system))
+    """Return the names of the workloads and stores of one system, or of all."""
+    return _parts(scope_of([system]) if system in SYSTEMS else _full_scope())
 
 
 def _parts(scope: Scope) -> dict[str, str]:
-    # General features name a store's companions after its noun, whatever the profile calls the store.
-    sections = [KINDS[key].section for key in scope.kinds] if scope.folders else []
-    companions = [f"{one.noun} {word}" for one in sections for word in one.companion_keys.values()]
-    entries = [entry for one in scope.profiles for entry in one.entries]
-    return {name: name for name in (*scope.stores, *companions, *entries)}
+    names = list(scope.stores)
+    if scope.folders:
+        # General features name a store's companions after its noun, whatever the profile calls the store.
+        for key in scope.kinds:
+            section = KINDS[key].section
+            names.extend(f"{section.noun} {word}" for word in section.companion_keys.values())
+    for profile in scope.profiles:
+        names.extend(profile.entries)
+    return {name: name for name in names}
 
 
 def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
-    """The primary of each store."""
-    stores = {*scope.stores, *(name for profile in scope.profiles for name in profile.stores)}
+    """Return the words for the primary of each store."""
+    stores = set(scope.stores)
+    for profile in scope.profiles:
+        stores.update(profile.stores)
     return {f"the leader of the {name}": inspections.leader_of(name) for name in sorted(stores)}
 
 
+# Victims: the targets of faults
+
+
 def all_victims(system: str = "") -> list[Victim]:
-    """Every target of a fault: the general ones, and those of one system or of all."""
-    return _victims(_listed(system))
+    """Return the general victims, and those of one system or of all loaded systems."""
+    return _victims(_scope_to_list(system))
 
 
 def _victims(scope: Scope) -> list[Victim]:
-    return [
-        *_general_victims(scope, scope.kinds),
-        *(victim for one in scope.systems for victim in resolved(one.victims)),
-    ]
+    victims = _general_victims(scope, scope.kinds)
+    for system in scope.systems:
+        victims.extend(resolved(system.victims))
+    return victims
 
 
 def _general_victims(scope: Scope, kinds: Iterable[str]) -> list[Victim]:
-    called = {name for one in scope.profiles if one.fault_proxy for name in one.fault_proxy.routes}
-    of_nouns = [one for noun in scope.nouns for one in store_words.victims(noun)]
-    of_kinds = [one for key in kinds for one in KINDS[key].victims]
-    found = merged([*of_nouns, *general(_parts(scope), scope.nouns), *of_kinds])
-    if not any(QUEUE in (*one.nouns, *one.entries) for one in scope.profiles):  # a team's steps may have that word
-        found = [replace(one, yields=True) if QUEUE in one.name.split() else one for one in found]
-    return [*found, *proxy_faults.victims(sorted(called))]
+    """Return the victims that belong to no system: stores, workloads, nodes, and calls through the fault proxy."""
+    victims: list[Victim] = []
+    for noun in scope.nouns:
+        victims.extend(store_words.victims(noun))  # such as "the leading database"
+    victims.extend(general(_parts(scope), scope.nouns))
+    for key in kinds:
+        victims.extend(KINDS[key].victims)
+    victims = list(merged(victims))
+
+    # Unless a profile has a queue, a team's own steps may mean something else by that word, so they match first.
+    has_queue = any(QUEUE in (*profile.nouns, *profile.entries) for profile in scope.profiles)
+    if not has_queue:
+        victims = [replace(victim, yields=True) if QUEUE in victim.name.split() else victim for victim in victims]
+
+    proxied_services: set[str] = set()
+    for profile in scope.profiles:
+        if profile.fault_proxy:
+            proxied_services.update(profile.fault_proxy.routes)
+    return [*victims, *proxy_faults.victims(sorted(proxied_services))]
 
 
-def prefer(systems: Iterable[System]) -> None:
-    """From now on a word that several systems define has the meaning that these give it."""
-    _STATE.preferred = [one.name for one in systems]
-
-
-def _one_of(words: Mapping[str, object], own: Mapping[str, Mapping[str, object]] | None = None) -> object:
-    """A type for a closed list of words: the general ones, and those of each system."""
-    owners = {"": words, **(own or {})}
-    known = sorted({word for one in owners.values() for word in one}, key=lambda word: (-len(word), word))
-
-    @parse.with_pattern("|".join(map(re.escape, known)) or "(?!)")  # type: ignore[untyped-decorator]
-    def convert(text: str) -> object:
-        return next(owners[name][text] for name in (*_STATE.preferred, *owners) if text in owners.get(name, ()))
-
-    return convert
-
-
-@parse_matcher()
-def register(scope: Scope | None = None) -> None:
-    """Registers the parameter types with behave, by default of all systems; must run before steps are loaded."""
-    _STATE.scope = scope = scope or _named()
-    owners = words_by_owner(scope)
-    for kind in {kind for lists in owners.values() for kind in lists}:
-        own = {name: lists.get(kind, {}) for name, lists in owners.items()}
-        behave.register_type(**{kind: _one_of(own.pop(""), own)})
-    for system in scope.systems:
-        behave.register_type(**resolved(system.types))
-    behave.register_type(Duration=_duration, Count=_count, Percent=_percent, Somebody=_who)
-    behave.register_type(SiteAction=parse.with_pattern(step_text.pattern(scope.profiles))(lambda text: text))
-
-
-@team_types_kept()
-def register_meanwhile() -> None:
-    """For steps that are defined before `load`, or under another runner; `load` still does its work afterwards."""
-    register()
-    _STATE.scope = None
-
-
-def registered() -> Scope:
-    """The scope of the parameter types that behave knows now."""
-    return _STATE.scope or Scope((), ())
-
-
-def owners_of(file: str) -> list[str] | None:
-    """The systems whose step file this is: none for a general one, None for one that `load` has not loaded."""
-    return _STATE.files.get(Path(file).resolve())
-
-
-def is_shipped(file: str) -> bool:
-    """Whether `load` has loaded this step file from the shipped `steps/`."""
-    return owners_of(file) is not None and Path(file).resolve().parent == (shipped_dir() / "steps").resolve()
-
-
-def is_example(system: System) -> bool:
-    """Whether a system is one of the shipped examples."""
-    return system.name in SYSTEMS and SYSTEMS.package_of(system.name).startswith(f"{examples_dir().name}.")
+def _victim_words(victims: Sequence[Victim]) -> Words:
+    """Return the victims' names, and the words for what can happen to them."""
+    losses: list[str] = []
+    troubles: list[str] = []
+    for victim in victims:
+        losses.extend(victim.losses)
+        troubles.extend(victim.troubles)
+    return {"Victim": {victim.name: victim for victim in victims}, "Loss": losses, "Trouble": troubles}
 
 
 def shipped_actions() -> Iterator[tuple[str, object]]:
-    """Each shipped word of the registered scope that may inject a fault, with its meaning."""
+    """Yield each shipped word of the registered scope that may inject a fault, with its meaning."""
     scope = registered()
-    victims = _general_victims(scope, [key for key in scope.kinds if KINDS.package_of(key).startswith("holdfast.")])
-    victims += [victim for system in filter(is_example, scope.systems) for victim in resolved(system.victims)]
-    yield from ((f"{victim.name} {fate}", action) for victim in victims for fate, action in victim.actions().items())
+    shipped_kinds = [key for key in scope.kinds if KINDS.package_of(key).startswith("holdfast.")]
+    victims = _general_victims(scope, shipped_kinds)
+    for system in scope.systems:
+        if is_example(system):
+            victims.extend(resolved(system.victims))
+    for victim in victims:
+        for wording, action in victim.actions().items():
+            yield f"{victim.name} {wording}", action
     yield from {**nodes.LOADS, **rollout.releases(_parts(scope))}.items()
 
 
-def _step_files(scope: Scope) -> dict[Path, list[str]]:
-    """File -> the systems that name it. One that none names is loaded unless its example or store is not in play."""
-    folder, found, systems = shipped_dir() / "steps", dict[Path, list[str]](), scope.systems
-    for file in sorted(folder.glob("*.py")):
-        if file.stem.removesuffix("_steps") in KINDS:
-            continue
-        imported = re.findall(rf"^(?:from|import) {examples_dir().name}\.(\w+)", file.read_text("utf-8"), re.MULTILINE)
-        if not imported or any(one.name.replace("-", "_") in imported for one in systems):
-            found[file.resolve()] = []
-    found.update({file.resolve(): [] for key in scope.kinds for file in kind_step_files(key)})
-    for system in systems:
-        for one in system.steps:
-            for file in [Path(one)] if Path(one).is_absolute() else sorted(folder.glob(str(one))):
-                found.setdefault(file.resolve(), []).append(system.name)
-    # Last, or behave would refuse a shipped sentence that an action of a profile happens to match.
-    return dict(sorted(found.items(), key=lambda one: one[0].name == "journey_steps.py"))
-
-
-def kind_step_files(key: str) -> list[Path]:
-    """The step files of a kind of store: the shipped one of its name, or those that its package names."""
-    return [*(shipped_dir() / "steps").glob(f"{key}_steps.py"), *KINDS[key].steps]
-
-
-def load(features: Iterable[str | Path] | None = None) -> None:
-    """Registers the types and loads the general steps and those of the systems in play.
-
-    In play is what the chosen profiles promise and what these feature files lie in; all systems for None, and for a
-    feature whose subject nothing names. Does nothing after `register()`: that caller brings its own copy of the steps.
-    """
-    if _STATE.scope is None:
-        folders = {system_of(str(file)) for file in features or ()}
-        unknown = features is None or (not profile_names() and folders - {*SYSTEMS, *GENERAL})
-        _load(_named() if unknown else scope_of(sorted(folders), profile_names()))
-
-
-@parse_matcher()
-@team_types_kept()
-def _load(scope: Scope) -> None:
-    register(scope)
-    prefer_own_steps()
-    _STATE.files = _step_files(scope)
-    names: dict[str, object] = {"use_step_matcher": behave.use_step_matcher}
-    setup_step_decorators(names)  # what behave gives to a step file without an import
-    with PathManager([str(shipped_dir() / "steps")]):
-        for file, owners in _STATE.files.items():
-            for system in systems_in(owners):
-                behave.register_type(**resolved(system.types))  # a step keeps the types it was defined with
-            exec_file(str(file), dict(names))
-            behave.use_default_step_matcher()
-
-
-def everything() -> AbstractContextManager[None]:
-    """Meanwhile behave knows the steps and words of all systems: to explain a sentence that is not in play."""
-    return only(_named())
-
-
-@contextmanager
-def only(scope: Scope) -> Iterator[None]:
-    """Meanwhile behave knows the steps and words of this scope, and no others."""
-    before, steps, types = (_STATE.scope, _STATE.files), registry.steps, dict(ParseMatcher.TYPE_REGISTRY)
-    registry.clear()
-    try:
-        _load(scope)
-        yield
-    finally:
-        (_STATE.scope, _STATE.files), registry.steps = before, steps
-        ParseMatcher.TYPE_REGISTRY.update(types)
+def is_example(system: System) -> bool:
+    """Return whether a system is one of the shipped examples."""
+    return system.name in SYSTEMS and SYSTEMS.package_of(system.name).startswith(f"{examples_dir().name}.")

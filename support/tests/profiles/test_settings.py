@@ -150,7 +150,7 @@ def test_what_can_mean_only_one_thing_is_understood() -> None:
 def test_every_key_of_a_profile_is_read_by_something() -> None:
     """By its name: as an attribute somewhere in the code, or as a need of some scenario."""
     root = project_dir()
-    code = [*(root / "steps").glob("*.py"), *(root / "support").rglob("*.py")]
+    code = [*(root / "steps").rglob("*.py"), *(root / "support").rglob("*.py")]
     texts = [file.read_text() for file in code if not {"tests", "reference"} & set(file.relative_to(root).parts)]
     texts += [file.read_text() for file in (root / "features").rglob("*.feature")]
     read = set(re.findall(r"\.(\w+)", "\n".join(texts)))

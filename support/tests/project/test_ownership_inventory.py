@@ -13,7 +13,7 @@ from holdfast.base.paths import shipped_dir
 
 INVENTORY = yaml.safe_load(Path(__file__).with_name("ownership_inventory.yaml").read_text(encoding="utf-8"))
 SOURCES = (
-    "steps/*.py",
+    "steps/**/*.py",
     "support/holdfast/**/*.py",
     "support/holdfast/**/*.sh",
     "support/holdfast_lab/*.py",

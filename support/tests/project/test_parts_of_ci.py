@@ -15,7 +15,7 @@ from support.tests.parts import GENERAL, SYSTEMS, part_of
         ({"features/svetu/selling/a.feature": 1, "features/README.md": 90}, "svetu"),
         (
             {
-                "steps/bud_stack_steps.py": 4,
+                "steps/examples/bud_stack_steps.py": 4,
                 "support/holdfast_examples/bud_stack/a.py": 4,
                 "support/holdfast/scenario/world.py": 6,
             },

@@ -58,7 +58,7 @@ from behave.step_registry import registry
 from holdfast.base.feature_files import features_of
 from holdfast.runner import vocabulary
 vocabulary.register()
-load_step_modules([sys.argv[1]])
+load_step_modules([sys.argv[1], *map(str, Path(sys.argv[1]).glob("examples"))])
 for file, feature in features_of(Path("features")):
     for step in (step for one in feature.walk_scenarios() for step in one.all_steps):
         if not registry.find_step_definition(step):

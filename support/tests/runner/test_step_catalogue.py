@@ -40,7 +40,7 @@ def test_every_sentence_has_an_explanation_and_an_example() -> None:
     assert "    a background worker\n        hangs, runs " in victims, "what only one system has"
     assert "<locals>" not in str(paragraphs), "nobody can look that up"
     assert "    runs steps.failure_steps:victim_is_lost" in [entry[-2] for entry in entries]
-    assert all(re.fullmatch(r"    runs steps\.\w+:\w+.*", entry[-2]) for entry in entries)
+    assert all(re.fullmatch(r"    runs steps\.(examples\.)?\w+:\w+.*", entry[-2]) for entry in entries)
 
 
 def test_only_what_is_about_a_word_is_told() -> None:

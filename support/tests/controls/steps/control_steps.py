@@ -9,7 +9,7 @@ from behave.runner_util import load_step_modules
 
 from holdfast.base.paths import project_dir
 
-load_step_modules([str(project_dir() / "steps")])
+load_step_modules([str(project_dir() / "steps"), str(project_dir() / "steps/examples")])
 
 
 @given('a shop whose "{name}" is "{state}"')  # type: ignore[untyped-decorator]
