@@ -53,6 +53,7 @@ def exists(module: str) -> bool:
 def install(package: str) -> None:
     """Makes the old names importable in every top-level package whose name begins like this."""
     sys.meta_path.insert(0, _Finder(package))  # first: else a moved package's files would be loaded a second time
+    sys.meta_path.append(_ExampleStepsFinder())  # last: a team's own file of the same name wins
 
 
 def _is_support(module: str) -> bool:
@@ -146,6 +147,19 @@ class _Finder:
         if spec.loader:  # in the observer's pod, most packages are bare folders without one
             spec.loader = _AddingLoader(spec.loader)  # type: ignore[assignment]  # importlib.abc is slow to import
         return spec
+
+
+class _ExampleStepsFinder:
+    """Finds a file of the shipped `steps/examples/` for an import that looks for it in `steps/`."""
+
+    def find_spec(self, name: str, path: Sequence[str] | None, target: object = None) -> ModuleSpec | None:
+        del target
+        if not name.endswith("_steps"):
+            return None
+        for folder in sys.path if path is None else path:
+            if os.path.isfile(os.path.join(folder, "failure_steps.py")):  # marks it in a wheel and in any clone
+                return PathFinder.find_spec(name, [os.path.join(folder, "examples")])
+        return None
 
 
 _read_table()

@@ -161,12 +161,13 @@ def cycles(files: Files) -> list[str]:
 
 
 def foreign_examples(files: Files) -> Iterator[str]:
-    """An example imports no other and no steps; only a step file that begins with its name imports it."""
+    """An example imports no other and no steps; only a file in steps/examples/ with its name imports it."""
     examples = _examples(files)
     for path, imported in (*_edges(files, "holdfast_examples/"), *_edges(files, "steps/")):
         in_steps = path.parts[0] == "steps"
         other = next((name for name in imported.parts[:2] if name in examples), "")
-        if (other and not path.parts[1].startswith(other)) or (imported.parts[0] == "steps" and not in_steps):
+        is_its_own = path.match(f"steps/examples/{other}*") if in_steps else path.parts[1] == other
+        if (other and not is_its_own) or (imported.parts[0] == "steps" and not in_steps):
             yield f"{path} imports {imported}"
 
 
@@ -237,7 +238,8 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (foreign_examples, "holdfast_examples/svetu/binding/new.py", "from holdfast_examples.hello_dd import binding"),
     (foreign_examples, "holdfast_examples/common/binding/new.py", "from holdfast_examples import svetu"),
     (foreign_examples, "holdfast_examples/svetu/binding/new.py", "from steps import svetu_steps"),
-    (foreign_examples, "steps/new_steps.py", "import holdfast_examples.svetu.binding"),
+    (foreign_examples, "steps/svetu_steps.py", "import holdfast_examples.svetu.binding"),
+    (foreign_examples, "steps/examples/new_steps.py", "import holdfast_examples.svetu.binding"),
     (foreign_stores, "holdfast/stores/redis/new.py", "from holdfast.stores.postgres import cluster"),
     (foreign_stores, "holdfast/stores/postgres/new.py", "from .managers.patroni import manager"),
     (foreign_stores, "holdfast/checks/new.py", "from holdfast.stores import redis"),
