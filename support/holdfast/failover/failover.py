@@ -1,4 +1,8 @@
-"""One failover of any store: its state before, the fault, which member took over, and the write downtime."""
+"""`Failover`: one fault in a store with a leader, from the checks before it to the verdict on its write downtime.
+
+A `When` step calls `begin`, and injects its fault with `strike` of the result. `Then` steps call `demand_promotion`
+and `demand_writes_again`.
+"""
 
 from __future__ import annotations
 
@@ -9,12 +13,13 @@ from dataclasses import dataclass, field, replace
 from typing import Any, Literal, cast
 
 from holdfast.base.expect import expect
+from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
 from holdfast.clients.sql import QuestionFailed
 from holdfast.failover.base import any_store_of
-from holdfast.failover.leaders import demand_one_leader_under_traffic, nothing_stopped, refuse_loss
-from holdfast.failover.led import Leadership, LedStore, store_of
+from holdfast.failover.leaders import demand_one_leader_under_traffic, refuse_loss
+from holdfast.failover.led import Leadership, LedStore, store_of, takeover_budget
 from holdfast.failover.writers import WayWriters
 from holdfast.faults.base import Injection
 from holdfast.findings import rules
@@ -26,9 +31,11 @@ from holdfast.report.charts import load_meanwhile
 from holdfast.scenario.guards import safety
 from holdfast.scenario.guards.cordons import refuse_cordoned
 from holdfast.scenario.guards.safety import LOOK_S
-from holdfast.scenario.incident import Figure, Incident, Judged, incident_of, judge_after_end, keeps_the_promise
-from holdfast.scenario.injection.injector import injector, warm_up
-from holdfast.scenario.judging.blame import about, blamed, with_changes
+from holdfast.scenario.incident import Incident, incident_of, judge_after_end
+from holdfast.scenario.injection.injector import injector, nothing_stopped, warm_up
+from holdfast.scenario.judging.blame import about, blamed, changes_of
+from holdfast.scenario.judging.judgement import Figure, Judged, keeps_the_promise
+from holdfast.scenario.platform.store_abilities import ExplainsDowntime
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.world import World
@@ -37,22 +44,60 @@ from holdfast.verdicts.downtime import HOLD_S, Moment
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.verdicts.verdict import Measurement
 
-# How the primary was lost: it ended, fell silent, went with its node, or handed over; or a replica fell silent.
+# What happened: the primary ended, stopped responding, lost its node or handed over; or a replica stopped responding.
 Event = Literal["restart", "takeover", "lost node", "switchover", "lost replica"]
-_NEWS_S = 2.0  # seconds in which a takeover gets known: Sentinels tell each other that often
+_TAKEOVER_SPREADS_S = 2.0  # until a takeover is known everywhere: Sentinels inform each other this often
+
+
+def begin(world: World, noun: str) -> Failover:
+    """Call `begin_any` for a fault that picks its target by role. Raise Skipped if the store has no leader."""
+    store_of(world.installation, noun)
+    return cast(Failover, begin_any(world, noun))
+
+
+def begin_any(world: World, noun: str) -> Incident:
+    """Check that the store may be hit, wait for enough confirmed writes, and record the state before the fault.
+
+    Raise Refusal if confirmed data could be lost. Raise Broken if the failover is paused, because nothing would restart
+    a crashed member, or if the primary is disputed, because the fault might hit the wrong member.
+    """
+    store = any_store_of(world.installation, noun)
+    refuse_cordoned(world.installation)
+    blockers = safety.stopping(world, store, Stops.FAULTS)
+    if blockers:
+        headline = f"The {noun} would not come back by itself, so {nothing_stopped(world)}."
+        raise Broken(Explanation(headline, observations=blockers, advice=Advice(changes_of(blockers))))
+    refuse_loss(world, store)
+
+    traffic = world.find_traffic()
+    if traffic and traffic.spec.dense_during_fault:  # such traffic is cheap enough to warm up during the checks
+        traffic.raise_rate_for_sample()
+        load_meanwhile()
+
+    downtime_causes: Sequence[str] = ()
+    if not injector(world).struck:  # after an earlier fault, a member may rightly be down
+        if isinstance(store, LedStore) and store.labelled:
+            demand_one_leader_under_traffic(world, store)
+        if isinstance(store, ExplainsDowntime):
+            downtime_causes = about(store.name, store.why_down())
+
+    warm_up(world)
+    incident = store.incident(world)
+    incident.hindrances = downtime_causes
+    return incident
 
 
 @dataclass(slots=True)
 class Failover(Incident):
-    """What is known of one fault in a store. A kind of store may add causes and stricter checks."""
+    """One fault in a store with a leader. A technology may subclass it to add causes and stricter checks."""
 
     leader: Pod
-    before: Any  # the store's own view before the fault; here its Leadership
+    before: Any  # the store's state before the fault: a Leadership, unless a subclass has its own type
     noun: str = field(default=DATABASE, kw_only=True)
     remaining: Pod | None = field(default=None, kw_only=True)  # the replica that stays when another one is lost
-    once: bool = field(default=False, kw_only=True)  # whether the primary was lost once, so that one follows it
-    planned: bool = field(default=False, kw_only=True)  # whether it was asked to hand over
-    partition: str = field(default="", kw_only=True)  # the one that `leader` led, where each has a leader of its own
+    once: bool = field(default=False, kw_only=True)  # the primary was lost once, so exactly one must follow it
+    planned: bool = field(default=False, kw_only=True)  # the primary was asked to hand over
+    partition: str = field(default="", kw_only=True)  # the partition that `leader` led, if each has its own leader
 
     @property
     def store(self) -> LedStore:
@@ -60,99 +105,176 @@ class Failover(Incident):
 
     @property
     def term(self) -> int:
+        """The primary's term or timeline before the fault."""
         return int(self.before.term)
 
     def budget(self, event: Event) -> RecoveryBudget:
-        """What the live settings allow for it."""
-        return NOT_DERIVED if event in ("switchover", "lost replica") else self.store.takeover()
+        """Return the recovery time that the live settings allow after this event."""
+        if event in ("switchover", "lost replica"):
+            return NOT_DERIVED
+        return takeover_budget(self.store)
 
-    def blame(self, limit: float) -> list[str]:
-        """The settings that make the interruption longer than promised, if there are such."""
-        cause = self.bar.cause(limit) if self.bar is not NOT_DERIVED else ""
-        return [*self.causes, *blamed(self.world, self.hindrances)] or self.too_slow([cause] if cause else [])
+    # The verdicts.
 
-    def too_slow(self, causes: Sequence[str]) -> list[str]:
-        """The same texts about its timeouts, as findings."""
-        return blamed(self.world, [rules.SLOW_FAILOVER.found(one).of(self.store.name) for one in causes])
+    def demand_writes_again(self, limit: float) -> None:
+        """Raise Broken unless writes are confirmed again within `limit` seconds."""
+        demand_writes(self, self.noun, limit)
+
+    def demand_promotion(self, limit: float | None, reason: str) -> None:
+        """Raise Broken unless another member becomes the primary in time and confirms a write."""
+
+        def complaints(leadership: Leadership) -> list[str]:
+            successor = leadership.leader
+            if successor is None or successor.name == self.leader.name:
+                causes = self.blame(limit or math.inf)
+                return [*causes, f"no other member took over from {self.leader.name}: {leadership}"]
+            confirming_members = {write.answered_by for write in self.confirmed_after()}
+            writes_name_members = any(write.answered_by for write in self.traffic.attempts(self.traffic.leading))
+            if writes_name_members and successor.name not in confirming_members:
+                return [f"{successor.name} has confirmed no write"]
+            return []
+
+        matcher = without_complaints("another primary", complaints)
+        self.world.eventually(self.store.leadership, matcher, self.promotion_time(limit), reason)
+
+    def promotion_time(self, limit: float | None) -> float:
+        """Return the seconds left to wait for a new primary. Without a limit, first wait for writes to resume."""
+        if limit is not None:
+            return self.left(limit)
+        self.settle(0.0 if self.bar is NOT_DERIVED else self.bar.seconds)
+        return self.world.suite.limits.at_rest
+
+    # Causes and figures for the report.
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        if ways := self.quicker_ways(seen, limit):
-            return [*self.causes, *ways]
+        if endpoint_delays := self.quicker_ways(seen, limit):
+            return [*self.causes, *endpoint_delays]
         return [*self.blame(limit), *self.store.unsettled(Deadline(LOOK_S))]
 
-    @property
-    def ways(self) -> Sequence[str]:
-        """The probes of holdfast's writers, where they take several ways in."""
-        traffic = self.traffic
-        return (traffic.leading, *traffic.beside) if isinstance(traffic, WayWriters) and traffic.beside else ()
+    def blame(self, limit: float) -> list[str]:
+        """Return the settings that make the downtime exceed `limit`. Timeouts are named only if nothing else is."""
+        causes = [*self.causes, *blamed(self.world, self.hindrances)]
+        if causes:
+            return causes
+        slow_timeouts = "" if self.bar is NOT_DERIVED else self.bar.cause(limit)
+        return self.too_slow([slow_timeouts] if slow_timeouts else [])
 
-    def quicker_ways(self, seen: Measurement, limit: float) -> list[str]:
-        """Where one way was late and another in time, the store had a primary: the time was lost on that way."""
-        if seen.probe not in self.ways or (seen.bounds.recovered and seen.bounds.upper <= limit):
-            return []
-        titles, others = self.traffic.all_titles, {name: self.measure(name).bounds for name in self.ways}
-        in_time = [f"{titles[name]}: {one}" for name, one in others.items() if one.recovered and one.upper <= limit]
-        told = f"the store itself was back in time ({'; '.join(in_time)}), so the delay is on the way in"
-        return [told] if in_time else []
+    def too_slow(self, causes: Sequence[str]) -> list[str]:
+        """Turn descriptions of slow timeouts into findings, and blame them for the current step."""
+        findings = [rules.SLOW_FAILOVER.found(cause).of(self.store.name) for cause in causes]
+        return blamed(self.world, findings)
 
-    def misleading_ways(self) -> list[str]:
-        """The ways whose latest write the former primary has confirmed, while another member confirms on others."""
-        ended = {name: [one for one in self.traffic.attempts(name) if one.outcome != "open"] for name in self.ways}
-        latest = {name: one.answered_by for name, found in ended.items() for one in found[-1:] if one.ok}
-        others = {*self.traffic.names.values()} - {self.leader.name}
-        replaced = not others.isdisjoint(latest.values())
-        return [name for name, member in latest.items() if replaced and member == self.leader.name]
-
-    def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
-        """A way that leads to a former primary has not recovered: it fails again when that member steps down."""
-        Incident.settle(self, limit, since)
-        if self.ways and self.traffic.journal is None and self.misleading_ways():
-            none: ComplaintMatcher[list[str]] = without_complaints("no way to a former primary", list)
-            with contextlib.suppress(Broken):  # the ledger tells what that has cost
-                eventually(lambda _: self.misleading_ways(), none, self.world.suite.limits.settle, "Two confirm")
-            Incident.settle(self, limit, since)
-
-    def promised(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
-        """The attempts as the ledger takes them.
-
-        A write that no replica had may go with its primary. But one that a former primary has confirmed, long after
-        another member had taken over, was given to the wrong member by its way in: it counts as confirmed.
-        """
-        led = [write for write in attempts if self.partition in ("", write.key)]
-        others = (one for one in led if one.ok and one.answered_by not in ("", self.leader.name))
-        taken = min((one.end for one in others if one.start >= self.fault), default=math.inf) + _NEWS_S
-        late = (one for one in led if one.outcome == "uncopied" and one.start >= taken)
-        stale = {(one.probe, one.seq) for one in late if one.answered_by == self.leader.name}
-        return [replace(one, outcome="ok") if (one.probe, one.seq) in stale else one for one in attempts]
+    def lost_with(self, node: str) -> list[str]:
+        """Return the reasons why no replica may take over when this node is lost."""
+        del node
+        return []
 
     def figures(self, limit: float) -> Sequence[Figure]:
         del limit
         leader, term = self.led_after()
         return [("led before", f"{self.leader.name} in term {self.term}"), ("led after", f"{leader} in term {term}")]
 
-    def lost_with(self, node: str) -> list[str]:
-        """Why no replica may take over when this node is lost."""
-        del node
-        return []
+    # Stores with several endpoints, such as a Service and a pooler.
+
+    @property
+    def ways(self) -> Sequence[str]:
+        """The probes of holdfast's writers, one for each endpoint. Empty unless there are several endpoints."""
+        if isinstance(self.traffic, WayWriters) and self.traffic.spec.peer_probes:
+            return self.traffic.endpoint_probes
+        return ()
+
+    def quicker_ways(self, seen: Measurement, limit: float) -> list[str]:
+        """Blame a late endpoint if another one recovered in time, which proves that the store had a primary."""
+        if seen.probe not in self.ways or (seen.bounds.recovered and seen.bounds.upper <= limit):
+            return []
+        in_time = []
+        for probe in self.ways:
+            bounds = self.measure(probe).bounds
+            if bounds.recovered and bounds.upper <= limit:
+                in_time.append(f"{self.traffic.all_titles[probe]}: {bounds}")
+        if not in_time:
+            return []
+        return [f"the store itself was back in time ({'; '.join(in_time)}), so the delay is on the way in"]
+
+    def misleading_ways(self) -> list[str]:
+        """Return the probes whose endpoint still leads to the former primary, while others lead to its successor."""
+        member_by_probe: dict[str, str] = {}
+        for probe in self.ways:
+            finished = [write for write in self.traffic.attempts(probe) if write.outcome != "open"]
+            if finished and finished[-1].ok:
+                member_by_probe[probe] = finished[-1].answered_by
+        other_members = set(self.traffic.probes.pod_names.values()) - {self.leader.name}
+        if other_members.isdisjoint(member_by_probe.values()):
+            return []
+        return [probe for probe, member in member_by_probe.items() if member == self.leader.name]
+
+    # Which member confirmed which write.
 
     def confirmed_after(self) -> list[Attempt]:
-        """Only those of its partition, where each has a leader of its own."""
-        return [write for write in Incident.confirmed_after(self) if self.partition in ("", write.key)]
+        """Return the writes confirmed after the fault, leaving out other partitions than the one that was hit."""
+        return [write for write in Incident.confirmed_after(self) if _went_to(self.partition, write)]
 
     def taken_over(self) -> list[Attempt]:
-        """The writes that were confirmed in a later term, earliest first."""
-        later = [one for one in self.confirmed_after() if term_of(one) > self.term]
-        return sorted(later, key=lambda one: one.end)
+        """Return the writes that were confirmed in a later term, earliest first."""
+        writes = [write for write in self.confirmed_after() if term_of(write) > self.term]
+        return sorted(writes, key=lambda write: write.end)
 
     def succeeded(self) -> float:
-        """When a member first confirmed a write that had confirmed none before the fault; infinite until then."""
-        found = [one for one in self.traffic.run.attempts() if one.ok and one.answered_by]
-        found = [write for write in found if self.partition in ("", write.key)]
-        former = {one.answered_by for one in found if one.end < self.fault}
-        return min((one.end for one in found if one.answered_by not in former), default=math.inf)
+        """Return the time of the first confirmation by a member that gave none before the fault, or infinity."""
+        attempts = self.traffic.run.attempts()
+        confirmed = [write for write in attempts if write.ok and write.answered_by and _went_to(self.partition, write)]
+        former_members = {write.answered_by for write in confirmed if write.end < self.fault}
+        return min((write.end for write in confirmed if write.answered_by not in former_members), default=math.inf)
+
+    def led_after(self) -> tuple[str, str]:
+        """Return the member that confirmed the last write, and its term."""
+        last = max(self.confirmed_after(), key=lambda write: write.end, default=None)
+        if last is None:
+            return "no member", "none"
+        return last.answered_by, str(term_of(last))
+
+    def promised(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
+        """Return the attempts with the outcomes by which the ledger judges them.
+
+        A write that reached no replica may be lost with its primary. But if the former primary accepted it long after
+        another member had taken over, an endpoint sent it to the wrong member. Such a write counts as confirmed.
+        """
+        takeover = math.inf
+        for write in attempts:
+            by_successor = write.answered_by not in ("", self.leader.name)
+            if _went_to(self.partition, write) and write.ok and by_successor and write.start >= self.fault:
+                takeover = min(takeover, write.end)
+
+        judged = []
+        for write in attempts:
+            misrouted = (
+                _went_to(self.partition, write)
+                and write.outcome == "uncopied"
+                and write.answered_by == self.leader.name
+                and write.start >= takeover + _TAKEOVER_SPREADS_S
+            )
+            judged.append(replace(write, outcome="ok") if misrouted else write)
+        return judged
+
+    # Waiting for the fault to play out.
+
+    def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
+        """Wait for recovery, and until no endpoint leads to the former primary.
+
+        Such an endpoint has not recovered: it fails again when that member steps down.
+        """
+        Incident.settle(self, limit, since)
+        if self.ways and not self.traffic.probes.stopped and self.misleading_ways():
+            rerouted: ComplaintMatcher[list[str]] = without_complaints("no way to a former primary", list)
+            with contextlib.suppress(Broken):  # the ledger reports the writes that this has cost
+                eventually(lambda _: self.misleading_ways(), rerouted, self.world.suite.limits.settle, "Two confirm")
+            Incident.settle(self, limit, since)
 
     def is_spent(self) -> bool:
-        """A fault that lasts is spent when another member has taken over; any other when all members follow again."""
+        """Return whether the fault can do no more harm.
+
+        While it lasts, that is once another member has taken over. Otherwise it is once all members have rejoined.
+        """
         try:
             if self.lasts:
                 return SYSTEM_CLOCK.now() - self.traffic.run.to_suite_time(self.succeeded()) >= HOLD_S
@@ -161,109 +283,59 @@ class Failover(Incident):
             return False
 
     def await_effect(self, within: float) -> bool:
-        """Until writes hold again. A fault that shows late has not shown before another member has taken over."""
+        """Wait until writes succeed steadily again, and return whether that happened in time."""
         deadline = Deadline(within)
-        if self.shows_late:
-            shown: ComplaintMatcher[bool] = without_complaints("a takeover", lambda spent: [] if spent else ["none"])
-            with contextlib.suppress(Broken):
-                eventually(self._spent, shown, deadline.left(), "No other member took over")
+        if self.shows_late:  # such a fault has had no effect until another member has taken over
+            self._await_takeover(deadline)
         self.traffic.settle(self.in_effect, deadline.left(), self.is_spent)
         return not deadline.over
 
-    def _spent(self, _: Deadline) -> bool:
-        self.world.suite.check_lease()
-        return self.is_spent()
+    def _await_takeover(self, deadline: Deadline) -> None:
+        def poll(_: Deadline) -> bool:
+            self.world.suite.check_lease()
+            return self.is_spent()
+
+        took_over: ComplaintMatcher[bool] = without_complaints("a takeover", lambda spent: [] if spent else ["none"])
+        with contextlib.suppress(Broken):
+            eventually(poll, took_over, deadline.left(), "No other member took over")
 
     def see_through(self) -> None:
-        """Ends a fault that lasts up to some time, and keeps writing until its members are back, or late."""
+        """End a fault that may end early, and keep writing until its members are back or overdue."""
         if self.ends_early and self.lasts:
             self.await_end()
-            with contextlib.suppress(Broken):  # another promise
+            with contextlib.suppress(Broken):  # another step judges their return
                 self.store.await_return(self.world)
 
     def stop_all(self, since: Moment | None = None) -> None:
-        """A member that comes back may take writes with it, so the writers wait for that."""
+        """Stop the writers only after the lost members are back, because writes can be lost when one rejoins."""
         self.see_through()
         Incident.stop_all(self, since)
 
-    def led_after(self) -> tuple[str, str]:
-        """The member that confirmed last, and its term."""
-        last = max(self.confirmed_after(), key=lambda one: one.end, default=None)
-        return (last.answered_by, str(term_of(last))) if last else ("no member", "none")
 
-    def promotion_time(self, limit: float | None) -> float:
-        """Seconds to wait for a new primary: what is left of `limit`, or a moment after writes have come back."""
-        if limit is not None:
-            return self.left(limit)
-        self.settle(0.0 if self.bar is NOT_DERIVED else self.bar.seconds)
-        return self.world.suite.limits.at_rest
-
-    def demand_promotion(self, limit: float | None, reason: str) -> None:
-        """Raises Broken unless another member is the primary in time, and has confirmed a write."""
-
-        def complaints(seen: Leadership) -> list[str]:
-            if seen.leader is None or seen.leader.name == self.leader.name:
-                return [*self.blame(limit or math.inf), f"no other member took over from {self.leader.name}: {seen}"]
-            confirming = {one.answered_by for one in self.confirmed_after()}
-            if not any(one.answered_by for one in self.traffic.attempts(self.traffic.leading)):
-                return []  # its confirmations name no member
-            return [] if seen.leader.name in confirming else [f"{seen.leader.name} has confirmed no write"]
-
-        matcher = without_complaints("another primary", complaints)
-        self.world.eventually(self.store.leadership, matcher, self.promotion_time(limit), reason)
-
-    def demand_writes_again(self, limit: float) -> None:
-        """Raises Broken unless writes are confirmed again in time."""
-        demand_writes(self, self.noun, limit)
+def _went_to(partition: str, write: Attempt) -> bool:
+    """Return whether the write went to this partition. An empty name stands for the whole store."""
+    return partition in ("", write.key)
 
 
 def term_of(attempt: Attempt) -> int:
-    """The term or timeline of a confirmation, which a writer reports in hexadecimal."""
+    """Return the term or timeline of a confirmation, which a writer reports in hexadecimal."""
     return int(attempt.timeline or "0", 16)
 
 
-def begin(world: World, noun: str) -> Failover:
-    """`begin_any` for a fault that is aimed by role. Raises Skipped when the store has no leader."""
-    store_of(world.installation, noun)
-    return cast(Failover, begin_any(world, noun))
-
-
-def begin_any(world: World, noun: str) -> Incident:
-    """Before the fault, with enough writes confirmed. Raises Refusal when confirmed data could be lost.
-
-    Raises Broken while the failover is paused, since nothing would even restart what has crashed; and when the primary
-    is disputed, since the fault might hit the wrong member.
-    """
-    store = any_store_of(world.installation, noun)
-    refuse_cordoned(world.installation)
-    if blocked := safety.stopping(world, store, Stops.FAULTS):
-        told = with_changes(f"Seen:      {'; '.join(blocked)}", blocked)
-        raise Broken(f"The {noun} would not come back by itself, so {nothing_stopped(world)}.\n{told}")
-    refuse_loss(world, store)
-    if (traffic := world.find_traffic()) and traffic.dense:  # cheap enough to warm up during the checks
-        traffic.hurry()
-        load_meanwhile()
-    # After an earlier fault a member may rightly be silent.
-    if isinstance(store, LedStore) and store.labelled and not injector(world).struck:
-        demand_one_leader_under_traffic(world, store)
-    hindrances = () if injector(world).struck else about(store.name, store.why_down())
-    warm_up(world)
-    incident = store.incident(world)
-    incident.hindrances = hindrances
-    return incident
-
-
 def demand_promotion(world: World, limit: float | None = None, noun: str = CACHE) -> None:
-    """Raises Broken unless another member is primary `limit` s after the fault; without a limit, once writes resume."""
-    store_of(world.installation, noun)  # a store without a leader is skipped
-    incident, reason = Failover.of(world), f"No other {member_of(noun)} took over"
+    """Raise Broken unless another member is the primary `limit` seconds after the fault, or else once writes resume."""
+    store_of(world.installation, noun)  # skips a store without a leader
+    incident = Failover.of(world)
     if incident.noun != noun:
         raise Unknown(f"the fault has hit the {incident.noun}, not the {noun}")
-    incident.demand_promotion(limit, reason if limit is None else f"{reason} within {limit:g} s")
+    reason = f"No other {member_of(noun)} took over"
+    if limit is not None:
+        reason += f" within {limit:g} s"
+    incident.demand_promotion(limit, reason)
 
 
 def demand_writes_again(world: World, noun: str, limit: float) -> None:
-    """Raises Broken unless the store confirms writes again in time after the fault, whatever that has hit."""
+    """Raise Broken unless the store confirms writes again within `limit` seconds, whatever the fault has hit."""
     if incident := world.find_incident(Failover):
         incident.demand_writes_again(limit)
     else:
@@ -271,24 +343,32 @@ def demand_writes_again(world: World, noun: str, limit: float) -> None:
 
 
 def demand_writes(incident: Incident, noun: str, limit: float) -> None:
-    """Judges the writers' downtime."""
+    """Measure the writers' downtime, and raise Broken if it exceeds `limit` seconds."""
     judged = incident.judge(limit)
-    what = "messages" if noun == QUEUE else "new data"
-    reason = f"The {noun} did not accept {what} again in time: {judged.verdict.reason}"
+    writes = "messages" if noun == QUEUE else "new data"
+    reason = f"The {noun} did not accept {writes} again in time: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"writes confirmed within {limit:g} s", figure_told=True), reason)
+
+
+# Recovery times that count from a later moment than the fault.
 
 
 @dataclass(frozen=True, slots=True)
 class SecondFailure:
-    """The member that had taken over, and its loss."""
+    """The loss of the member that had just taken over."""
 
     lost: Pod
     injection: Injection
     at: Moment
 
 
+def second_failure_of(world: World) -> SecondFailure:
+    """Return the second failure that an earlier step has injected."""
+    return world.things.get(SecondFailure)
+
+
 def judge_second(incident: Failover, second: SecondFailure, limit: float) -> Judged:
-    """Whether writes were confirmed again for good `limit` seconds after the new primary was lost, too."""
+    """Judge whether writes succeeded steadily again `limit` seconds after the new primary was lost, too."""
     figures = [
         ("counted from", "the second failure"),
         ("budget of each failure", str(incident.budget("takeover"))),
@@ -297,32 +377,29 @@ def judge_second(incident: Failover, second: SecondFailure, limit: float) -> Jud
         ("proof of the second failure", second.injection.proof),
         ("led last", " in term ".join(incident.led_after())),
     ]
-    causes = incident.blame(limit / 2)  # each takeover may take half of it
+    causes = incident.blame(limit / 2)  # each takeover may take half of the limit
     return incident.judge(limit, second.at, causes, figures, after="the second loss")
 
 
 def judge_after_leader(incident: Incident, limit: float) -> Judged:
-    """Whether writes held again `limit` s after the first direct write that holds, so after the primary was back."""
+    """Judge whether the customers were served `limit` seconds after direct writes showed the primary to be back."""
     if not incident.traffic.writes_directly:
         raise Unknown('these customers cannot tell when the database is back: say "after the failure has ended"')
     incident.settle(limit)
-    direct = incident.measure(DIRECT).bounds.worst
-    if direct is None or not direct.recovered:
+    outage = incident.measure(DIRECT).bounds.worst
+    if outage is None or not outage.recovered:
         raise Unknown("the leader was not seen to be away and to come back")
-    first = next(one for one in incident.traffic.stop().attempts(DIRECT) if one.ok and one.end == direct.back)
-    frozen = incident.injection.fault.seconds
-    back = f"{direct.back - incident.fault:.1f} s after the freeze of {frozen:g} s"
-    since = Moment(first.start, first.end)
-    return incident.judge(limit, since, figures=[("leader back", back)], after="the database was back")
+    direct_writes = incident.traffic.stop().attempts(DIRECT)
+    first_success = next(write for write in direct_writes if write.ok and write.end == outage.back)
+    freeze_seconds = incident.injection.fault.seconds
+    figures = [("leader back", f"{outage.back - incident.fault:.1f} s after the freeze of {freeze_seconds:g} s")]
+    since = Moment(first_success.start, first_success.end)
+    return incident.judge(limit, since, figures=figures, after="the database was back")
 
 
-def _after_the_second(world: World, limit: float) -> Judged:
-    return judge_second(Failover.of(world), world.things.get(SecondFailure), limit)
-
-
-# The moment from which recovery time counts, by the features' wording.
+# A step's words for the moment from which the recovery time counts -> the function that judges it.
 MOMENTS: Mapping[str, Callable[[World, float], Judged]] = {
-    "after the second loss": _after_the_second,
+    "after the second loss": lambda world, limit: judge_second(Failover.of(world), second_failure_of(world), limit),
     "after the database is back": lambda world, limit: judge_after_leader(incident_of(world), limit),
     "after the connection is back": lambda world, limit: judge_after_end(incident_of(world), limit),
     "after the failure has ended": lambda world, limit: judge_after_end(incident_of(world), limit),

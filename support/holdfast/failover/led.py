@@ -1,4 +1,4 @@
-"""What a store with a leader adds: who leads, who follows, and how the role changes hands."""
+"""`LedStore`: what a store with a leader adds to `BaseStore`."""
 
 from __future__ import annotations
 
@@ -14,6 +14,8 @@ from holdfast.failover.base import BaseStore, any_store_of, no_leader
 from holdfast.faults.base import Fault
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_abilities import EstimatesTakeover, ReportsSynchronousReplicas, SwitchesOver
+from holdfast.scenario.platform.store_compat import LedStoreDefaults, add_released_defaults
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.verdicts.checkers import EXACTLY_ONCE
@@ -21,113 +23,123 @@ from holdfast.verdicts.history import Checker
 from holdfast.verdicts.overlap import OneWriter
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 
-_EVERY_S = 1.0  # seconds between two polls for a second primary
+_SECOND_PRIMARY_POLL_S = 1.0
 
 
 @dataclass(frozen=True, slots=True)
 class Leadership:
-    """What all members, and the records of their manager, say at one moment."""
+    """Who leads at one moment, according to all members and to the records of their failover manager."""
 
-    seen: str
+    seen: str  # a summary for messages
     disputes: Sequence[str]  # why it is not certain that there is exactly one primary
     copies: int  # the number of replicas
     gaps: Sequence[str]  # what keeps a replica from taking over
     leader: Pod | None = None
-    term: int = 0  # rises with each election or promotion; 0 where the store has no such number
-    partition: str = ""  # the one that `leader` and `term` are about, where each has its own
-    silent: Sequence[str] | None = None  # the members that did not answer; None where the store does not tell
+    term: int = 0  # rises with each election or promotion; 0 if the store has no such number
+    partition: str = ""  # the partition that `leader` and `term` refer to, if each has its own leader
+    silent: Sequence[str] | None = None  # the members that did not respond; None if the store does not report them
 
     def __str__(self) -> str:
         return self.seen
 
 
 class LedStore(BaseStore):
-    """What a failover needs of a store with a leader. A kind derives from `Store`, which adds the failover itself."""
+    """A store with a leader, in the cluster or outside it. Plugins derive from `Store` or `OutsideStore`."""
 
-    # Whether pod labels mark the primary: where two programs set them in turn, one poll is not enough.
+    # Whether pod labels mark the primary. Two programs may set them in turn, so one poll is not enough then.
     labelled: ClassVar[bool] = False
     _settled = "one primary that every replica follows"
 
     @abstractmethod
     def leadership(self, deadline: Deadline) -> Leadership:
-        """Asks every member. A silent one is a dispute or a gap; raises AccessDenied if holdfast is kept out."""
+        """Query every member for its role. Raise AccessDenied if holdfast is kept out.
+
+        Report a member that does not respond as a dispute or a gap.
+        """
 
     @abstractmethod
     def second_leaders(self, world: World) -> Sequence[str]:
-        """Every sign of two primaries at once since the fault."""
+        """Return every sign that there were two primaries at once since the fault."""
+
+    def leading_pod(self) -> Pod:
+        """Return the primary. Raise Unknown if there is none."""
+        leadership = self.leadership(Deadline(LOOK_S))
+        if leadership.leader is None:
+            raise Unknown(f"{the(self.name)} has no primary: {leadership}")
+        return leadership.leader
+
+    def leading(self) -> str:
+        """Return the name of the primary."""
+        return self.leading_pod().name
+
+    def followers(self) -> list[Pod]:
+        """Return the ready replicas."""
+        leader = self.leading_pod()
+        return [pod for pod in self.ready_pods() if pod.uid != leader.uid]
+
+    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        return self.leading() in [pod.name for pod in pods]
+
+    def unsettled(self, deadline: Deadline) -> list[str]:
+        """Report a disputed primary, and replicas that are missing or behind."""
+        leadership = self.leadership(deadline)
+        return [*leadership.disputes, *leadership.gaps]
+
+    def try_out(self) -> list[str]:
+        """Log in and report a disputed primary for `holdfast profile check`. May raise AccessDenied."""
+        return list(self.leadership(Deadline(LOOK_S)).disputes)
+
+    def outage_risks(self) -> Sequence[str]:
+        """Return why deleting every pod would lose the data. Without failover, only the primary's volume counts."""
+        if self.entry.failover or self.entry.least == 1:
+            return self.not_persistent(())
+        return self.not_persistent([self.leading_pod()])
 
     @property
     def checkers(self) -> Sequence[Checker]:
         return (*EXACTLY_ONCE, OneWriter())
 
     def caught_up_members(self, world: World) -> list[Pod]:
-        """The primary, then the replicas, once they have applied what it has."""
+        """Wait until the replicas have caught up, and return the primary followed by them."""
         leader = self.leading_pod()
-        followers = [pod for pod in self.holders() if pod.uid != leader.uid]
-        self.await_caught_up(world, leader, followers)
-        return [leader, *followers]
-
-    def outage_risks(self) -> Sequence[str]:
-        """What loses the data when every pod is deleted; without failover, when the primary's is."""
-        return self.not_persistent(() if self.entry.failover or self.entry.least == 1 else [self.leading_pod()])
-
-    def leading(self) -> str:
-        return self.leading_pod().name
-
-    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
-        return self.leading() in [pod.name for pod in pods]
+        replicas = [pod for pod in self.holders() if pod.uid != leader.uid]
+        self.await_caught_up(world, leader, replicas)
+        return [leader, *replicas]
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
-        """Waits until the replicas have applied what the primary has now. The writers have stopped."""
+        """Wait until the replicas have applied all that the primary has. The writers have stopped by now."""
         del leader, replicas
         self.await_return(world)
 
-    def takeover(self) -> RecoveryBudget:
-        """How long its live settings allow for replacing a silent primary."""
-        return NOT_DERIVED
-
-    def await_worst_moment(self) -> None:
-        """Waits for the moment at which a silent primary is replaced latest, so that no verdict depends on luck."""
-
-    def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """A planned change of the primary, to `candidate` if one is named. `awaited`: its proof is the new primary."""
-        del leader, candidate, awaited
-        raise Unknown(f"holdfast cannot ask {the(self.name)} for a switchover")
-
-    def synchronous(self) -> list[str]:
-        """The replicas that the primary waits for by name; only they may take over. Empty: any may."""
-        return []
-
-    def leading_pod(self) -> Pod:
-        """The primary. Raises Unknown when there is none."""
-        seen = self.leadership(Deadline(LOOK_S))
-        if seen.leader is None:
-            raise Unknown(f"{the(self.name)} has no primary: {seen}")
-        return seen.leader
-
-    def try_out(self) -> list[str]:
-        """For `profile check`: signs in and asks, and writes nothing. What is wrong; raises AccessDenied."""
-        return list(self.leadership(Deadline(LOOK_S)).disputes)
-
-    def followers(self) -> list[Pod]:
-        """The ready replicas."""
-        leader = self.leading_pod()
-        return [pod for pod in self.ready_pods() if pod.uid != leader.uid]
-
-    def unsettled(self, deadline: Deadline) -> list[str]:
-        """The primary is disputed, or a replica is missing or behind."""
-        seen = self.leadership(deadline)
-        return [*seen.disputes, *seen.gaps]
-
     def demand_no_second_leader(self, seconds: float) -> None:
-        """Raises Broken when the primary is disputed at any poll during this time."""
-        alone: ComplaintMatcher[Leadership] = without_complaints("one primary", lambda seen: seen.disputes)
-        throughout(self.leadership, alone, seconds, "A second leader has appeared", every=_EVERY_S)
+        """Poll for this long, and raise Broken if the primary is ever disputed."""
+        undisputed: ComplaintMatcher[Leadership] = without_complaints("one primary", lambda state: state.disputes)
+        throughout(self.leadership, undisputed, seconds, "A second leader has appeared", every=_SECOND_PRIMARY_POLL_S)
 
 
 def store_of(system: Installation, noun: str) -> LedStore:
-    """The store that a sentence about a leader calls by this noun. Raises Skipped when it has no leader."""
+    """Return the store that a step about a leader calls by this noun. Raise Skipped if it has no leader."""
     store = any_store_of(system, noun)
     if isinstance(store, BaseStore) and not isinstance(store, LedStore):
         raise no_leader(noun)
     return store
+
+
+def takeover_budget(store: LedStore) -> RecoveryBudget:
+    """Return the time that the live settings allow for replacing an unresponsive primary, if the store knows it."""
+    return store.takeover() if isinstance(store, EstimatesTakeover) else NOT_DERIVED
+
+
+def synchronous_replicas(store: LedStore) -> list[str]:
+    """Return the names of the only replicas that may take over, or an empty list if any may."""
+    return store.synchronous() if isinstance(store, ReportsSynchronousReplicas) else []
+
+
+def switchover_fault(store: LedStore, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
+    """Return the fault that asks the primary to hand over. Raise Unknown if the store has no such ability."""
+    if not isinstance(store, SwitchesOver):
+        raise Unknown(f"holdfast cannot ask {the(store.name)} for a switchover")
+    return store.switchover(leader, candidate, awaited=awaited)
+
+
+add_released_defaults(LedStore, LedStoreDefaults)

@@ -1,11 +1,12 @@
-"""A kind of store, and `Store`: the combination for one primary with replicas."""
+"""What a store plugin builds on: `Store` and `PartitionedStore` to derive from, and `Kind` to declare itself."""
 
 from __future__ import annotations
 
 import inspect
 import re
+from abc import abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import cast
 
@@ -17,41 +18,95 @@ from holdfast.discovery import namespace, workload
 from holdfast.failover import split_brain
 from holdfast.failover.base import BaseStore
 from holdfast.failover.failover import Failover
-from holdfast.failover.led import Leadership as Leadership
-from holdfast.failover.led import LedStore
-from holdfast.failover.led import store_of as store_of
+from holdfast.failover.led import Leadership, LedStore
 from holdfast.failover.outside import OutsideStore
 from holdfast.kube import Cluster
 from holdfast.profiles import Profile, stores
 from holdfast.profiles.section import Section
 from holdfast.profiles.stores import StoreSection
-from holdfast.scenario.guards.safety import LOOK_S as LOOK_S
+from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.injection.victim import Victim
-from holdfast.scenario.platform.workloads import Workload
+from holdfast.scenario.platform.store_abilities import ReadsMembers, ReadsPlaces
+from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
+from holdfast.verdicts.checkers import EXACTLY_ONCE
+from holdfast.verdicts.history import Checker
+from holdfast.verdicts.overlap import OneWriter
 
 
 class Store(LedStore):
-    """A store with one primary. A subclass has `leadership`, `risks`, `write` and `stored`; the rest has defaults."""
+    """A store in the cluster with one primary.
+
+    A subclass implements `leadership`, `risks` and `write`, and has the ability `ReadsMembers` or `ReadsPlaces`.
+    """
 
     def incident(self, world: World) -> Failover:
-        """Its state just before a fault. Raises Unknown when there is no primary."""
+        """Record the store's state just before a fault. Raise Unknown if it has no primary."""
         state = self.leadership(Deadline(LOOK_S))
         if state.leader is None:
             raise Unknown(f"{the(self.name)} has no primary before the fault: {state}")
-        made = Failover(world, world.traffic, state.leader, state, noun=self.entry.noun, partition=state.partition)
+        incident = Failover(world, world.traffic, state.leader, state, noun=self.entry.noun, partition=state.partition)
         if not self.entry.failover:
-            made.missing = "missing after the restart"
-        return made
+            incident.missing = "missing after the restart"
+        return incident
 
     def second_leaders(self, world: World) -> Sequence[str]:
-        """By confirmations, by timelines, and by polling for a while."""
+        """Look for a second primary in the confirmations and their timelines, then by polling for a while."""
         return split_brain.signs(world)
+
+
+class PartitionedStore(Store):
+    """A store with a leader for each partition, such as a log or a set of replicated queues.
+
+    Faults hit the leader of the first partition. The `key` of a confirmation names its partition.
+    """
+
+    @abstractmethod
+    def leaderships(self, deadline: Deadline) -> Mapping[str, Leadership]:
+        """Query who leads each partition. The partitions must come in the same order every time."""
+
+    @property
+    def checkers(self) -> Sequence[Checker]:
+        return (*EXACTLY_ONCE, OneWriter(per_key=True))
+
+    def leadership(self, deadline: Deadline) -> Leadership:
+        """Return the leadership of the first partition, with the disputes and gaps of all partitions."""
+        partitions = self.leaderships(deadline)
+        if not partitions:
+            return Leadership("no partition", [f"{the(self.name)} reports no partition"], 0, [])
+        summaries: list[str] = []
+        disputes: list[str] = []
+        gaps: list[str] = []
+        silent: set[str] = set()
+        for partition, state in partitions.items():
+            summaries.append(f"{partition}: {state}")
+            disputes.extend(f"{partition}: {dispute}" for dispute in state.disputes)
+            gaps.extend(f"{partition}: {gap}" for gap in state.gaps)
+            silent.update(state.silent or ())
+        all_report_silence = all(state.silent is not None for state in partitions.values())
+        first = next(iter(partitions))
+        return replace(
+            partitions[first],
+            seen="; ".join(summaries),
+            disputes=disputes,
+            gaps=gaps,
+            partition=first,
+            silent=sorted(silent) if all_report_silence else None,
+        )
+
+    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        """Return whether one of the pods leads a partition. If a leader is unknown, assume that one does."""
+        leaders = [state.leader for state in self.leaderships(Deadline(LOOK_S)).values()]
+        names = {pod.name for pod in pods}
+        return not leaders or any(leader is None or leader.name in names for leader in leaders)
 
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """One technology. Its name, the key in a profile, is that of its folder or of its entry point `holdfast.stores`."""
+    """Declares one technology.
+
+    Its key in a profile is the name of its folder, or of its entry point in the group `holdfast.stores`.
+    """
 
     title: str  # such as "PostgreSQL"
     section: type[StoreSection]
@@ -61,16 +116,16 @@ class Kind:
     discover: Callable[[namespace.Namespace, Sequence[workload.DeclaredWorkload]], Iterable[workload.Found]] = (
         lambda *_: ()
     )
-    # Custom resources that `discover` reads -> a pod label without which failing to read them is not worth telling.
+    # Custom resources that `discover` reads -> a pod label. A failed read is reported only if a pod has that label.
     resources: Callable[[], Mapping[str, str]] = dict
     promises: str = ""  # the folder of general features that `discover` proposes; empty: the noun
     host_variable: str = ""  # the env variable by which applications usually find this database; a release breaks it
     companions: Mapping[type[Section], type[Workload]] = field(default_factory=dict)
     needs: Mapping[str, str] = field(default_factory=dict)  # attribute of the section -> meaning of @needs.<key>.<it>
-    # Those of the needs that only the cluster can answer -> why it is lacking, or nothing.
+    # The needs that depend on the cluster -> a function that returns why the need is not met, or an empty string.
     asks: Mapping[str, Callable[[Cluster, Profile], str]] = field(default_factory=dict)
-    steps: Sequence[Path] = ()  # files with sentences of its own
-    victims: Sequence[Victim] = ()  # beside those that every store has
+    steps: Sequence[Path] = ()  # files with steps for this technology
+    victims: Sequence[Victim] = ()  # targets of faults, in addition to those that every store has
     words: Mapping[str, Mapping[str, object]] = field(default_factory=dict)  # parameter type -> word -> meaning
     # The distributions that its `probe.py` and `queries.py` import in the observer, such as "pymongo>=4".
     requires: Sequence[str] = ()
@@ -79,27 +134,33 @@ class Kind:
     leaderless: type[BaseStore] | None = None
 
     def __post_init__(self) -> None:
-        """Raises Refusal for a kind whose parts do not fit, before any fault finds that out."""
-        noun, store, section = self.section.noun, self.store.__name__, self.section.__name__
-        varies = isinstance(inspect.getattr_static(self.section, "has_leader"), property)
-        unread = [one.__name__ for one in (self.store, self.leaderless) if one and not _reads_back(one)]
-        if not re.fullmatch("[a-z]+", noun) or noun in Profile.model_fields.keys() - KINDS.keys():
-            remedy = f'Set {section}.noun to one word in small letters that is no key of a profile, such as "queue".'
-        elif varies != (self.leaderless is not None) or issubclass(self.leaderless or BaseStore, LedStore):
-            remedy = f"For both shapes, make {section}.has_leader a property, and name a BaseStore as `leaderless`."
-        elif (varies or self.section.has_leader) != issubclass(self.store, LedStore):
-            remedy = f"With a leader, derive {store} from Store; without, from BaseStore, and set has_leader = False."
-        elif unread:
-            remedy = f"Give {unread[0]} the method `stored` or `read_places`."
-        elif (self.outside is None) != (self.section.outside_keys is None):
-            remedy = f"For a store outside the cluster, set both {section}.outside_keys and `outside` of the Kind."
-        else:
-            return
-        raise Refusal(f"The plugin for {self.title} cannot be used.", remedy, ExitCode.USAGE)
+        """Raise Refusal if the parts do not fit together, so that this does not first show during a fault."""
+        if remedy := self._remedy_for_mismatch():
+            raise Refusal(f"The plugin for {self.title} cannot be used.", remedy, ExitCode.USAGE)
 
+    def _remedy_for_mismatch(self) -> str:
+        """Return what the plugin's author must change, or an empty string if the parts fit."""
+        store = self.store.__name__
+        section = self.section.__name__
 
-def _reads_back(store: type[BaseStore]) -> bool:
-    return store.stored is not BaseStore.stored or store.read_places is not BaseStore.read_places
+        reserved_nouns = Profile.model_fields.keys() - KINDS.keys()
+        if not re.fullmatch("[a-z]+", self.section.noun) or self.section.noun in reserved_nouns:
+            return f'Set {section}.noun to one word in small letters that is no key of a profile, such as "queue".'
+
+        has_both_shapes = isinstance(inspect.getattr_static(self.section, "has_leader"), property)
+        leaderless_has_leader = self.leaderless is not None and issubclass(self.leaderless, LedStore)
+        if has_both_shapes != (self.leaderless is not None) or leaderless_has_leader:
+            return f"For both shapes, make {section}.has_leader a property, and name a BaseStore as `leaderless`."
+        if (has_both_shapes or self.section.has_leader) != issubclass(self.store, LedStore):
+            return f"With a leader, derive {store} from Store; without, from BaseStore, and set has_leader = False."
+
+        for store_class in (self.store, self.leaderless):
+            if store_class and not issubclass(store_class, (ReadsMembers, ReadsPlaces)):
+                return f"Give {store_class.__name__} the method `stored` or `read_places`."
+
+        if (self.outside is None) != (self.section.outside_keys is None):
+            return f"For a store outside the cluster, set both {section}.outside_keys and `outside` of the Kind."
+        return ""
 
 
 KINDS = cast(Plugins[Kind], stores.KINDS)

@@ -7,6 +7,7 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import Deadline
+from holdfast.failover.base import begin_writing
 from holdfast.failover.connections import FEW_CONNECTIONS, connection_findings, connections_for_further_writer
 from holdfast.observer.agent.connection_errors import exhausted_setting
 from support.tests.stores import mongodb_lab, mysql_lab, redis_lab
@@ -33,15 +34,15 @@ def test_postgres_writers_share_the_last_connections_or_do_not_start(members, tm
 
         held, most = [], members.do("SHOW max_connections")
         leave_free(6)
-        database.begin_writing()
+        begin_writing(database)
         assert plans[0].limits.connections in (1, 2)
-        assert connections_for_further_writer(database.connection_limits) == 1
+        assert connections_for_further_writer(database) == 1
         world.clean_ups.run()
         leave_free(2)
         with pytest.raises(Refusal, match=rf"max_connections of \S+ is {most}, with \d+ in use and 3 reserved"):
-            database.begin_writing()
+            begin_writing(database)
         leave_free(0)
-        assert "max_connections is reached" in connection_findings(database.connection_limits)[0]
+        assert "max_connections is reached" in connection_findings(database)[0].text
 
 
 @pytest.mark.parametrize("kind", ["role", "database"])
@@ -49,9 +50,9 @@ def test_an_unprivileged_role_sees_the_limits_of_its_role_and_database(members, 
     database = members.scenario(tmp_path, {"user": "app", "database": "app"}).installation.database
     members.do(f"ALTER {kind} app CONNECTION LIMIT 2")
     try:
-        assert f"CONNECTION LIMIT for the {kind} app" in connection_findings(database.connection_limits)[0]
+        assert f"CONNECTION LIMIT for the {kind} app" in connection_findings(database)[0].text
         members.do(f"ALTER {kind} app CONNECTION LIMIT 0")
-        assert f"the {kind}'s CONNECTION LIMIT is reached" in connection_findings(database.connection_limits)[0]
+        assert f"the {kind}'s CONNECTION LIMIT is reached" in connection_findings(database)[0].text
     finally:
         members.do(f"ALTER {kind} app CONNECTION LIMIT -1")
     with psycopg.connect(members.socket("postgres")):
@@ -62,11 +63,11 @@ def test_an_unprivileged_role_sees_the_limits_of_its_role_and_database(members, 
 def test_redis_reports_maxclients(servers):
     servers.replicate("appendonly yes", ADDRESSES[:1])
     cache = servers.within(redis_lab.namespace(ADDRESSES[:1])).installation.cache
-    assert not connection_findings(cache.connection_limits)
+    assert not connection_findings(cache)
     servers.do(ADDRESSES[0], "CONFIG", "SET", "maxclients", "2")
     assert FEW_CONNECTIONS in [finding.rule for finding in cache.findings(Deadline(10))]
     with pytest.raises(Refusal, match="maxclients"):
-        cache.begin_writing()
+        begin_writing(cache)
 
 
 @pytest.mark.stores

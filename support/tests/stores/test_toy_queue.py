@@ -15,8 +15,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.failover import failover, ledger
 from holdfast.failover.base import BaseStore, ReadPlace
 from holdfast.failover.led import Leadership
-from holdfast.failover.partitions import PartitionedStore
-from holdfast.failover.store import Kind
+from holdfast.failover.store import Kind, PartitionedStore
 from holdfast.findings.finding import Stops, fixes
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.traffic import DIRECT, Writers

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 
 from holdfast.base.errors import Skipped
 from holdfast.faults import means
+from holdfast.scenario.platform.store_abilities import GuardsOutage, NeedsBootstrap
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod
 
@@ -35,7 +36,7 @@ def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod])
     if 2 * survivors > members or (survivors and fault_kind in _GRACEFUL):
         return
 
-    bootstrap_reason = store.why_bootstrap_is_needed()
+    bootstrap_reason = store.why_bootstrap_is_needed() if isinstance(store, NeedsBootstrap) else ""
     deletes_pods = fault_kind in _DELETING
     is_ordinary_failover = 2 * survivors == members
     is_ordinary_restart = members == 1 and not deletes_pods
@@ -49,7 +50,8 @@ def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod])
                 f"the pods of {store.entry.name} have the finalizer {finalizer}, which their operator removes only "
                 "while a quorum is online: they would stay in Terminating until a person edits them"
             )
-    store.demand_restartable()
+    if isinstance(store, GuardsOutage):
+        store.demand_restartable()
     if store.entry.recovered_by:
         return
 
@@ -76,8 +78,9 @@ def _untested_installation(store: StoreWorkload) -> str:
     """Describe the installation if its recovery has not been shown. Otherwise return an empty string."""
     if owner := _owner_kind(store):
         return f"the operator of its {owner}"
-    store_decides = type(store).demand_restartable is not StoreWorkload.demand_restartable
-    return "" if store_decides else store.entry.unproven_recovery
+    if isinstance(store, GuardsOutage):  # the store has already decided for itself
+        return ""
+    return store.entry.unproven_recovery
 
 
 def _owner_kind(store: StoreWorkload) -> str:

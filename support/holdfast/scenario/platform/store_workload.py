@@ -1,4 +1,4 @@
-"""What an installation knows of its stores. `holdfast.stores` has the classes, and all the rest."""
+"""The part of a store that an installation and the guards see. The store classes are in `holdfast.failover`."""
 
 from __future__ import annotations
 
@@ -22,34 +22,23 @@ class StoreWorkload(Workload):
     deadlocking_finalizers: ClassVar[Sequence[str]] = ()
 
     def leading_pod(self) -> Pod:
-        """The primary. Raises Unknown when there is none."""
+        """Return the primary. Raise Unknown if there is none."""
         raise Unknown(f"{the(self.name)} has no primary")
-
-    def demand_evictable(self, pods: Sequence[Pod], /) -> None:
-        """Raises Refusal when these members would not end after an eviction or deletion, which cannot be taken back."""
-
-    def demand_restartable(self) -> None:
-        """Raise Skipped if it would stay down after losing all members or its quorum. No opt-in overrides this."""
-
-    def why_bootstrap_is_needed(self) -> str:
-        """Return why its servers cannot regain a lost quorum by themselves, or an empty string if they can."""
-        return ""
-
-    def demand_switchable(self) -> None:
-        """Raises Skipped when its servers show that a switchover cannot be asked for. It only reads."""
 
     @property
     def sql(self) -> SqlClient:
-        """Reads any member."""
+        """A client that reads from any member. Raises Unknown if the store has no SQL."""
         raise Unknown(f"{the(self.name)} speaks no SQL")
 
     @property
     def own_sql(self) -> SqlClient:
-        """Writes to the suite's own table, and to nothing else."""
+        """A client that writes only to holdfast's own table."""
         return self.sql
 
 
 class _KindClasses(Protocol):
+    """The fields of a `Kind` that name its classes."""
+
     store: type[Workload]
     outside: type[Workload] | None
     leaderless: type[Workload] | None
@@ -57,8 +46,9 @@ class _KindClasses(Protocol):
 
 
 def component_of(profile: Profile, name: str) -> type[Workload]:
-    """The class that knows an entry of the profile."""
-    if not (key := profile.kind_of(name)):
+    """Return the class that implements an entry of the profile."""
+    key = profile.kind_of(name)
+    if not key:
         return Workload
     kind = cast(_KindClasses, KINDS[key])
     if name in profile.outside and kind.outside:
@@ -66,4 +56,6 @@ def component_of(profile: Profile, name: str) -> type[Workload]:
     entry = profile.entry(name)
     if name not in profile.section(key):
         return kind.companions[type(entry)]
-    return kind.leaderless if kind.leaderless and cast(StoreSection, entry).has_no_leader else kind.store
+    if kind.leaderless and cast(StoreSection, entry).has_no_leader:
+        return kind.leaderless
+    return kind.store

@@ -1,0 +1,286 @@
+"""The optional abilities of a store, one small protocol each. `holdfast.plugin.store` exports them.
+
+A store has an ability when it defines the protocol's method. It may also list the protocol after its base class, so
+that a type checker verifies the signature:
+
+    class Etcd(Store, ReadsMembers, SwitchesOver): ...
+
+Shared code asks `isinstance(store, SwitchesOver)` before it calls the method. The methods that every store needs are
+in `holdfast.failover`. The protocols are here because the guards use some of them, and cannot import that package.
+"""
+
+from __future__ import annotations
+
+from abc import abstractmethod
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from typing import Protocol, runtime_checkable
+
+from holdfast.faults.base import Fault
+from holdfast.findings.finding import Finding
+from holdfast.scenario.platform.store_compat import Ability
+from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.traffic import Traffic
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
+from holdfast.verdicts.recovery_budget import RecoveryBudget
+
+# Reading the writes back. Every store needs one of these two.
+
+
+@runtime_checkable
+class ReadsMembers(Ability, Protocol):
+    """A store in which every member holds all writes."""
+
+    @abstractmethod
+    def stored(self, pod: Pod, traffic: Traffic, /) -> Iterable[StoredRow]:
+        """Return the traffic's writes as this member has them, in order. Raise Unknown if it does not respond."""
+
+
+@runtime_checkable
+class ReadsPlaces(Ability, Protocol):
+    """A store whose writes are read from a queue, a topic or an address instead of from each member."""
+
+    @abstractmethod
+    def read_places(self, traffic: Traffic, /) -> Sequence[ReadPlace]:
+        """List the places without reading them yet. If there are none, the members are read."""
+
+
+# Further clients, and their data.
+
+
+@runtime_checkable
+class WritesToMember(Ability, Protocol):
+    """A store with a writer that stays connected to one member. Network partitions are skipped without it."""
+
+    @abstractmethod
+    def write_beside(self, traffic: Traffic, pod: Pod, /) -> str:
+        """Start such a writer with `start_member_writer`, and return the name of its probe."""
+
+
+@runtime_checkable
+class ConsumesMessages(Ability, Protocol):
+    """A queue with a consumer. Scenarios that need consumers are skipped without it."""
+
+    @abstractmethod
+    def read_beside(self, traffic: Traffic, /) -> str:
+        """Start one consumer of the traffic's messages with `start_consumer`, and return the name of its probe."""
+
+
+@runtime_checkable
+class ReportsConnectionLimits(Ability, Protocol):
+    """A store whose servers limit connections. holdfast's writers then stay well below those limits."""
+
+    @abstractmethod
+    def connection_limits(self) -> Sequence[ConnectionLimit]:
+        """Return the limits that the servers report."""
+
+
+@runtime_checkable
+class RemovesTestData(Ability, Protocol):
+    """A store in which `holdfast uninstall` can remove the data of killed runs."""
+
+    @abstractmethod
+    def remove_own_data(self) -> str:
+        """Remove that data and describe it, or return an empty string if there was none. No run is active."""
+
+
+# Changing the primary.
+
+
+@runtime_checkable
+class SwitchesOver(Ability, Protocol):
+    """A store whose primary can be asked to hand over. Its section sets `switchover`, too."""
+
+    @abstractmethod
+    def switchover(self, leader: Pod, candidate: str, /, *, awaited: bool) -> Fault:
+        """Return the fault that makes `candidate` the primary, or any replica if that name is empty.
+
+        With `awaited`, the fault is proved only once the new primary leads.
+        """
+
+
+@runtime_checkable
+class ReportsSynchronousReplicas(Ability, Protocol):
+    """A store in which only the replicas that the primary waits for may take over."""
+
+    @abstractmethod
+    def synchronous(self) -> list[str]:
+        """Return the names of those pods, or an empty list if any replica may take over."""
+
+
+@runtime_checkable
+class EstimatesTakeover(Ability, Protocol):
+    """A store whose settings determine how long it takes to replace an unresponsive primary."""
+
+    @abstractmethod
+    def takeover(self) -> RecoveryBudget:
+        """Return the time that the live settings allow, or `NOT_DERIVED` if they cannot be read."""
+
+
+@runtime_checkable
+class AwaitsWorstMoment(Ability, Protocol):
+    """A store whose takeover time depends on when the primary freezes, such as just after it renewed a lease."""
+
+    @abstractmethod
+    def await_worst_moment(self) -> None:
+        """Wait for the moment that makes the takeover slowest, so that the verdict does not depend on luck."""
+
+
+# Findings, in addition to the required `risks`. A risk is a Finding or a plain string.
+
+
+@runtime_checkable
+class ReportsPartitionRisks(Ability, Protocol):
+    """A store with settings that lose confirmed writes only when the primary is cut off from its replicas."""
+
+    @abstractmethod
+    def split_risks(self) -> Sequence[str]:
+        """Return those settings. While there are any, a network partition needs `allow.data_loss`."""
+
+
+@runtime_checkable
+class ReportsOtherRisks(Ability, Protocol):
+    """A store with settings that endanger a promise without making any fault unsafe."""
+
+    @abstractmethod
+    def other_risks(self) -> Sequence[str]:
+        """Return those settings. They are reported, and prevent no fault."""
+
+
+@runtime_checkable
+class ReportsBlockedFailover(Ability, Protocol):
+    """A store whose failover can be paused. No fault hits it during a pause."""
+
+    @abstractmethod
+    def failover_blocked(self) -> str:
+        """Return the setting that prevents a takeover or a restart, or an empty string."""
+
+
+@runtime_checkable
+class VerifiesGuesses(Ability, Protocol):
+    """A store whose servers can confirm what discovery has only guessed from the manifests.
+
+    Without this ability, a guess that would fail a check is dropped, because `risks` has read the live settings.
+    """
+
+    @abstractmethod
+    def verify_guess(self, guess: Finding, /) -> Sequence[Finding]:
+        """Return the findings that replace the guess, or none if it was wrong."""
+
+
+# Explaining a broken promise. A cause is a Finding or a plain string.
+
+
+@runtime_checkable
+class ExplainsDowntime(Ability, Protocol):
+    """A store with settings that stop all writes until a lost member is back."""
+
+    @abstractmethod
+    def why_down(self) -> Sequence[str]:
+        """Return those settings. They are read before the fault, and reported if the downtime is too long."""
+
+
+@runtime_checkable
+class ExplainsLostWrites(Ability, Protocol):
+    """A store that can infer a cause from the pattern of lost writes."""
+
+    @abstractmethod
+    def why_lost(self, verdicts: Sequence[LedgerVerdict], /) -> Sequence[str]:
+        """Return the causes that these verdicts point to, if any."""
+
+
+@runtime_checkable
+class DiagnosesFailover(Ability, Protocol):
+    """A store that adds its failover settings to the diagnosis of a failed scenario."""
+
+    @abstractmethod
+    def failover_report(self, limit: float, /) -> tuple[Sequence[str], Sequence[str]]:
+        """Return its settings and history, then the settings that make a takeover slower than `limit` seconds."""
+
+
+# Preventing a fault that would fail, or from which the store would not recover. These methods only read.
+
+
+@runtime_checkable
+class GuardsSwitchover(Ability, Protocol):
+    """A store that can find out for `holdfast profile check` whether a switchover would be accepted."""
+
+    @abstractmethod
+    def demand_switchable(self) -> None:
+        """Raise Skipped if the servers show that holdfast cannot request a switchover."""
+
+
+@runtime_checkable
+class GuardsEviction(Ability, Protocol):
+    """A store whose pods can get stuck while they shut down. An eviction or deletion cannot be reverted."""
+
+    @abstractmethod
+    def demand_evictable(self, pods: Sequence[Pod], /) -> None:
+        """Raise Refusal if these pods would not terminate."""
+
+
+@runtime_checkable
+class GuardsOutage(Ability, Protocol):
+    """A store that recovers from a total outage only in some installations.
+
+    Its decision takes the place of the section's `recovers_from_outage`.
+    """
+
+    @abstractmethod
+    def demand_restartable(self) -> None:
+        """Raise Skipped if it would stay down after losing all members or its quorum. No opt-in overrides this."""
+
+
+@runtime_checkable
+class NeedsBootstrap(Ability, Protocol):
+    """A store that an operator or a person may have to bootstrap after it has lost its quorum."""
+
+    @abstractmethod
+    def why_bootstrap_is_needed(self) -> str:
+        """Return why the servers cannot regain a lost quorum by themselves, or an empty string if they can."""
+
+
+# The records that these methods return.
+
+
+@dataclass(frozen=True, slots=True)
+class ReadPlace:
+    """A place that must have every confirmed write, such as a member or a queue. `read` lists the writes in order."""
+
+    name: str
+    read: Callable[[], Iterable[StoredRow]]
+    drains: bool = False  # reading removes the writes, so the place is read only once, after all others
+
+    @classmethod
+    def of_partitions(
+        cls, name: str, partitions: Mapping[str, Callable[[], Iterable[StoredRow]]], *, drains: bool = False
+    ) -> ReadPlace:
+        """Join partitions into one place. Each partition has a part of the writes, in an order of its own."""
+
+        def read_all() -> list[StoredRow]:
+            rows: list[StoredRow] = []
+            for partition, read in partitions.items():
+                rows.extend(replace(row, partition=partition) for row in read())
+            return rows
+
+        return cls(name, read_all, drains)
+
+
+@dataclass(frozen=True, slots=True)
+class ConnectionLimit:
+    """One limit of one server. `used` leaves out the connection over which it was read."""
+
+    server: str
+    setting: str
+    limit: int
+    used: int
+    reserved: int = 0
+
+    @property
+    def free(self) -> int:
+        """The number of further connections that an ordinary client can open."""
+        return max(0, self.limit - self.reserved - self.used)
+
+    def __str__(self) -> str:
+        reserved = f" and {self.reserved} reserved" if self.reserved else ""
+        return f"{self.setting} of {self.server} is {self.limit}, with {self.used} in use{reserved}"

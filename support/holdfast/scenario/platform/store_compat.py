@@ -1,0 +1,155 @@
+"""Keeps the store plugins of earlier releases working. A new store needs nothing from here.
+
+In those releases a store inherited a default for every optional method. Plugins still call the defaults, directly or
+through `super()`, so they are added to the base classes at run time. They do not count as abilities. A type checker
+does not see them either, which keeps holdfast's own code from relying on them.
+"""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Sequence
+from functools import wraps
+from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeVar, cast
+
+from holdfast.base.english import the
+from holdfast.base.errors import Skipped
+from holdfast.base.waiting import Unknown
+from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.traffic import Traffic
+from holdfast.verdicts.ledger import LedgerVerdict
+from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
+
+if TYPE_CHECKING:
+    from abc import ABCMeta as ProtocolMeta
+else:
+    ProtocolMeta = type(Protocol)
+
+Function = TypeVar("Function", bound=Callable[..., object])
+
+_RELEASED_DEFAULTS: list[object] = []
+
+
+def defines(store: object, name: str) -> bool:
+    """Return whether a store, or its class, has this member other than as a released default."""
+    member = getattr(store, name, None)
+    function = getattr(member, "__func__", member)
+    return member is not None and function not in _RELEASED_DEFAULTS
+
+
+class _AbilityMeta(ProtocolMeta):
+    """Checks a protocol by its methods. A store that lists a protocol inherits this metaclass, but not that check."""
+
+    def __instancecheck__(self, instance: object) -> bool:
+        if Ability in self.__bases__:
+            return all(defines(instance, name) for name in self.__abstractmethods__)
+        return super().__instancecheck__(instance)
+
+    def __subclasscheck__(self, subclass: type) -> bool:
+        if Ability in self.__bases__:
+            return all(defines(subclass, name) for name in self.__abstractmethods__)
+        return super().__subclasscheck__(subclass)
+
+
+class Ability(Protocol, metaclass=_AbilityMeta):
+    """A protocol for which `isinstance` and `issubclass` ignore the released defaults."""
+
+
+def add_released_defaults(store_class: type, defaults: type) -> None:
+    """Copy the methods of `defaults` to a base class of stores."""
+    for name, function in inspect.getmembers(defaults, inspect.isfunction):
+        _add_default(store_class, name, function)
+
+
+def former_method(store_class: type, name: str) -> Callable[[Function], Function]:
+    """Mark a function that was released as a method. The method remains, and an override replaces the function."""
+
+    def decorate(function: Function) -> Function:
+        _add_default(store_class, name, function)
+
+        @wraps(function)
+        def call(store: object, *args: Any, **kwargs: Any) -> object:
+            if defines(store, name):
+                return getattr(store, name)(*args, **kwargs)
+            return function(store, *args, **kwargs)
+
+        return cast(Function, call)
+
+    return decorate
+
+
+def _add_default(store_class: type, name: str, function: object) -> None:
+    _RELEASED_DEFAULTS.append(function)
+    setattr(store_class, name, function)
+
+
+class BaseStoreDefaults:
+    """The optional methods of `BaseStore` in release 92e8eda2."""
+
+    name: str
+
+    def stored(self, pod: Pod, traffic: Traffic) -> NoReturn:
+        raise NotImplementedError(f"{type(self).__name__} cannot read {traffic.ledger} from {pod.name}")
+
+    def read_places(self, traffic: Traffic) -> tuple[()]:
+        del traffic
+        return ()
+
+    def write_beside(self, traffic: Traffic, pod: Pod, /) -> NoReturn:
+        del traffic, pod
+        raise Skipped(f"holdfast has no writer that keeps its connection to {the(self.name)}")
+
+    def read_beside(self, traffic: Traffic, /) -> NoReturn:
+        del traffic
+        raise Skipped(f"holdfast has no consumer for {the(self.name)}")
+
+    def remove_own_data(self) -> str:
+        return ""
+
+    def split_risks(self) -> Sequence[str]:
+        return ()
+
+    def other_risks(self) -> Sequence[str]:
+        return ()
+
+    def failover_blocked(self) -> str:
+        return ""
+
+    def why_down(self) -> Sequence[str]:
+        return ()
+
+    def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
+        del verdicts
+        return ()
+
+    def failover_report(self, limit: float) -> tuple[Sequence[str], Sequence[str]]:
+        del limit
+        return (), ()
+
+    def demand_switchable(self) -> None:
+        pass
+
+    def demand_evictable(self, pods: Sequence[Pod], /) -> None:
+        pass
+
+    def demand_restartable(self) -> None:
+        pass
+
+
+class LedStoreDefaults:
+    """The optional methods that `LedStore` added in release 92e8eda2."""
+
+    name: str
+
+    def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> NoReturn:
+        del leader, candidate, awaited
+        raise Unknown(f"holdfast cannot ask {the(self.name)} for a switchover")
+
+    def synchronous(self) -> list[str]:
+        return []
+
+    def takeover(self) -> RecoveryBudget:
+        return NOT_DERIVED
+
+    def await_worst_moment(self) -> None:
+        pass
