@@ -2,6 +2,7 @@
 
 The entry point names a `Kind`, which joins a `StoreSection` (its entry in a profile) and a `Store` (its members).
 Derive from `PartitionedStore` for a leader in each partition, and from `BaseStore` for no leader at all.
+Each optional ability is a protocol, such as `SwitchesOver`. `holdfast/scenario/platform/store_abilities.py` has all.
 
 A section's `failover`, `switchover` and `has_leader` decide the tags `@needs.<noun>.failover`, `.switchover`, `.leader`
 and `.no_leader`. Set `by_pod` where clients connect to each pod: the checks of NetworkPolicies then do the same.
@@ -28,15 +29,13 @@ from holdfast.base.hosts import with_port
 from holdfast.base.matchers import Final, without_complaints
 from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown, eventually
 from holdfast.failover.access import Access, access_denied, all_obstacles
-from holdfast.failover.base import BaseStore, ReadPlace
-from holdfast.failover.connections import ConnectionLimit
+from holdfast.failover.base import BaseStore, start_consumer, start_member_writer
 from holdfast.failover.credentials import name_at, password_of, tls_of
 from holdfast.failover.failover import Failover
 from holdfast.failover.led import Leadership
 from holdfast.failover.outside import Identity, NoAnswer, OutsideStore
-from holdfast.failover.partitions import PartitionedStore
 from holdfast.failover.preparing import await_none
-from holdfast.failover.store import Kind, Store
+from holdfast.failover.store import Kind, PartitionedStore, Store
 from holdfast.failover.switchover import Switchover
 from holdfast.failover.writers import WayWriters
 from holdfast.findings import rules
@@ -55,6 +54,31 @@ from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.judging.blame import blamed
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_abilities import (
+    AwaitsWorstMoment,
+    ConnectionLimit,
+    ConsumesMessages,
+    DiagnosesFailover,
+    EstimatesTakeover,
+    ExplainsDowntime,
+    ExplainsLostWrites,
+    GuardsEviction,
+    GuardsOutage,
+    GuardsSwitchover,
+    NeedsBootstrap,
+    ReadPlace,
+    ReadsMembers,
+    ReadsPlaces,
+    RemovesTestData,
+    ReportsBlockedFailover,
+    ReportsConnectionLimits,
+    ReportsOtherRisks,
+    ReportsPartitionRisks,
+    ReportsSynchronousReplicas,
+    SwitchesOver,
+    VerifiesGuesses,
+    WritesToMember,
+)
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic, Writers, new_ledger
 from holdfast.scenario.world import World
@@ -63,7 +87,7 @@ from holdfast.verdicts.history import Checker, History, Operation, ReadBack, Rea
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, row_of_note, row_of_table
 from holdfast.verdicts.order import InOrder
 from holdfast.verdicts.overlap import OneWriter
-from holdfast.verdicts.recovery_budget import RecoveryBudget, budget
+from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget, budget
 from holdfast.verdicts.verdict import Verdict
 
 __all__ = [
@@ -71,23 +95,33 @@ __all__ = [
     "LONGEST_S",
     "LOOK_S",
     "MINORITY",
+    "NOT_DERIVED",
     "Access",
     "AccessDenied",
     "Account",
     "AtLeastOnce",
+    "AwaitsWorstMoment",
     "BaseStore",
     "Broken",
     "Change",
     "Checker",
     "ClientTls",
     "ConnectionLimit",
+    "ConsumesMessages",
     "Converged",
     "Credential",
     "Deadline",
+    "DiagnosesFailover",
+    "EstimatesTakeover",
+    "ExplainsDowntime",
+    "ExplainsLostWrites",
     "Explanation",
     "Failover",
     "Final",
     "Finding",
+    "GuardsEviction",
+    "GuardsOutage",
+    "GuardsSwitchover",
     "History",
     "Identity",
     "InOrder",
@@ -98,6 +132,7 @@ __all__ = [
     "Leftover",
     "Name",
     "NameOrEmpty",
+    "NeedsBootstrap",
     "NoAnswer",
     "NothingLost",
     "ObserverError",
@@ -110,8 +145,16 @@ __all__ = [
     "ReadBack",
     "ReadPlace",
     "Reading",
+    "ReadsMembers",
+    "ReadsPlaces",
     "RecoveryBudget",
     "Refusal",
+    "RemovesTestData",
+    "ReportsBlockedFailover",
+    "ReportsConnectionLimits",
+    "ReportsOtherRisks",
+    "ReportsPartitionRisks",
+    "ReportsSynchronousReplicas",
     "Rule",
     "SecretKey",
     "SecretKeyOrEmpty",
@@ -123,17 +166,20 @@ __all__ = [
     "StoreProbe",
     "StoreSection",
     "StoredRow",
+    "SwitchesOver",
     "Switchover",
     "Traffic",
     "Unique",
     "Unknown",
     "Verdict",
+    "VerifiesGuesses",
     "Way",
     "WayWriters",
     "WaysSection",
     "Workload",
     "World",
     "Writers",
+    "WritesToMember",
     "access_denied",
     "all_obstacles",
     "attach_caveat",
@@ -148,6 +194,8 @@ __all__ = [
     "row_of_note",
     "row_of_table",
     "rules",
+    "start_consumer",
+    "start_member_writer",
     "switched",
     "the",
     "tls_of",
