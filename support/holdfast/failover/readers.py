@@ -8,10 +8,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
+from holdfast.base.waiting import Deadline, eventually
 from holdfast.failover import ledger
 from holdfast.failover.base import any_store_of
 from holdfast.failover.failover import Failover
@@ -70,7 +70,7 @@ def begin(world: World, noun: str) -> None:
     try:
         eventually(problems, enough, world.suite.limits.warm_up, reason, retrying=(ObserverError,))
     except Broken as broken:
-        raise Unknown(broken.explanation) from broken
+        raise Unknown(explanation_of(broken)) from broken
 
 
 def demand_messages_again(world: World, noun: str, limit: float) -> None:

@@ -24,8 +24,9 @@ def test_a_journey_that_fails_now_and_then_ends_the_warm_up_and_is_cleaned_up(la
         Told(409, "sold") if asked.line == "POST /api/orders" and not next(turns) % 5 else None
     )
     scenario.repeats("Ann", "orders 1 ring")
-    with pytest.raises(TrafficFails, match=r"failed before the fault \(orders 1 ring: status 409: sold\), so nothing"):
+    with pytest.raises(TrafficFails) as caught:
         guard_of(scenario.world).warm_up()
+    assert "orders 1 ring: status 409: sold" in caught.value.sentence
     assert (scenario.ends(), left(lab)) == ([], ["old"])
 
 
@@ -41,7 +42,9 @@ def test_no_fault_while_the_latest_writes_to_a_store_fail_or_hang(lab, last, cou
     guard = guard_of(lab.scenario(API).world)
     guard.traffic = Writers(run, "ledger", DIRECT, members=fake(name="orders", entry=fake(has_leader=True)))
     if told:
-        with pytest.raises(TrafficFails, match=rf'Requests to the store "orders" failed before the fault \({told}\)'):
+        with pytest.raises(TrafficFails) as caught:
             guard.admit([])
+        assert '"orders"' in caught.value.sentence
+        assert told in caught.value.explanation.observations[0]
     else:
         assert len(guard.admit([])) == 1

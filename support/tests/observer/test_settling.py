@@ -4,9 +4,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 from typing import cast
+from unittest.mock import Mock
 
 import pytest
 
+from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Detail, Explanation
+from holdfast.base.timeline import Sight
 from holdfast.observer.run import ProbeRun
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt, Journal, Outcome
@@ -84,3 +88,15 @@ def test_customers_have_warmed_up_when_enough_were_served_in_a_row(failed: tuple
     run = Run(attempts)
     Traffic(cast(ProbeRun, run), "ledger", SALES).warm_up(0.0)
     assert run.journal.steady_since == steady
+
+
+@pytest.mark.parametrize("fields", [{}, {"details": [Detail("Error", "busy")]}, {"timeline": [Sight(1.0, "was 3")]}])
+def test_a_warm_up_that_times_out_names_the_rate_limit(fields: dict) -> None:
+    timeout = Explanation("Too few.", **fields)
+    run = Mock(journal=Journal())
+    run.journal.throttled = sales(3)
+    run.wait_confirmed.side_effect = Unknown(timeout)
+    traffic = Traffic(run, "ledger", SALES)
+    with pytest.raises(Unknown) as caught:
+        traffic.warm_up(0.0)
+    assert str(caught.value) == f"{timeout}; {traffic.rate_limit()[0]}"

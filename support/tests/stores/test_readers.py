@@ -43,8 +43,12 @@ def test_a_pause_is_kept_by_its_upper_bound_and_broken_by_its_lower():
 def test_readers_that_never_come_back_are_broken_and_the_cause_is_blamed():
     world = world_of(SENT, [replace(one, error="no leader" * (one.start > FAULT)) for one in polls(SENT, 999)])
     world.incident.hindrances = [cause := Rule("no-copy", "Add one.").found("the messages have no copy").of("jobs")]
-    with pytest.raises(AssertionError, match=r"(?s)at least 89\.99 s.*have no copy; readers were told: no leader"):
+    with pytest.raises(AssertionError) as caught:
         readers.demand_messages_again(world, "queue", 60)
+    explanation = caught.value.explanation
+    assert "89.99 s" in explanation.headline
+    assert [finding.code for finding in explanation.findings] == ["no-copy"]
+    assert "no leader" in explanation.observations[-1]
     assert world.things.find(Blamed).findings == [cause]
 
 
@@ -126,19 +130,19 @@ def test_repeats_are_counted_and_what_readers_have_not_reached_is_not_lost(monke
 
 def test_the_first_line_of_a_loss_has_its_count(monkeypatch):
     kept = [*SENT[:400], *SENT[412:]]
-    with pytest.raises(AssertionError, match=r"^The database has lost 12 of the 1150 messages .*accepted\.\n"):
+    with pytest.raises(AssertionError) as caught:
         delivered(monkeypatch, polls(kept), kept)
+    assert "12 of the 1150" in caught.value.explanation.headline
     found = ledger.judged_by([AtLeastOnce()], world_of(SENT, []).incident, "database", stored(SENT, kept, []))
     assert found.figure == "12 of 1150 missing"
 
 
 def test_a_stored_message_that_the_readers_have_passed_over_is_not_delivered(monkeypatch):
     reads = polls(SENT)
-    with pytest.raises(
-        AssertionError,
-        match=r"(?s)not delivered 1 of the 1150 .*passed over 1 stored.*direct-000400",
-    ):
+    with pytest.raises(AssertionError) as caught:
         delivered(monkeypatch, [*reads[:400], *reads[401:]])
+    assert "1 of the 1150" in caught.value.explanation.headline
+    assert "direct-000400" in caught.value.explanation.observations[0]
     with pytest.raises(Unknown, match="one of 1 attempts that were not recorded"):
         delivered(monkeypatch, [*reads[:400], replace(reads[400], outcome="info", consumed=()), *reads[401:]])
 

@@ -19,8 +19,8 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from math import inf
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Unknown
 from holdfast.observer.plan import LONGEST_S as LONGEST_S
 from holdfast.observer.run import ProbeRun
 from holdfast.scenario.platform.workloads import Target, Workload

@@ -13,9 +13,9 @@ from dataclasses import dataclass, replace
 from math import inf
 from pathlib import Path
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal, Unknown
+from holdfast.base.explanation import Explanation
 from holdfast.base.stops import overload_note
-from holdfast.base.waiting import Unknown
 from holdfast.faults.base import Marker
 from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.observer.run import ObserverError, ProbeRun
@@ -61,8 +61,8 @@ def guard_of(world: World) -> TrafficGuard:
 class TrafficFails(Refusal):
     """The traffic fails without a fault. `our_doing` is set if the target was healthy until that traffic began."""
 
-    def __init__(self, sentence: str, remedy: str, seen: str, *, our_doing: bool = False) -> None:
-        super().__init__(sentence, f"{remedy}\nSeen:      {seen}", ExitCode.UNSAFE_TARGET)
+    def __init__(self, sentence: str, remedy: str, seen: Sequence[str], *, our_doing: bool = False) -> None:
+        super().__init__(Explanation(sentence, observations=seen), remedy, ExitCode.UNSAFE_TARGET)
         self.our_doing = our_doing
 
 
@@ -82,7 +82,7 @@ class TrafficGuard:
         if note.exists():
             traffic.stop()
             sentence = f"Not tried: {target} failed under holdfast's own traffic earlier in this run."
-            raise TrafficFails(sentence, f"{_LOWER_THE_RATE}.", note.read_text(encoding="utf-8"), our_doing=True)
+            raise TrafficFails(sentence, f"{_LOWER_THE_RATE}.", [note.read_text(encoding="utf-8")], our_doing=True)
         for run in self._guarded_runs:
             # Releasing the brake also ends the ramp, because traffic during a fault must keep a fixed schedule.
             run.brake(armed=not self.struck)
@@ -100,8 +100,8 @@ class TrafficGuard:
         try:
             run.wait_confirmed(_MIN_SUCCESSES, writer.leading, within, unless=lambda: bool(run.journal.braked))
         except Unknown as error:
-            headline = f"holdfast's own writes to {target} were not confirmed. {error.explanation.headline}"
-            raise Unknown(replace(error.explanation, headline=headline)) from error
+            prefix = f"holdfast's own writes to {target} were not confirmed. "
+            raise Unknown(error.explanation.prefixed(prefix)) from error
         self._require_not_braked()
         if not self._guarded_traffic:  # nothing else will release the writer's brake when a fault begins
             run.brake(armed=False)
@@ -218,13 +218,13 @@ class TrafficGuard:
             errors = Counter(_error_of(attempt) for attempt in failures if _target_of(traffic, attempt.probe) == target)
             frequent_errors = errors.most_common(_ERRORS_SHOWN)
             most_frequent, _ = frequent_errors[0]
-            summary = "; ".join(f"{count} x {error}" for error, count in frequent_errors)
-            raise self._reject_failing_target(traffic, probe, most_frequent, summary)
+            observations = [f"{count} x {error}" for error, count in frequent_errors]
+            raise self._reject_failing_target(traffic, probe, most_frequent, observations)
         for probe in traffic.endpoint_probes:
             silent_s = _silence(traffic.run.journal.attempts(probe))
             if silent_s:
                 error = f"no answer for {silent_s:.0f} s"
-                raise self._reject_failing_target(traffic, probe, error, error)
+                raise self._reject_failing_target(traffic, probe, error, [error])
 
     def _require_not_braked(self) -> None:
         """If the observer has ended one run, stop the others and raise Refusal."""
@@ -241,12 +241,12 @@ class TrafficGuard:
         braked = braked_run.journal.braked
         assert braked
         if exhausted_setting(braked.error):
-            raise self._reject_failing_target(traffic, braked.probe, braked.error, braked.error)
+            raise self._reject_failing_target(traffic, braked.probe, braked.error, [braked.error])
         summary = f"{braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
         # The traffic counts as the cause only if the target worked when it began, or again after it had ended.
         if braked.well_at_first or (braked.recovered and braked.ever_served):
             raise self._reject_overloaded_target(traffic, braked_run.journal, braked, summary)
-        raise self._reject_failing_target(traffic, braked.probe, braked.error, summary)
+        raise self._reject_failing_target(traffic, braked.probe, braked.error, [summary])
 
     def _reject_overloaded_target(
         self, traffic: Traffic, journal: Journal, braked: Braked, summary: str
@@ -271,9 +271,11 @@ class TrafficGuard:
             note.parent.mkdir(parents=True, exist_ok=True)
             note.write_text(redact("; ".join(observations)), encoding="utf-8")
         traffic.results.invalid = True
-        return TrafficFails(sentence, remedy, "; ".join(observations), our_doing=True)
+        return TrafficFails(sentence, remedy, observations, our_doing=True)
 
-    def _reject_failing_target(self, traffic: Traffic, probe: str, error: str, summary: str) -> TrafficFails:
+    def _reject_failing_target(
+        self, traffic: Traffic, probe: str, error: str, observations: Sequence[str]
+    ) -> TrafficFails:
         """Invalidate the measurement, stop the traffic, and return the error for a target that fails by itself."""
         traffic.results.invalid = True
         with contextlib.suppress(ObserverError, Unknown):  # the clean-up waits for the attempts in flight
@@ -289,7 +291,8 @@ class TrafficGuard:
             )
         else:
             remedy = "Mend that, then run it again; if it comes of the load, lower most_per_second in the profile."
-        return TrafficFails(sentence, remedy, f"{traffic.all_titles.get(probe, probe)}: {summary}")
+        title = traffic.all_titles.get(probe, probe)
+        return TrafficFails(sentence, remedy, [f"{title}: {observations[0]}", *observations[1:]])
 
     @property
     def _nothing_broken(self) -> str:

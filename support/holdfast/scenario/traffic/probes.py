@@ -7,8 +7,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
+from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Unknown, eventually
+from holdfast.base.waiting import eventually
 from holdfast.kube import ApiError
 from holdfast.observer.run import ObserverError, ProbeRun
 from holdfast.scenario.platform.workloads import Workload
@@ -125,7 +126,7 @@ class Probes:
         try:
             eventually(lambda _: self._stop_extra_runs(), none_running, _RECONNECT_TIMEOUT_S, reason)
         except Broken as broken:
-            raise Unknown(broken.explanation) from broken  # an unreachable observer breaks no promise
+            raise Unknown(explanation_of(broken)) from broken  # an unreachable observer breaks no promise
 
     def _stop_extra_runs(self) -> int:
         """Try once to stop each extra run, and return how many are still running."""

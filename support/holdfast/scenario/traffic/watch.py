@@ -11,8 +11,10 @@ from dataclasses import dataclass, field, replace
 from math import inf, nextafter
 from typing import Protocol
 
+from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown, briskly, eventually
+from holdfast.base.waiting import Deadline, briskly, eventually
 from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
 from holdfast.scenario.traffic import slow_traffic
 from holdfast.scenario.traffic.probes import Probes
@@ -90,7 +92,7 @@ class Watch:
             traffic.spec = replace(traffic.spec, min_requests_in_effect=in_effect)
             self.await_successes(progress, within)
         except Unknown as too_few:
-            raise Unknown("; ".join([str(too_few), *traffic.rate_limit()])) from too_few
+            raise Unknown(_continued(too_few.explanation, traffic.rate_limit())) from too_few
         finally:
             traffic.lower_rate()
 
@@ -305,6 +307,18 @@ def check_relapses(
         relapsed = relapses(finished, promised.fault, promised.since)
         needs_more_time = bool(finished) and promised.keeps_open(relapsed, finished[-1].start)
     return relapsed.row < relapsed.row_needed, needs_more_time
+
+
+def _continued(timeout: Explanation, clauses: Sequence[str]) -> Explanation:
+    """Return the explanation of a timed-out wait with these clauses added to its last line."""
+    suffix = "".join(f"; {clause}" for clause in clauses)
+    if timeout.timeline:
+        *sights, sight = timeout.timeline
+        return replace(timeout, timeline=[*sights, replace(sight, text=sight.text + suffix)])
+    if timeout.details:
+        *details, detail = timeout.details
+        return replace(timeout, details=[*details, replace(detail, text=detail.text + suffix)])
+    return replace(timeout, headline=timeout.headline + suffix)
 
 
 def _have_lasted(streaks: Sequence[Row]) -> bool:

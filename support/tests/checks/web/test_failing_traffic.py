@@ -129,7 +129,7 @@ def fail_once(site, world, name="looks"):
 
 
 def refused(site, world, begin):
-    """The first line of the refusal."""
+    """Check that `begin` is rejected before it breaks anything, and return the error."""
     with pytest.raises(TrafficFails) as caught:
         begin(world)
     assert site.broken() == []
@@ -137,32 +137,34 @@ def refused(site, world, begin):
     assert site.home.list("configmaps", "holdfast", "holdfast.dev/intent=true") == []
     world.traffic.stop_all()
     assert outages_of(world.traffic) == []
-    return str(caught.value).splitlines()[0]
+    return caught.value
 
 
 @pytest.mark.parametrize("fault", FAULTS)
 def test_no_fault_while_some_requests_keep_failing(site, fault):
     site.status = lambda _, seq: 500 if seq % 8 == 7 else 200
     world = site.visited()
-    assert refused(site, world, FAULTS[fault]).startswith(
-        'Requests to the website "notes" failed before the fault (status 500: Notes), so nothing was broken. Mend that'
-    )
+    error = refused(site, world, FAULTS[fault])
+    assert not error.our_doing
+    assert '"notes"' in error.sentence
+    assert "status 500: Notes" in error.sentence
+    assert "status 500: Notes" in error.explanation.observations[0]
     assert len(site.asked) < 50 * WITHIN_S / 4, "it has not waited for the warm-up's limit"
 
 
 def test_no_fault_after_a_failure_while_the_guards_are_at_work(site, monkeypatch):
     world, precheck = site.visited(), Released.precheck
     monkeypatch.setattr(Released, "precheck", lambda *told: fail_once(site, world) or precheck(*told))
-    assert "nothing was broken" in refused(site, world, rollout.release)
+    assert not refused(site, world, rollout.release).our_doing
 
 
 def test_no_fault_after_a_failure_of_a_probe_beside_the_leading_one(site):
     world = site.visited()
     probe = HttpProbe("beside", 20, [f"http://127.0.0.1:{site.port}/"])
-    world.traffic.others.append(world.installation.observer.start(ProbePlan([probe], WITHIN_S)))
+    world.traffic.probes.extra_runs.append(world.installation.observer.start(ProbePlan([probe], WITHIN_S)))
     replacement.begin_to_count(world)
     fail_once(site, world, "beside")
-    assert "nothing was broken" in refused(site, world, rollout.release)
+    assert not refused(site, world, rollout.release).our_doing
 
 
 def test_a_probe_whose_failure_is_a_finding_neither_ends_its_run_nor_refuses_the_fault(site, monkeypatch):
@@ -182,7 +184,7 @@ def test_a_fault_without_a_warm_up_or_marks_is_refused_too(site):
         (pod, _) = world.installation.parts.ready_pods("server")
         injector(world).inject(PodDeleted("home", pod.name, by_force=True), [], [pod])
 
-    assert "nothing was broken" in refused(site, site.visited(), inject)
+    assert "nothing was broken" in refused(site, site.visited(), inject).sentence
 
 
 @pytest.mark.parametrize("fault", FAULTS)
@@ -218,15 +220,18 @@ def test_traffic_that_overloads_a_website_ends_without_the_run_and_is_not_repeat
     with pytest.raises(TrafficFails) as caught:
         lifecycle.judge_traffic(world, step)
     assert step.exception is None
-    assert str(caught.value).splitlines()[0] == (
-        'holdfast\'s own traffic overloaded the website "notes", so that was stopped and nothing was broken. '
-        "Lower most_per_second in the profile, or give it more capacity."
-    )
-    assert "overloaded" in refused(site, world, rollout.release)
+    overload = caught.value
+    assert overload.our_doing
+    assert "overloaded" in overload.sentence
+    assert '"notes"' in overload.sentence
+    assert "most_per_second" in overload.remedy
+    assert refused(site, world, rollout.release).sentence == overload.sentence
 
     site.worker = None
-    with pytest.raises(TrafficFails, match=r"Not tried: .* earlier in this run\. Lower most_per_second"):
+    with pytest.raises(TrafficFails) as later:
         site.visited()
+    assert later.value.remedy == overload.remedy
+    assert overload.explanation.observations[1] in later.value.explanation.observations[0]
     assert not site.home.runs.running
     StopNote(results_dir()).remove()  # as the next run does
     warm_up(site.visited())
@@ -235,7 +240,7 @@ def test_traffic_that_overloads_a_website_ends_without_the_run_and_is_not_repeat
 def test_a_website_that_fails_from_the_start_is_not_called_overloaded(site):
     site.status = lambda *_: 500
     world = site.visited()
-    assert refused(site, world, rollout.release).startswith('Requests to the website "notes" failed before the fault')
+    assert not refused(site, world, rollout.release).our_doing
     site.status = lambda *_: 200
     warm_up(site.visited())
 
@@ -244,8 +249,11 @@ def test_a_soak_test_ends_when_the_website_goes_down_under_it(site, monkeypatch)
     monkeypatch.setattr(endurance, "_LOOK_S", 0.1)
     world = site.world()
     site.status = lambda *_: 503 if world.things.find(replacement.Taken) else 200
-    with pytest.raises(TrafficFails, match=r"Under holdfast's own traffic .* began to fail.* most_per_second"):
+    with pytest.raises(TrafficFails) as caught:
         endurance.watch(world, "looking at pages", 600)
+    assert caught.value.our_doing
+    assert "overloaded" not in caught.value.sentence
+    assert "most_per_second" in caught.value.remedy
 
 
 def test_a_website_that_goes_down_after_it_has_borne_the_load_has_not_lasted(site, monkeypatch):
