@@ -23,7 +23,7 @@ For entries with `external`, set `outside_keys` of the section, and name an `Out
 """
 
 from holdfast.base.english import the
-from holdfast.base.errors import Refusal, Skipped, unsafe_target
+from holdfast.base.errors import Refusal, Skipped, explanation_of, unsafe_target
 from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import Final, without_complaints
@@ -81,6 +81,7 @@ from holdfast.scenario.platform.store_abilities import (
 )
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic, Writers, new_ledger
+from holdfast.scenario.traffic.spec import WritersSpec
 from holdfast.scenario.world import World
 from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique
 from holdfast.verdicts.history import Checker, History, Operation, ReadBack, Reading
@@ -179,6 +180,7 @@ __all__ = [
     "Workload",
     "World",
     "Writers",
+    "WritersSpec",
     "WritesToMember",
     "access_denied",
     "all_obstacles",
@@ -187,6 +189,7 @@ __all__ = [
     "blamed",
     "budget",
     "eventually",
+    "explanation_of",
     "mounts_only_ephemeral",
     "name_at",
     "new_ledger",
