@@ -8,7 +8,7 @@ from holdfast.base.expect import expect
 from holdfast.checks import served, silence, turned_away
 from holdfast.checks.web import endurance
 from holdfast.failover import isolation
-from holdfast.failover.base import any_store_of
+from holdfast.failover.base import any_store_of, begin_writing
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
@@ -38,7 +38,7 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
     """Whatever happens to it. What a cache has confirmed is on a copy, too."""
-    traffic_guard.begin(context.world, any_store_of(context.world.installation, store).begin_writing())
+    traffic_guard.begin(context.world, begin_writing(any_store_of(context.world.installation, store)))
 
 
 @given("a program keeps its connection to the leading {store:Member}")

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
+from holdfast.base.english import the
 from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -22,6 +23,7 @@ from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.judging.blame import blamed
 from holdfast.scenario.judging.comparison import Compared, has_no_differences
 from holdfast.scenario.judging.judgement import Judged, keeps_the_promise
+from holdfast.scenario.platform.store_abilities import ConsumesMessages
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts import deliveries
@@ -54,7 +56,10 @@ def _checks_of(world: World, incident: Incident) -> _ConsumerChecks:
 def begin(world: World, noun: str) -> None:
     """Start a consumer of the scenario's messages. Raise Unknown unless it soon receives some."""
     traffic = world.traffic
-    probe = any_store_of(world.installation, noun).read_beside(traffic)
+    store = any_store_of(world.installation, noun)
+    if not isinstance(store, ConsumesMessages):
+        raise Skipped(f"holdfast has no consumer for {the(store.name)}")
+    probe = store.read_beside(traffic)
     traffic.spec = replace(traffic.spec, titles={probe: "reads", **traffic.spec.titles})
 
     def problems(_: Deadline) -> list[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Self
 
-from holdfast.failover.base import BaseStore
+from holdfast.failover.base import BaseStore, unmeasured_endpoints
 from holdfast.failover.way_in import WayIn
 from holdfast.kube import ApiError
 from holdfast.observer.plan import LONGEST_S, ProbePlan, ProbeSpec, Spec
@@ -37,7 +37,7 @@ class WayWriters(Writers):
         `probe` builds a writer from its endpoint, name and rate. The first one is named `leading`. They share `rate`,
         the steady writes per second. `left` and `seconds` are passed to the ProbePlan.
         """
-        for missed in store.missed_ways():
+        for missed in unmeasured_endpoints(store):
             attach_caveat(f'The store "{store.name}": {missed}. To measure it, add it to `writes_to` in the profile.')
         endpoints: dict[str, Way] = {}
         for number, endpoint in enumerate(ways, 1):

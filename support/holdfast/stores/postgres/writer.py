@@ -8,12 +8,11 @@ from functools import partial
 
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import QuestionFailed, host_list_timeout, place_of
-from holdfast.failover.store import LOOK_S
 from holdfast.failover.writers import WayWriters
 from holdfast.kube.quantities import amount
 from holdfast.observer.plan import LONGEST_S, ProbePlan, Spec
 from holdfast.profiles.ways import Way
-from holdfast.scenario.guards.safety import demand_room
+from holdfast.scenario.guards.safety import LOOK_S, demand_room
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic, new_ledger
