@@ -12,17 +12,19 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import groupby
 from pathlib import Path
+from typing import Any
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import examples_dir
 from holdfast.base.progress import Steps
-from holdfast.base.seen import WHOLE
+from holdfast.base.shortening import WHOLE
 from holdfast.clusters import choice
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import run
 from holdfast.profiles import load_profile
 from holdfast.report import folders
 from holdfast.report.proofs import keep_proof
+from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import result_of
 from holdfast.runner.conclusion import scenarios_by_promise
 from holdfast_lab import bring_up, delivery, platforms, provision, reservation, systems
@@ -51,22 +53,30 @@ class PromiseOutcome:
 
 
 def outcomes(results: Path) -> dict[str, PromiseOutcome]:
-    """Statuses and messages per promise, read from a folder of Allure results."""
-    found: dict[str, PromiseOutcome] = {}
-    told = (json.loads(path.read_text(encoding="utf-8")) for path in sorted(results.glob("*-result.json")))
-    for stored, result in ((one, finding) for one in told for finding in result_of({"name": "", **one}).findings()):
-        for promise in result.promises:
-            outcome = found.setdefault(promise, PromiseOutcome())
-            outcome.statuses.append(result.status)
-            if result.status == "failed":
-                outcome.messages.append(result.message)
-                attached = (one for part in (stored, *stored.get("steps", ())) for one in part.get("attachments", ()))
-                outcome.cut += [
-                    (results / one["source"]).read_text("utf-8") for one in attached if one["name"] == WHOLE
-                ]
-                red = (step for step in stored.get("steps", ()) if step.get("status") == "failed")
-                outcome.of_steps += [step.get("statusDetails", {}).get("message", "") for step in red]
-    return found
+    """Return the statuses and messages of each promise, read from a folder of Allure results."""
+    by_promise: dict[str, PromiseOutcome] = {}
+    for path in sorted(results.glob("*-result.json")):
+        stored = json.loads(path.read_text(encoding="utf-8"))
+        failed_steps = [step for step in stored.get("steps", ()) if step.get("status") == "failed"]
+        for result in result_of({"name": "", **stored}).findings():
+            for promise in result.promises:
+                outcome = by_promise.setdefault(promise, PromiseOutcome())
+                outcome.statuses.append(result.status)
+                if result.status == "failed":
+                    # Rendered, because a proof is about what a person gets to read.
+                    outcome.messages.append(str(result.explanation))
+                    outcome.of_steps += [str(explanation_in(step)) for step in failed_steps]
+                    outcome.cut += _unshortened_messages(stored, results)
+    return by_promise
+
+
+def _unshortened_messages(stored: dict[str, Any], results: Path) -> list[str]:
+    messages = []
+    for part in (stored, *stored.get("steps", ())):
+        for attachment in part.get("attachments", ()):
+            if attachment["name"] == WHOLE:
+                messages.append((results / attachment["source"]).read_text("utf-8"))
+    return messages
 
 
 def _plain(text: str) -> str:

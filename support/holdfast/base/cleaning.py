@@ -6,6 +6,8 @@ import time
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from holdfast.base.errors import ExplainedError, explanation_of
+
 Action = Callable[[], None]
 
 
@@ -23,7 +25,7 @@ class Undone:
         return f"{self.seconds:6.2f} s  {self.name}: {end}"
 
 
-class CleanUpFailed(Exception):
+class CleanUpFailed(ExplainedError):
     """Something could not be undone; the first line names it, the others follow."""
 
 
@@ -70,8 +72,10 @@ def raise_first(done: list[Undone]) -> None:
         if isinstance(error, AssertionError):
             raise error
     if errors:
-        lines = [f"could not {name}: {error}" for name, error in errors]
-        raise CleanUpFailed("\n".join(lines)) from errors[0][1]
+        explanation, *others = [explanation_of(error).prefixed(f"could not {name}: ") for name, error in errors]
+        for other in others:
+            explanation = explanation.followed_by(other)
+        raise CleanUpFailed(explanation) from errors[0][1]
 
 
 def _try(entry: _Registered) -> Undone:

@@ -114,9 +114,10 @@ class Unknown(ExplainedError):
 class AccessDenied(Unknown):
     """A server rejects the suite's credentials. `certain`: it said so explicitly, so retrying is useless."""
 
-    def __init__(self, message: str | Explanation, *, certain: bool) -> None:
+    def __init__(self, message: str | Explanation, *, certain: bool, store: str = "") -> None:
         super().__init__(message)
         self.certain = certain
+        self.store = store  # its name, if the headline says only that the suite cannot log in to it
 
 
 class Refusal(ExplainedError):

@@ -14,7 +14,7 @@ console, the report and the exports read its fields. Only this module writes lab
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import KW_ONLY, dataclass, replace
+from dataclasses import KW_ONLY, dataclass, field, replace
 from typing import Any, Protocol, TypeGuard, runtime_checkable
 
 from holdfast.base.timeline import Sight, render_timeline
@@ -32,6 +32,8 @@ LOOK_AT = "Look at"
 # The labels of details that several modules add or look up.
 PROMISED = "Promised"
 LAST_ERROR = "Last error"
+WHY = "Why"  # what summaries call a cause
+BEFORE = "Before"
 ALSO = "Also"
 AFTERWARDS = "Afterwards"
 
@@ -74,6 +76,10 @@ class Detail:
     def __str__(self) -> str:
         return labelled(self.label, self.text) if self.label else self.text
 
+    def inline(self) -> str:
+        """Return the label and the text without alignment, for prose."""
+        return f"{self.label}: {self.text}" if self.label else self.text
+
 
 @dataclass(frozen=True)
 class Suggestion:
@@ -81,7 +87,7 @@ class Suggestion:
 
     text: str
     copy: str = ""  # never wrapped or cut
-    codes: Sequence[str] = ()  # of the findings that it fixes; `text` names them for the reader
+    codes: Sequence[str] = field(default=(), compare=False)  # of the findings that it fixes, which `text` names too
 
     def __post_init__(self) -> None:
         _set(self, "text", " ".join(self.text.split()))
@@ -111,6 +117,11 @@ class Advice:
 
     def __bool__(self) -> bool:
         return bool(self.changes or self.prove or self.look_at)
+
+    def __add__(self, later: Advice) -> Advice:
+        changes = dict.fromkeys(self.changes + later.changes)
+        places = dict.fromkeys(self.look_at + later.look_at)
+        return Advice(tuple(changes), later.prove or self.prove, tuple(places))
 
     def entries(self) -> list[Detail]:
         """Return the last entries of a failure's message."""
@@ -223,6 +234,19 @@ class Explanation:
     def prefixed(self, prefix: str) -> Explanation:
         """Return a copy whose headline begins with the prefix."""
         return replace(self, headline=prefix + self.headline)
+
+    def with_note(self, label: str, text: str) -> Explanation:
+        """Return a copy with one more note."""
+        return replace(self, notes=[*self.notes, Detail(label, text)])
+
+    def followed_by(self, later: Explanation, label: str = "") -> Explanation:
+        """Return a copy that quotes another error in its notes, and has the findings and advice of both."""
+        return replace(
+            self,
+            notes=[*self.notes, *replace(later, advice=Advice()).quoted(label)],
+            findings=[*self.findings, *later.findings],
+            advice=self.advice + later.advice,
+        )
 
     def quoted(self, label: str = "") -> list[Detail]:
         """Return all of this as details for another explanation, with the label before the headline."""

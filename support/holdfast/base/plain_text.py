@@ -8,6 +8,7 @@ when holdfast's own messages are reworded.
 from __future__ import annotations
 
 import re
+from collections.abc import Iterable
 from typing import Any
 
 from holdfast.base import explanation as labels
@@ -26,6 +27,7 @@ _TODAYS_LABELS = {
     "Meanwhile": labels.MEANWHILE,
     "Timeline": labels.TIMELINE,
     "Remedy": labels.REMEDY,
+    "Before": labels.BEFORE,
     "Also": labels.ALSO,
     "Afterwards": labels.AFTERWARDS,
 }
@@ -34,6 +36,8 @@ _ADVICE_BLOCK = re.compile(rf"\n({CHANGE}|{PROVE}|{LOOK_AT})(.*)((?:\n{INDENT}.*
 _FINDING_CODE = re.compile(r"(?:^|(?<=\] ))\[([a-z0-9-]+)\]")
 _SIGHT_SEPARATOR = re.compile(r" \| (?=(?:… \| )?\d+\.\d s )")
 _SIGHT = re.compile(r"(?P<gap>… \| )?(?P<at>\d+\.\d) s (?P<text>.*)")
+_LEDGER_ENTRY = re.compile(r"\b\d+ phantom(?![\w-])|\w-0\d{5}\b")  # its counts, or the zero-padded id of a write
+_AROUND_REMEDY = re.compile(r"^\[[a-z-]+\] | To prove it: `[^`]*`\.$")
 _STOPPED = re.compile(r"Not judged: (The run was stopped, because.*)")
 
 
@@ -83,7 +87,7 @@ def split_advice(message: str) -> tuple[str, Advice]:
     for label, text, lines_below in _ADVICE_BLOCK.findall(message):
         to_copy = lines_below.replace(f"\n{INDENT}", "\n").removeprefix("\n")
         if label == CHANGE:
-            changes.append(Suggestion(text, to_copy, _FINDING_CODE.findall(text)))
+            changes.append(Suggestion(text, to_copy, finding_codes(text)))
         elif label == LOOK_AT:
             places.append(Suggestion(text, to_copy))
         else:
@@ -110,6 +114,31 @@ def shorten_message(message: str) -> tuple[str, bool]:
             short_lines.append(line)
     short = "\n".join(short_lines)
     return short, is_cut(short, message)
+
+
+def as_explanation(message: str | Explanation) -> Explanation:
+    """Return the fields of an argument that a plugin may give as a plain string."""
+    return message if isinstance(message, Explanation) else parse_message(message)
+
+
+def finding_codes(change: str) -> list[str]:
+    """Return the codes in brackets with which the text of a change begins."""
+    return _FINDING_CODE.findall(change)
+
+
+def without_ledger_entries(observations: Iterable[str]) -> list[str]:
+    """Drop the ledger's counts and ids, which earlier releases listed among their observations."""
+    return [observation for observation in observations if not _LEDGER_ENTRY.search(observation)]
+
+
+def bare_remedy(remedy: str) -> str:
+    """Return a remedy without the finding's code and the proof that earlier releases put around it."""
+    return _AROUND_REMEDY.sub("", remedy)
+
+
+def blames_slow_settings(observation: str) -> bool:
+    """Return whether an observation that is no finding says that the settings alone exceed the limit."""
+    return observation.startswith("the settings allow ")
 
 
 def _parse_line(line: str) -> Detail:

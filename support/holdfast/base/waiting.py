@@ -17,11 +17,9 @@ from holdfast.base.errors import AccessDenied as AccessDenied
 from holdfast.base.errors import Broken as Broken
 from holdfast.base.errors import Unknown as Unknown
 from holdfast.base.errors import explanation_of
-from holdfast.base.errors import whole_of as whole_of
-from holdfast.base.explanation import LAST_ERROR, Explanation, complaint_text
+from holdfast.base.explanation import LAST_ERROR, Advice, Explanation, complaint_text
 from holdfast.base.matchers.base import ComplaintMatcher, Final, explain_mismatch, promised_by
 from holdfast.base.matchers.base import mismatch as mismatch
-from holdfast.base.timeline import Sight as Sight
 from holdfast.base.timeline import Timeline as Timeline
 
 T = TypeVar("T")
@@ -333,7 +331,8 @@ class _Poller(Generic[T]):
             explanation = Explanation(headline, observations=[too_briefly], details=[promised_by(self._matcher)])
         else:
             explanation = explain_mismatch(headline, self._matcher, self.last)
-        details = list(explanation.details)
         if self.error:
-            details = explanation_of(self.error).quoted(LAST_ERROR) + details
-        return Broken(replace(explanation, details=details, timeline=self.timeline.sights), self.timeline)
+            last_error = explanation_of(self.error)
+            quoted = replace(last_error, advice=Advice()).quoted(LAST_ERROR)
+            explanation = replace(explanation, details=[*quoted, *explanation.details], advice=last_error.advice)
+        return Broken(replace(explanation, timeline=self.timeline.sights), self.timeline)

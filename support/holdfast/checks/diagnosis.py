@@ -11,8 +11,10 @@ from datetime import datetime
 from itertools import product
 
 from holdfast.base.english import the
-from holdfast.base.waiting import Deadline, Unknown
-from holdfast.failover.store import LOOK_S, Store
+from holdfast.base.errors import Unknown
+from holdfast.base.explanation import CAUSE, Detail, complaint_text
+from holdfast.base.waiting import Deadline
+from holdfast.failover.store import Store
 from holdfast.faults import intents
 from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of
@@ -22,8 +24,10 @@ from holdfast.observer.install import NotInstalled
 from holdfast.observer.observer import ObserverError
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import redact
+from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.services import unheard
+from holdfast.scenario.platform.store_abilities import DiagnosesFailover
 from holdfast.scenario.platform.workloads import Pod, all_pods
 
 PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover
@@ -47,7 +51,7 @@ class AreaDiagnosis:
 
     def lines(self) -> list[str]:
         """The causes first, each on its own line, then what was seen."""
-        return [*(f"Cause: {cause}" for cause in self.causes), *self.seen]
+        return [*(Detail(CAUSE, complaint_text(cause)).inline() for cause in self.causes), *self.seen]
 
     def __str__(self) -> str:
         return "; ".join(self.lines())
@@ -191,8 +195,14 @@ def _metrics(system: Installation) -> str:
 
 
 def _failover(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
-    reports = [database.failover_report(limit) for database in _databases(system)]
-    return [line for seen, _ in reports for line in seen], [cause for _, causes in reports for cause in causes]
+    observations: list[str] = []
+    causes: list[str] = []
+    for database in _databases(system):
+        if isinstance(database, DiagnosesFailover):
+            database_observations, database_causes = database.failover_report(limit)
+            observations += database_observations
+            causes += database_causes
+    return observations, causes
 
 
 def _network_policies(system: Installation) -> Look:

@@ -10,14 +10,15 @@ from typing import Any
 
 from allure_commons.utils import md5
 
+from holdfast.base.explanation import BEFORE, Detail, Explanation
 from holdfast.report.folders import results_dir
 from holdfast.report.labels import history_id_of
+from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import RED, last_told
 
 CIRCUMSTANCES = "circumstances"  # label that carries the digest from circumstances_of
 SETTINGS = "settings"  # label of a result with something to change: what a change would alter
 _UNSTABLE = "Unstable: it is green now, but was red before, and nothing has been changed."
-_AT_FIRST = "Before:    "
 
 
 def red_results(results: Path) -> dict[str, Mapping[str, Any]]:
@@ -37,20 +38,22 @@ def settings_before(scenario: Any) -> str | None:
     return next((str(one.get("value", "")) for one in labels if one["name"] == SETTINGS), None)
 
 
-def contradiction(earlier: Mapping[str, Any] | None, circumstances: str) -> str:
-    """The message for a pass after this red result; empty when something was changed in between.
+def contradiction(earlier: Mapping[str, Any] | None, circumstances: str) -> Explanation | str:
+    """Explain why a pass after this red result is flaky. Return an empty string if something was changed in between.
 
     An attempt that ended before its digest was recorded does not count.
     """
-    if earlier is None or (CIRCUMSTANCES, circumstances) not in [
-        (one["name"], one.get("value")) for one in earlier["labels"]
-    ]:
+    if earlier is None:
         return ""
-    return unstable_message(earlier)
+    for label in earlier["labels"]:
+        if label["name"] == CIRCUMSTANCES and label.get("value") == circumstances:
+            return unstable_message(earlier)
+    return ""
 
 
-def unstable_message(earlier: Mapping[str, Any]) -> str:
-    """Return the message for a scenario that passes after this failed result, with nothing changed in between."""
-    lines = earlier["statusDetails"]["message"].splitlines()
-    first = next((line for line in lines if line.startswith(_AT_FIRST)), f"{_AT_FIRST}{lines[0]}")
-    return f"{_UNSTABLE}\n{first}"
+def unstable_message(earlier: Mapping[str, Any]) -> Explanation:
+    """Explain a scenario that passes after this failed result, with nothing changed in between."""
+    explanation = explanation_in(earlier)
+    # If that attempt was itself unstable, it names the original failure.
+    failures = explanation.texts(BEFORE) or [explanation.headline]
+    return Explanation(_UNSTABLE, details=[Detail(BEFORE, failures[0])])

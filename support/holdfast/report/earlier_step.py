@@ -6,10 +6,15 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from typing import Any, cast
 
 import allure_commons
-from allure_commons.model2 import StatusDetails
+
+from holdfast.base.explanation import ALSO, Explanation
+from holdfast.base.plain_text import as_explanation
+from holdfast.base.shortening import clauses, shorten
+from holdfast.report.stored_explanation import explanation_in_details, map_texts, status_details
 
 
 class EarlierStep:
@@ -35,26 +40,42 @@ class EarlierStep:
         del attached[before:]
 
     def reword(self, old: str, new: str) -> None:
-        """Replaces words in its message, and where the scenario's message repeats them."""
+        """Replace words in the step's explanation, and where the scenario's explanation repeats them."""
 
         def correct(result: Any) -> None:
-            for one in (one for one in (self._step, result) if one.statusDetails and one.statusDetails.message):
-                one.statusDetails = StatusDetails(
-                    message=one.statusDetails.message.replace(old, new), trace=one.statusDetails.trace
-                )
+            for part in (self._step, result):
+                if part.statusDetails and old in (part.statusDetails.message or ""):
+                    explanation = _reworded(explanation_in_details(part.statusDetails), old, new)
+                    part.statusDetails = status_details(explanation, part.statusDetails.trace)
 
-        if self._step is not None and old != new:
+        if self._step is not None and old and old != new:
             self._listener.corrections.append(correct)
 
-    def take_back(self, message: str, *, broken: bool) -> None:
-        """Makes it red if it has passed: as a broken promise, or else as not known. Only in a scenario that is red."""
+    def replace_explanation(self, old: Explanation, new: Explanation) -> None:
+        """Replace what a broken promise has said. What the diagnosis and the advice have added stays."""
+        self.reword(old.headline, new.headline)
+        for old_entry, new_entry in zip(shorten(old).entries(), shorten(new).entries(), strict=False):
+            if old_entry.label == new_entry.label:
+                self.reword(old_entry.text, new_entry.text)
+
+    def take_back(self, message: Explanation | str, *, broken: bool) -> None:
+        """Turn a passed step red, as a broken promise or else as inconclusive, if its scenario has failed."""
+        explanation = as_explanation(message)
 
         def correct(result: Any) -> None:
             if self._step.status == "passed" and result.status == "failed":
                 self._step.status = "failed" if broken else "broken"
-                self._step.statusDetails = StatusDetails(message=message)
-                also = f"{result.statusDetails.message}\nAlso:      {message.splitlines()[0]}"
-                result.statusDetails = StatusDetails(message=also, trace=result.statusDetails.trace)
+                self._step.statusDetails = status_details(explanation)
+                of_scenario = explanation_in_details(result.statusDetails).with_note(ALSO, explanation.headline)
+                result.statusDetails = status_details(of_scenario, result.statusDetails.trace)
 
         if self._step is not None:
             self._listener.corrections.append(correct)
+
+
+def _reworded(explanation: Explanation, old: str, new: str) -> Explanation:
+    reworded = map_texts(explanation, lambda text: text.replace(old, new))
+    observed = "; ".join(explanation.observations)  # shortening may have split the old words into several clauses
+    if old in observed:
+        return replace(reworded, observations=clauses(observed.replace(old, new)))
+    return reworded

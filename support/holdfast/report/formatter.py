@@ -20,13 +20,22 @@ import allure_commons
 from allure_behave.formatter import AllureFormatter
 from behave.formatter.base import Formatter
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.terminal import inert
 from holdfast.report import result_files, scenario_runs
 from holdfast.report.console import RedactingStream, redact_statement
 from holdfast.report.folders import RUN_DIR_VARIABLE, results_dir
 from holdfast.report.labels import WHOLE
 from holdfast.report.listener import HoldfastListener, RedactingLogger, report_globally
-from holdfast.report.outcome import BROKEN, Outcome, container_outcome, findings, message_of, tell_error, trace_of
+from holdfast.report.outcome import (
+    BROKEN,
+    Outcome,
+    container_outcome,
+    diagnosis_entries,
+    explain_error,
+    tell_error,
+    trace_of,
+)
 from holdfast.report.redaction import redact
 
 _active: HoldfastFormatter | None = None
@@ -70,7 +79,7 @@ def explain(causes: Sequence[str], meanwhile: Sequence[str] = ()) -> None:
     if _active is not None:
         _active.listener.causes.extend(causes)
         _active.listener.meanwhile.extend(meanwhile)
-    _print(findings(causes, meanwhile))
+    _print(str(entry) for entry in diagnosis_entries(causes, meanwhile))
 
 
 def expect_red(known: Iterable[str]) -> None:
@@ -79,7 +88,7 @@ def expect_red(known: Iterable[str]) -> None:
         _active.listener.known.extend(known)
 
 
-def contradiction(platform: Callable[[], str]) -> str:
+def contradiction(platform: Callable[[], str]) -> Explanation | str:
     """The message for a flaky pass: the scenario was red before and nothing has changed. Otherwise empty.
 
     `platform` describes the system's configuration; it is called only when a report is written.
@@ -176,7 +185,7 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
         self.stream = None
 
     def report_run_error(self, where: str, error: BaseException) -> None:
-        self._report_run(f"{WHOLE}: {where}", Outcome(BROKEN, message_of(error), trace_of(error), error))
+        self._report_run(f"{WHOLE}: {where}", Outcome(BROKEN, explain_error(error), trace_of(error), error))
 
     def _report_run(self, name: str, outcome: Outcome) -> None:
         self._reported += 1
@@ -228,11 +237,11 @@ class HoldfastFormatter(AllureFormatter):  # type: ignore[misc]
             self.report_run_error(f"clean-up {name}", error)
         runner = self._runner
         if not self._begun and not self._reported:
-            missed = "The run ended before its first feature.\nThe console says why."
+            missed = Explanation("The run ended before its first feature.").with_note("", "The console says why.")
         elif runner is not None and runner.aborted and not self._reported:
-            missed = "The run was stopped before its end.\nThe console says by what."
+            missed = Explanation("The run was stopped before its end.").with_note("", "The console says by what.")
         elif runner is not None and runner.hook_failures and not self.listener.red:
-            missed = "A hook of the run failed.\nThe console says which."
+            missed = Explanation("A hook of the run failed.").with_note("", "The console says which.")
         else:
             return
         self._report_run(WHOLE, Outcome(BROKEN, missed))

@@ -1,80 +1,126 @@
-"""The red results of a run as an owner counts them, each with why it is red and what to do about it."""
+"""Groups the red results of a run by their explanation, and selects what a summary shows of each."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from holdfast.report.advice import Advice, Item, same_as, split
-from holdfast.report.verdict import LINE, Result, RunVerdict
+from holdfast.base import plain_text
+from holdfast.base.explanation import (
+    AFTERWARDS,
+    CAUSE,
+    KNOWN,
+    MEANWHILE,
+    REMEDY,
+    SEEN,
+    WHY,
+    Advice,
+    Detail,
+    Explanation,
+    Suggestion,
+)
+from holdfast.findings.rules import SLOW_FAILOVER
+from holdfast.report.advice import refer_back
+from holdfast.report.verdict import Result, RunVerdict
 
-_SHOWN = 400  # characters of a cause; the result has the whole message
-_CLAUSES = 3  # of what was seen
-_LABELLED = re.compile(r"([A-Z][a-z]+(?: at)?): +(.*)")
-_TOO_SLOW = "the settings allow "  # as RecoveryBudget.cause says it
-_AROUND_REMEDY = re.compile(r"^\[[a-z-]+\] | To prove it: `[^`]*`\.$")  # in results of earlier releases
-_LEDGER = re.compile(r"\bphantom\b|\w-\d{6}\b")  # the ledger's counts and ids, in results of earlier releases
+_LINE_LENGTH = 400  # the result has the whole message
+_MAX_OBSERVATIONS = 3
+_MAX_MEANWHILE = 2
 
 
 @dataclass(frozen=True, slots=True)
 class Issue:
-    """Red results of one subject with one and the same reason."""
+    """The red results of one subject that have the same explanation."""
 
-    words: str  # the owner's sentence
-    causes: Sequence[str]  # shortened, each behind a label such as "Why: "
+    words: str  # the headline
+    reasons: Sequence[Detail]  # the most useful causes or observations, each shortened to a line
     results: Sequence[Result]
     advice: Advice
 
+    @property
+    def causes(self) -> list[str]:
+        """The reasons as lines of text."""
+        return [reason.inline() for reason in self.reasons]
+
 
 def issues(verdict: RunVerdict, status: str) -> list[Issue]:
-    """Those of the results with this status, first the ones for which a change is known."""
-    found: dict[tuple[str, str, Advice], list[Result]] = {}
+    """Return the issues of the results with this status. Those with a known change come first."""
+    groups: dict[tuple[str, str], list[Result]] = {}
     for result in (*verdict.findings, *verdict.around):
         if result.status == status:
-            text, advice = split(result.message)
-            found.setdefault((result.subject, text, replace(advice, prove="")), []).append(result)
-    told = (_told(text, advice, same) for (_, text, advice), same in found.items())
-    return sorted(told, key=lambda one: not one.advice.changes)
+            explanation = result.explanation
+            without_proof = replace(explanation, advice=replace(explanation.advice, prove=""))  # it names the scenario
+            groups.setdefault((result.subject, str(without_proof)), []).append(result)
+    return sorted(map(_issue_of, groups.values()), key=lambda issue: not issue.advice.changes)
 
 
 def shown_issues(verdict: RunVerdict) -> list[Issue]:
-    """All, to be read from the top: the broken ones first, and each change in full only once."""
-    found, given = [], set[Item]()
-    for one in (*issues(verdict, "failed"), *issues(verdict, "broken")):
-        changes = (same_as(item.text, "above") if item in given else None for item in one.advice.changes)
-        told = (Item(short) if short else item for short, item in zip(changes, one.advice.changes, strict=True))
-        found.append(replace(one, advice=replace(one.advice, changes=tuple(dict.fromkeys(told)))))
-        given.update(one.advice.changes)
-    return found
+    """Return all issues in reading order: broken promises first, and each change in full only once."""
+    ordered = []
+    shown_changes: set[Suggestion] = set()
+    for issue in (*issues(verdict, "failed"), *issues(verdict, "broken")):
+        changes = []
+        for change in issue.advice.changes:
+            changes.append(refer_back(change, "above") if change in shown_changes else change)
+        shown_changes.update(issue.advice.changes)
+        advice = replace(issue.advice, changes=tuple(dict.fromkeys(changes)))
+        ordered.append(replace(issue, advice=advice))
+    return ordered
 
 
-def _told(text: str, advice: Advice, results: Sequence[Result]) -> Issue:
-    first, *rest = text.splitlines() or [results[0].name]
-    said: dict[str, list[str]] = {}
-    for labelled in filter(None, map(_LABELLED.match, rest)):
-        said.setdefault(labelled[1], []).append(labelled[2])
-    seen = [f"Seen: {plain}" for one in said.get("Seen", ())[:1] if (plain := _plain(one, first))]
-    causes = [f"{'Why' if key == 'Cause' else key}: {one}" for key in ("Known", "Cause") for one in said.get(key, ())]
-    if "Cause" not in said:
-        other = [] if "Seen" in said else [line for line in rest[:1] if not line.startswith(("Known:", "Remedy:"))]
-        causes += [*seen, *other, *(f"Meanwhile: {one}" for one in said.get("Meanwhile", ())[:2])]
-    elif "Afterwards" in said or any(one.startswith(f"Seen: {_TOO_SLOW}") for one in seen):
-        causes = seen + causes  # a diagnosis may only see what the fault has done, or what came afterwards
-    changes = (*advice.changes, *(Item(_AROUND_REMEDY.sub("", one)) for one in said.get("Remedy", ())))
-    proofs = dict.fromkeys(split(one.message)[1].prove or one.again for one in results)
-    advice = replace(advice, changes=changes, prove=" &&\n".join(filter(None, proofs)))
-    return Issue(first[:LINE], list(dict.fromkeys(shortened(" ".join(one.split())) for one in causes)), results, advice)
+def shortened(line: str, length: int = _LINE_LENGTH) -> str:
+    """Cut a line between words if it is too long for a page."""
+    if len(line) <= length:
+        return line
+    ellipsis = " ..."
+    return line[: length - len(ellipsis)].rsplit(" ", 1)[0] + ellipsis
 
 
-def _plain(seen: str, first: str) -> str:
-    """The first clauses that the owner's sentence does not have already; of those that begin alike, one."""
-    clauses: dict[str, str] = {}
-    for one in (one for one in seen.split("; ") if not _LEDGER.search(one) and one not in first):
-        clauses.setdefault(one.partition(": ")[0], one)
-    return "; ".join([*clauses.values()][:_CLAUSES])
+def _issue_of(results: Sequence[Result]) -> Issue:
+    first = results[0]
+    explanation = first.explanation
+    observations = list(explanation.observations) or explanation.texts(SEEN)[:1]  # or those of a quoted error
+    remedies = explanation.texts(REMEDY)
+    if not first.has_stored_explanation:
+        observations = plain_text.without_ledger_entries(observations)
+        remedies = [plain_text.bare_remedy(remedy) for remedy in remedies]
+
+    reasons = dict.fromkeys(_on_one_line(reason) for reason in _reasons(explanation, observations))
+    proofs = dict.fromkeys(result.explanation.advice.prove or result.again for result in results)
+    advice = Advice(
+        changes=(*explanation.advice.changes, *map(Suggestion, remedies)),
+        prove=" &&\n".join(proof for proof in proofs if proof),
+        look_at=explanation.advice.look_at,
+    )
+    return Issue(first.first_line or first.name, list(reasons), results, advice)
 
 
-def shortened(line: str) -> str:
-    """Cut at a word where it is too long for a page."""
-    return line if len(line) <= _SHOWN else f"{line[: _SHOWN - 4].rsplit(' ', 1)[0]} ..."
+def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Detail]:
+    """Return the causes of a failure, or what was observed if no cause is known."""
+    news = [observation for observation in dict.fromkeys(observations) if observation not in explanation.headline]
+    observed = [Detail(SEEN, "; ".join(news[:_MAX_OBSERVATIONS]))] if news else []
+    known = [Detail(KNOWN, defect) for defect in explanation.texts(KNOWN)]
+    causes = [Detail(WHY, cause) for cause in explanation.texts(CAUSE)]
+
+    if causes:
+        # The diagnosis may only have found what the fault did, or what went wrong after it.
+        if explanation.texts(AFTERWARDS) or _blames_slow_settings(explanation, news):
+            return [*observed, *known, *causes]
+        return [*known, *causes]
+
+    if not explanation.texts(SEEN):
+        first_entry = replace(explanation, advice=Advice()).entries()[:1]
+        observed = [entry for entry in first_entry if entry.label not in (KNOWN, REMEDY)]
+    meanwhile = [Detail(MEANWHILE, event) for event in explanation.meanwhile[:_MAX_MEANWHILE]]
+    return [*known, *observed, *meanwhile]
+
+
+def _blames_slow_settings(explanation: Explanation, observations: Sequence[str]) -> bool:
+    if any(finding.code == SLOW_FAILOVER.code for finding in explanation.findings):
+        return True
+    return bool(observations) and plain_text.blames_slow_settings(observations[0])
+
+
+def _on_one_line(reason: Detail) -> Detail:
+    room = _LINE_LENGTH - (len(reason.inline()) - len(reason.text))
+    return Detail(reason.label, shortened(" ".join(reason.text.split()), room))

@@ -20,11 +20,12 @@ from behave.reporter.base import Reporter
 from holdfast.report.folders import results_dir
 from holdfast.report.labels import AROUND, WHOLE
 from holdfast.report.redaction import readable, redact
+from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import last_told
 
 FILE = "TESTS-holdfast.xml"  # CI looks for TESTS-*.xml where behave is used
 # Allure status -> JUnit element, and the attribute that counts it.
-_TOLD = {"failed": ("failure", "failures"), "broken": ("error", "errors"), "skipped": ("skipped", "skipped")}
+_ELEMENTS = {"failed": ("failure", "failures"), "broken": ("error", "errors"), "skipped": ("skipped", "skipped")}
 _PLACE = re.compile(r"(?P<file>.+\.feature):(?P<line>\d+)")
 
 
@@ -42,15 +43,15 @@ class JUnit(Reporter):  # type: ignore[misc]
 def write(results: Sequence[Mapping[str, Any]], file: Path) -> None:
     """Writes results of Allure into a file: a suite for each feature, a case for each scenario, times in seconds."""
     suites: dict[str, list[Mapping[str, Any]]] = {}
-    for told in results:
-        suites.setdefault(".".join(told["titlePath"][:2]), []).append(told)  # system and capability
+    for result in results:
+        suites.setdefault(".".join(result["titlePath"][:2]), []).append(result)  # system and capability
     root = Element("testsuites", {"name": "holdfast", **_counts(results)})
     for name, own in suites.items():
-        began = datetime.fromtimestamp(min(told["start"] for told in own) / 1000, UTC)
+        began = datetime.fromtimestamp(min(result["start"] for result in own) / 1000, UTC)
         about = {"name": readable(name), "timestamp": f"{began:%Y-%m-%dT%H:%M:%S}", **_counts(own)}
         suite = SubElement(root, "testsuite", about)
-        for told in own:
-            _add_case(suite, told)
+        for result in own:
+            _add_case(suite, result)
     indent(root)
     file.parent.mkdir(parents=True, exist_ok=True)
     ElementTree(root).write(file, encoding="utf-8", xml_declaration=True)
@@ -59,26 +60,26 @@ def write(results: Sequence[Mapping[str, Any]], file: Path) -> None:
 def write_trouble(words: str, file: Path) -> None:
     """Writes the file of a run that has no results: one error with these words."""
     now = time.time() * 1000
-    told = {"name": WHOLE, "fullName": WHOLE, "titlePath": [AROUND], "start": now, "stop": now, "status": "broken"}
-    write([told | {"statusDetails": {"message": redact(words)}}], file)
+    result = {"name": WHOLE, "fullName": WHOLE, "titlePath": [AROUND], "start": now, "stop": now, "status": "broken"}
+    write([result | {"statusDetails": {"message": redact(words)}}], file)
 
 
 def _counts(results: Sequence[Mapping[str, Any]]) -> dict[str, str]:
-    found = Counter(told["status"] for told in results)
-    counts = {attribute: str(found[status]) for status, (_, attribute) in _TOLD.items()}
+    found = Counter(result["status"] for result in results)
+    counts = {attribute: str(found[status]) for status, (_, attribute) in _ELEMENTS.items()}
     return {"tests": str(len(results)), **counts, "time": f"{sum(map(_seconds, results)):.3f}"}
 
 
-def _add_case(suite: Element, told: Mapping[str, Any]) -> None:
-    place = _PLACE.fullmatch(told["fullName"])
-    about = {"classname": suite.attrib["name"], "name": readable(told["name"]), "time": f"{_seconds(told):.3f}"}
+def _add_case(suite: Element, result: Mapping[str, Any]) -> None:
+    place = _PLACE.fullmatch(result["fullName"])
+    about = {"classname": suite.attrib["name"], "name": readable(result["name"]), "time": f"{_seconds(result):.3f}"}
     case = SubElement(suite, "testcase", about | (place.groupdict() if place else {}))
-    if told["status"] in _TOLD:
-        details = told.get("statusDetails", {})
+    if result["status"] in _ELEMENTS:
+        details = result.get("statusDetails", {})
         message = readable(details.get("message", ""))
-        trouble = SubElement(case, _TOLD[told["status"]][0], message=message.partition("\n")[0])
+        trouble = SubElement(case, _ELEMENTS[result["status"]][0], message=readable(explanation_in(result).headline))
         trouble.text = "\n".join(filter(None, [message, readable(details.get("trace", ""))]))
 
 
-def _seconds(told: Mapping[str, Any]) -> float:
-    return float(told["stop"] - told["start"]) / 1000
+def _seconds(result: Mapping[str, Any]) -> float:
+    return float(result["stop"] - result["start"]) / 1000

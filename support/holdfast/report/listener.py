@@ -20,11 +20,10 @@ from allure_commons.types import AttachmentType
 from allure_commons.utils import md5, now, uuid4
 from attr import asdict
 
-from holdfast.base.errors import Refusal
+from holdfast.base.errors import Refusal, whole_of
+from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.files import write_whole
-from holdfast.base.seen import WHOLE
-from holdfast.base.waiting import whole_of
-from holdfast.report.advice import Advice
+from holdfast.base.shortening import WHOLE
 from holdfast.report.attempts import (
     CIRCUMSTANCES,
     SETTINGS,
@@ -56,21 +55,22 @@ from holdfast.report.outcome import (
     PASSED,
     CleanUpErrors,
     Outcome,
+    describe_error,
     explained,
     scenario_outcome,
     step_outcome,
-    text_of,
     with_advice,
 )
 from holdfast.report.redaction import redact, redact_bytes, redact_tree
 from holdfast.report.restores import restores_of
+from holdfast.report.stored_explanation import explanation_in, explanation_in_details, status_details
 from holdfast.report.verdict import AGAIN, PROMISE_PARAMETER, RED
 
 # Pictures and archives are passed on untouched: no text is in them, and a chance match would spoil them.
 _OPAQUE = frozenset({".png", ".jpg", ".jpeg", ".gif", ".webp", ".webm", ".mp4", ".gz", ".zip", ".pdf"})
 # Characters of captured output kept with a failed scenario: a few screens; the rest belongs into attachments.
 _OUTPUT_KEPT = 20_000
-_TELLING = ("events, in order", "pods")  # of the attachments that every red scenario has
+_MOST_USEFUL = ("events, in order", "pods")  # of the attachments that every red scenario has
 
 
 class RedactingLogger(AllureFileLogger):
@@ -144,9 +144,8 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         try:
             failed = run(runner)
         except BaseException as error:
-            self.close_scenario(
-                scenario, Outcome(BROKEN, f"Not judged: the run was stopped here.\n{text_of(error)}", "", error)
-            )
+            explanation = describe_error(error).under("Not judged: the run was stopped here.")
+            self.close_scenario(scenario, Outcome(BROKEN, explanation, "", error))
             raise
         self.stop_scenario(scenario)
         return failed or (is_retry and scenario.status.name == "skipped")
@@ -185,7 +184,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         added = [promise for promise in dict.fromkeys(promises) if promise not in known]
         result.labels.extend(Label(name=REQUIREMENT_LABEL, value=promise) for promise in added)
 
-    def contradiction(self, platform: str) -> str:
+    def contradiction(self, platform: str) -> Explanation | str:
         """The message for a flaky pass of the running scenario on this configuration; see attempts."""
         self._circumstances = circumstances_of(self._scenario, platform)
         history_id = history_id_of(self._scenario)
@@ -245,7 +244,7 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
     def stop_behave_step(self, step: Any) -> None:
         outcome = step_outcome(step)
         self._attach_whole(outcome.error)
-        details = StatusDetails(message=outcome.message, trace=outcome.trace) if outcome.message else None
+        details = status_details(outcome.explanation, outcome.trace) if outcome.message else None
         self.logger.stop_step(self.current_step_uuid, stop=now(), status=outcome.status, statusDetails=details)
 
     def report_around(self, name: str, outcome: Outcome, feature: Any = None, rule: Any = None) -> None:
@@ -283,14 +282,14 @@ class HoldfastListener(AllureListener):  # type: ignore[misc]
         if outcome.concerns:
             result.labels.append(Label(name="concerns", value=outcome.concerns))
         if outcome.message:
-            result.statusDetails = StatusDetails(message=outcome.message, trace=outcome.trace or None)
-        found = (step for status in (FAILED, BROKEN) for step in result.steps if step.status == status)
-        red = next(found, None)  # as the outcome was chosen
-        if red is not None:  # the renderer shows an error once when step and scenario have the same
-            red.statusDetails = result.statusDetails
+            result.statusDetails = status_details(outcome.explanation, outcome.trace)
+        red_steps = [step for step in result.steps if step.status in RED]
+        if red_steps:  # Allure shows an error only once if step and scenario have the same
+            decisive = min(red_steps, key=lambda step: step.status != FAILED)  # as the outcome was chosen
+            decisive.statusDetails = result.statusDetails
 
     def _mark_flaky(self, result: Any) -> None:
-        failure = self._failed_attempts[result.historyId]["statusDetails"]["message"].partition("\n")[0]
+        failure = explanation_in(self._failed_attempts[result.historyId]).headline
         message = f'Flaky: "{result.name}" passed only on a retry. The attempt before failed with: {failure}'
         result.statusDetails = StatusDetails(flaky=True, message=message)
         attach_caveat(message)
@@ -321,22 +320,29 @@ def _forget_errors(scenario: Any) -> None:
 
 
 def _advised(result: TestResult, outcome: Outcome, advice: Mapping[str, Advice]) -> Outcome:
-    """The outcome with its advice. A red step of one of several promises gets that promise's: it is read alone."""
-    whole, red = advice.get("", Advice()), [step for step in result.steps if step.status in RED]
-    general = [one.name for one in result.attachments if one.name in _TELLING]
+    """Return the outcome with its advice.
 
-    def attached(steps: Iterable[Any]) -> list[str]:
-        return [
-            *(one.name for step in steps for one in step.attachments if one.name not in ("text", "table")),
-            *general,
-        ]
+    A red step that judges one of several promises is read alone, so it gets the advice for that promise.
+    """
+    for_scenario = advice.get("", Advice())
+    red_steps = [step for step in result.steps if step.status in RED]
+    for step in red_steps:
+        for parameter in step.parameters:
+            if parameter.name == PROMISE_PARAMETER and step.statusDetails:
+                for_promise = advice.get(parameter.value) or Advice((), for_scenario.prove, for_scenario.look_at)
+                of_step = Outcome(step.status, explanation_in_details(step.statusDetails))
+                advised = with_advice(of_step, for_promise, _useful_attachments(result, [step]))
+                step.statusDetails = status_details(advised.explanation, step.statusDetails.trace)
+    return with_advice(outcome, for_scenario, _useful_attachments(result, red_steps))
 
-    for step in (step for step in red if step.statusDetails):
-        for promise in (one.value for one in step.parameters if one.name == PROMISE_PARAMETER):
-            own = advice.get(promise) or Advice((), whole.prove, whole.look_at)
-            told = with_advice(Outcome(step.status, step.statusDetails.message), own, attached([step]))
-            step.statusDetails.message = told.message
-    return with_advice(outcome, whole, attached(red))
+
+def _useful_attachments(result: TestResult, steps: Iterable[Any]) -> list[str]:
+    """Return the names of the steps' own evidence, then of the best that every red scenario has."""
+    names: list[str] = []
+    for step in steps:
+        names.extend(attachment.name for attachment in step.attachments if attachment.name not in ("text", "table"))
+    names.extend(attachment.name for attachment in result.attachments if attachment.name in _MOST_USEFUL)
+    return names
 
 
 def report_globally(message: str, trace: str = "") -> None:

@@ -10,7 +10,7 @@ from math import inf
 from pathlib import Path
 from typing import Any, Literal
 
-from holdfast.base.stops import STOPPED
+from holdfast.base.explanation import labelled
 from holdfast.report.attach import attach_json, read_attached
 from holdfast.report.verdict import Result, last_told, promises_of_step, result_of
 from holdfast.verdicts.downtime import in_words
@@ -101,7 +101,7 @@ def read_failures(results: Path) -> list[Failure]:
 def failures_of(told: Mapping[str, Any], results: Path) -> list[Failure]:
     """Those of one result, the worst way first. One that a stop condition has cut short says nothing."""
     result = result_of(told)
-    if result.message.startswith(STOPPED):
+    if result.explanation.stop:
         return []
     judged: list[tuple[str, PublishedOutage]] = []
     words, owners = str(told["name"]), dict[PublishedOutage, str]()
@@ -210,8 +210,9 @@ def when(moment: datetime) -> str:
 
 
 def line_of(failure: Failure) -> str:
-    """For the console, below its scenario."""
-    seen = failure.outage
-    promised = "" if seen.promised is None else f", promised {seen.promised:g} s"
-    figure = figure_of(seen, "away for ")
-    return "; ".join([f"Outage:    {seen.who}{_which(seen)}: {figure}{promised}", *failure.remarks])
+    """Return the line that the console prints for an outage, below its scenario."""
+    outage = failure.outage
+    downtime = f"{outage.who}{_which(outage)}: {figure_of(outage, 'away for ')}"
+    if outage.promised is not None:
+        downtime += f", promised {outage.promised:g} s"
+    return labelled("Outage", "; ".join([downtime, *failure.remarks]))

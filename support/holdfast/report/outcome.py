@@ -1,4 +1,4 @@
-"""Maps a scenario's end to a report status and message, consistently with behave's exit code.
+"""Maps a scenario's end to a report status and an explanation, consistently with behave's exit code.
 
 *Failed* is a broken promise: an AssertionError in a step, or one raised after the scenario by a check that always
 applies. *Broken* is everything else that makes behave fail: the promise could not be judged, or holdfast could not
@@ -18,41 +18,76 @@ from typing import Any
 import behave
 
 from holdfast.base.cleaning import CleanUpFailed
-from holdfast.base.errors import Refusal
-from holdfast.base.seen import SEEN, merged
-from holdfast.base.waiting import Broken, Unknown
-from holdfast.report.advice import Advice, Item, advised, split
+from holdfast.base.errors import Broken, Refusal, Unknown, explanation_of
+from holdfast.base.explanation import (
+    AFTERWARDS,
+    ALSO,
+    CAUSE,
+    MEANWHILE,
+    REMEDY,
+    SEEN,
+    Advice,
+    Detail,
+    Explanation,
+    Suggestion,
+    complaint_text,
+)
+from holdfast.base.plain_text import as_explanation, parse_message
+from holdfast.base.shortening import merged
+from holdfast.report.advice import add_advice
 
 PASSED, FAILED, BROKEN, SKIPPED = "passed", "failed", "broken", "skipped"
 
 NOT_JUDGED = "Not judged: something other than the promise broke first."
 STOPPED = "Not judged: the run was stopped before this was known."
 NO_REASON = "Skipped without a reason."
-_CAUSES = 5  # lines of causes: with the owner's and the engineer's line they stay within the first ten
-_ATTACHED = 3  # attachments that are named as the place to look
+_MAX_CAUSES = 5  # lines of causes: with the owner's and the engineer's line they stay within the first ten
+_MAX_ATTACHMENTS = 3  # attachments that are named as the place to look
 _SILENT_CHECK = "A check failed without saying what it expected."
 # How behave begins the error of a hook; the class stays where it is not one of a sentence for the owner.
 _HOOK_ERROR = re.compile(r"^HOOK-ERROR in [^:]+: (?:(?:Broken|Unknown|AssertionError|Refusal|CleanUpFailed): )?", re.M)
 # Errors whose text begins with a sentence for the owner.
-_SPEAKING = (AssertionError, Refusal, Unknown)
+_ERRORS_WITH_HEADLINE = (AssertionError, Refusal, Unknown)
 # Errors of these packages come from the cluster or the machine below; named, not imported, because they load slowly.
-_BEHAVE = str(Path(behave.__file__).parent)
 _PLATFORM_MODULES = ("holdfast.kube", "holdfast.clusters", "holdfast.programs", "holdfast_lab")
+_BEHAVE = str(Path(behave.__file__).parent)
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, init=False)
 class Outcome:
-    """A status of Allure, its message and the stack trace for the engineer."""
+    """How a step or scenario ended: a status of Allure, its explanation, and the stack trace for the engineer."""
 
     status: str
-    message: str = ""
+    explanation: Explanation
     trace: str = ""
     error: BaseException | None = None
 
+    def __init__(
+        self,
+        status: str,
+        explanation: Explanation | str = "",
+        trace: str = "",
+        error: BaseException | None = None,
+        *,
+        message: str | None = None,  # the released name of `explanation`
+    ) -> None:
+        explanation = as_explanation(explanation if message is None else message)
+        vars(self).update(status=status, explanation=explanation, trace=trace, error=error)
+
+    @property
+    def message(self) -> str:
+        """The explanation as text."""
+        return str(self.explanation)
+
+    @property
+    def is_red(self) -> bool:
+        """Whether a promise is broken or the result is inconclusive."""
+        return self.status in (FAILED, BROKEN)
+
     @property
     def concerns(self) -> str:
-        """Whom it concerns, for the report's categories: product, verdict, platform or suite; "" when all is well."""
-        if self.status not in (FAILED, BROKEN):
+        """The report's category: product, verdict, platform or suite. Empty unless the outcome is red."""
+        if not self.is_red:
             return ""
         return "product" if self.status == FAILED else concern_of(self.error)
 
@@ -80,23 +115,28 @@ def is_self_explanatory(error: BaseException | None) -> bool:
     return type(error).__module__.startswith("holdfast") and not isinstance(error, AssertionError)
 
 
-def text_of(error: BaseException) -> str:
-    """The error's own words; with its class before them unless they are a sentence of holdfast."""
-    words = str(error).strip()
-    if isinstance(error, AssertionError):
-        return words or _SILENT_CHECK
-    if is_self_explanatory(error) and words:
-        return words
-    return f"{type(error).__name__}: {words}" if words else type(error).__name__
+def describe_error(error: BaseException) -> Explanation:
+    """Return what the error says, preceded by its class unless it is an assertion or one of holdfast's own."""
+    text = str(error).strip()
+    if not text:
+        return Explanation(_SILENT_CHECK if isinstance(error, AssertionError) else type(error).__name__)
+    explanation = explanation_of(error)
+    if text != str(error):  # such as hamcrest's messages, which begin and end with a line break
+        explanation = replace(parse_message(text), findings=explanation.findings, stop=explanation.stop)
+    if isinstance(error, AssertionError) or is_self_explanatory(error):
+        return explanation
+    return explanation.prefixed(f"{type(error).__name__}: ")
 
 
-def message_of(error: BaseException) -> str:
-    """What the report shows for this error: a line for the owner, then the engineer's."""
-    if isinstance(error, _SPEAKING):
-        return text_of(error)
+def explain_error(error: BaseException) -> Explanation:
+    """Return what the report shows for this error. Its headline is always a sentence for the owner."""
+    if isinstance(error, _ERRORS_WITH_HEADLINE):
+        return describe_error(error)
     if isinstance(error, KeyboardInterrupt):
-        return STOPPED
-    return f"Not judged: {text_of(error)}" if is_self_explanatory(error) else f"{NOT_JUDGED}\n{text_of(error)}"
+        return Explanation(STOPPED)
+    if is_self_explanatory(error):
+        return describe_error(error).prefixed("Not judged: ")
+    return describe_error(error).under(NOT_JUDGED)
 
 
 def tell_error(statement: Any) -> None:
@@ -105,7 +145,7 @@ def tell_error(statement: Any) -> None:
     # A hook that refuses takes the place of what the step had raised, but behave keeps the trace of that.
     erred = statement.status.name == "error" or (statement.status.name == "hook_error" and isinstance(error, Refusal))
     if statement.type == "step" and erred and isinstance(error, Exception):
-        statement.error_message = f"{message_of(error)}\n{trace_of(error, _traceback(statement))}".rstrip()
+        statement.error_message = f"{explain_error(error)}\n{trace_of(error, _traceback(statement))}".rstrip()
     if error is not None and (isinstance(error, Broken) or is_self_explanatory(error)):
         statement.exc_traceback = None  # JUnit would show it
 
@@ -149,7 +189,7 @@ def step_outcome(step: Any) -> Outcome:
     error = step.exception
     if error is not None:
         status = FAILED if isinstance(error, AssertionError) else BROKEN
-        return Outcome(status, text_of(error), trace_of(error, _traceback(step)), error)
+        return Outcome(status, describe_error(error), trace_of(error, _traceback(step)), error)
     if name in ("undefined", "untested_undefined"):
         return Outcome(BROKEN, f'No step is written for the sentence "{step.name}".')
     if name in ("pending", "untested_pending", "error", "hook_error", "failed"):
@@ -160,16 +200,12 @@ def step_outcome(step: Any) -> Outcome:
 def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> Outcome:
     """The outcome of a behave scenario after its hooks and clean-ups."""
     name = scenario.status.name
-    first = _first_trouble(scenario)
     errors = list(clean_ups)
-    also = _also_failed(errors)
-    if first is not None:
-        if scenario.hook_failed and first.message not in str(scenario.error_message or first.message):
-            also.insert(0, f"Afterwards: {_HOOK_ERROR.sub('', str(scenario.error_message))}")
-        return _with(first, also)
+    if outcome := _outcome_of_red_steps(scenario):
+        return _with_clean_up_errors(_with_hook_error(outcome, scenario), errors)
     if scenario.hook_failed:
-        return _with(_hook_outcome(scenario), also)
-    if name == "cleanup_error" or also:
+        return _with_clean_up_errors(_hook_outcome(scenario), errors)
+    if name == "cleanup_error" or errors:
         return _clean_up_outcome(errors)
     if any(step.status.name == "pending_warn" for step in scenario.all_steps):  # behave lets these pass under @wip
         return Outcome(SKIPPED, "A step of this scenario is not implemented yet.")
@@ -177,109 +213,153 @@ def scenario_outcome(scenario: Any, clean_ups: Iterable[tuple[str, BaseException
         return Outcome(PASSED)
     if name in ("skipped", "untested"):
         return Outcome(SKIPPED, scenario.skip_reason or (NO_REASON if name == "skipped" else "Not run."))
-    return Outcome(BROKEN, f"{NOT_JUDGED}\nbehave ended the scenario as {name}.")
+    return Outcome(BROKEN, Explanation(f"behave ended the scenario as {name}.").under(NOT_JUDGED))
 
 
 def explained(
     outcome: Outcome, causes: Iterable[str], known: Sequence[str] = (), meanwhile: Iterable[str] = ()
 ) -> Outcome:
-    """Inserts diagnosed causes into a red outcome's message, below its first line and above the details.
+    """Add what the diagnosis has found to a red outcome, unless its first lines already say it.
 
-    `known`: defects declared beforehand; they do not change the status.
-    `meanwhile`: findings that may be unrelated, so they follow what the check itself has seen.
+    `known` are defects that were declared beforehand. `meanwhile` is what may be unrelated to the failure.
     """
-    first, *rest = outcome.message.splitlines() or [""]
-    said = f"{first} {''.join(rest[:1])}"
-    above = findings([one for one in merged([*causes]) if one not in said], [])
-    below = findings([], [one for one in merged([*meanwhile]) if one not in said])
-    if outcome.status not in (FAILED, BROKEN) or not (above or below or known):
+    if not outcome.is_red:
         return outcome
-    named = "; ".join(one.removeprefix("Cause:").strip() for one in above)
-    rest[1:] = [one for one in rest[1:] if not (one.startswith(SEEN) and one.removeprefix(SEEN) in named)]
-    lines = [first, *(f"Known:     {defect}" for defect in known), *above, *rest[:1], *below, *rest[1:]]
-    return Outcome(outcome.status, "\n".join(lines), outcome.trace, outcome.error)
+    explanation = outcome.explanation
+    first_lines = " ".join([explanation.headline, *(entry.text for entry in explanation.entries()[:1])])
+
+    def not_yet_said(complaints: Iterable[str]) -> list[str]:
+        texts = merged([complaint_text(complaint) for complaint in complaints])
+        return [text for text in texts if text not in first_lines][:_MAX_CAUSES]
+
+    new_causes = not_yet_said(causes)
+    # Observations further down are dropped if they only repeat the causes.
+    diagnosed = "; ".join(new_causes)
+    notes = [note for note in explanation.notes if not (note.label == SEEN and note.text in diagnosed)]
+    observations = explanation.observations
+    observations_come_first = not (explanation.causes or explanation.context)
+    if not observations_come_first and "; ".join(observations) in diagnosed:
+        observations = ()
+    explanation = replace(
+        explanation,
+        known_defects=[*known, *explanation.known_defects],
+        causes=[*new_causes, *explanation.causes],
+        observations=observations,
+        notes=notes,
+        meanwhile=[*not_yet_said(meanwhile), *explanation.meanwhile],
+    )
+    return replace(outcome, explanation=explanation)
 
 
 def with_advice(outcome: Outcome, advice: Advice, attached: Sequence[str]) -> Outcome:
-    """A red outcome that ends with what to change and its proof, or else with where to look, unless it has a remedy.
+    """End a red outcome with what to change and its proof, or else with where to look, unless it has a remedy.
 
-    `attached`: the names of the attachments that tell most, the best first.
+    `attached` has the names of the most useful attachments, the best first.
     """
-    if outcome.status not in (FAILED, BROKEN):
+    if not outcome.is_red:
         return outcome
-    if advice.changes or split(outcome.message)[1].changes:
+    explanation = outcome.explanation
+    if advice.changes or explanation.advice.changes:
         advice = Advice(advice.changes, advice.prove)
-    elif isinstance(outcome.error, Refusal | KeyboardInterrupt) or "\nRemedy: " in outcome.message:
+    elif isinstance(outcome.error, Refusal | KeyboardInterrupt) or explanation.texts(REMEDY):
         advice = Advice()
     else:
-        names = ", ".join(f'"{name}"' for name in [*dict.fromkeys(attached)][:_ATTACHED])
-        evidence = f"in the report: {names}" if names else "the stack trace in the report" if outcome.trace else ""
-        advice = Advice(look_at=(*([Item(evidence)] if evidence else []), *advice.look_at))
-    return replace(outcome, message=advised(outcome.message, advice))
+        advice = Advice(look_at=(*_evidence(outcome, attached), *advice.look_at))
+    return replace(outcome, explanation=add_advice(explanation, advice))
 
 
-def findings(causes: Iterable[str], meanwhile: Iterable[str]) -> list[str]:
-    """The first of them as lines of a message."""
-    lines = [*(f"Cause:     {one}" for one in causes), *(f"Meanwhile: {one}" for one in meanwhile)]
-    return list(dict.fromkeys(lines))[:_CAUSES]
+def _evidence(outcome: Outcome, attached: Sequence[str]) -> list[Suggestion]:
+    names = list(dict.fromkeys(attached))[:_MAX_ATTACHMENTS]
+    if names:
+        return [Suggestion("in the report: " + ", ".join(f'"{name}"' for name in names))]
+    if outcome.trace:
+        return [Suggestion("the stack trace in the report")]
+    return []
+
+
+def diagnosis_entries(causes: Iterable[str], meanwhile: Iterable[str]) -> list[Detail]:
+    """Return the first results of a diagnosis, for printing below behave's own output."""
+    entries = [Detail(CAUSE, complaint_text(cause)) for cause in causes]
+    entries += [Detail(MEANWHILE, complaint_text(event)) for event in meanwhile]
+    return list(dict.fromkeys(entries))[:_MAX_CAUSES]
 
 
 def container_outcome(entity: Any, clean_ups: Iterable[tuple[str, BaseException]]) -> Outcome | None:
     """What went wrong around the scenarios of a feature or rule, or None when nothing did."""
     errors = list(clean_ups)
     if entity.hook_failed:
-        return _with(_hook_outcome(entity), _also_failed(errors))
+        return _with_clean_up_errors(_hook_outcome(entity), errors)
     return _clean_up_outcome(errors) if errors or entity.status.name == "cleanup_error" else None
 
 
-def _first_trouble(scenario: Any) -> Outcome | None:
-    """Of the red steps the first that broke a promise, else the first; with a line for each of the others."""
-    red = sorted(filter(None, map(_trouble, scenario.all_steps)), key=lambda one: one.status != FAILED)
-    others = [one for one in red[1:] if one.error is None or one.error is not red[0].error]
-    return _with(red[0], [f"Also:      {one.message.splitlines()[0]}" for one in others]) if red else None
-
-
-def _trouble(step: Any) -> Outcome | None:
-    outcome = step_outcome(step)
-    if outcome.status not in (FAILED, BROKEN):
+def _outcome_of_red_steps(scenario: Any) -> Outcome | None:
+    """Return the outcome of the first step that broke a promise, or else of the first red one, noting the others."""
+    red = []
+    for step in scenario.all_steps:
+        outcome = step_outcome(step)
+        if outcome.error is not None:
+            red.append(replace(outcome, explanation=explain_error(outcome.error)))
+        elif outcome.is_red:
+            red.append(replace(outcome, explanation=outcome.explanation.under(NOT_JUDGED)))
+    if not red:
         return None
-    if step.exception is not None:
-        return Outcome(outcome.status, message_of(step.exception), outcome.trace, step.exception)
-    return Outcome(outcome.status, f"{NOT_JUDGED}\n{outcome.message}", outcome.trace)
+    decisive, *others = sorted(red, key=lambda outcome: outcome.status != FAILED)
+    explanation = decisive.explanation
+    for other in others:
+        if other.error is None or other.error is not decisive.error:
+            explanation = explanation.with_note(ALSO, other.explanation.headline)
+    return replace(decisive, explanation=explanation)
+
+
+def _with_hook_error(outcome: Outcome, scenario: Any) -> Outcome:
+    """Add what the scenario's hooks have raised after a red step, unless it is the same error."""
+    if not scenario.hook_failed or not scenario.error_message or outcome.message in scenario.error_message:
+        return outcome
+    text = _HOOK_ERROR.sub("", scenario.error_message)
+    error = scenario.exception
+    if error is not None and str(error) and text.endswith(str(error)) and "\n" not in text.removesuffix(str(error)):
+        later = explanation_of(error).prefixed(text.removesuffix(str(error)))
+    else:  # behave keeps several errors, or one with its stack trace, only as text
+        later = parse_message(text)
+    return replace(outcome, explanation=outcome.explanation.followed_by(later, AFTERWARDS))
 
 
 def _hook_outcome(entity: Any) -> Outcome:
-    """A hook raised; behave stored the first error and, as text, which hook it was."""
+    """Return the outcome after a hook has raised. behave stores the first error and, as text, which hook it was."""
     error = entity.exception
     text = str(entity.error_message or "").strip()
     if error is None:
-        return Outcome(BROKEN, f"{NOT_JUDGED}\n{text}")
+        return Outcome(BROKEN, parse_message(text).under(NOT_JUDGED))
     trace = trace_of(error, _traceback(entity))
     if isinstance(error, AssertionError) and text.startswith("HOOK-ERROR in after_"):
-        return Outcome(FAILED, text_of(error), trace, error)
+        return Outcome(FAILED, describe_error(error), trace, error)
+
     hook = text.removeprefix("HOOK-ERROR in ").split(":", 1)[0] or "a hook"
-    more = [_HOOK_ERROR.sub("", text.split("\n", 1)[1])] if "\nHOOK-ERROR" in text else []
-    what = "What follows it failed." if hook.startswith("after_") else "Not judged: it could not be prepared."
-    lines = [what, f"In {hook}: {text_of(error)}", *more]
     if is_self_explanatory(error) and not isinstance(error, CleanUpFailed):
-        lines = [message_of(error), f"In {hook}.", *more]
-    return Outcome(BROKEN, "\n".join(lines), trace, error)
+        explanation = explain_error(error).with_note("", f"In {hook}.")
+    else:
+        headline = "What follows it failed." if hook.startswith("after_") else "Not judged: it could not be prepared."
+        explanation = Explanation(headline).followed_by(describe_error(error).prefixed(f"In {hook}: "))
+    if "\nHOOK-ERROR" in text:
+        further_errors = _HOOK_ERROR.sub("", text.split("\n", 1)[1])
+        explanation = explanation.followed_by(parse_message(further_errors))
+    return Outcome(BROKEN, explanation, trace, error)
 
 
 def _clean_up_outcome(errors: list[tuple[str, BaseException]]) -> Outcome:
-    lines = ["Cleaning up failed: something may have been left behind."]
-    lines += [f'In "{where}": {text_of(error)}' for where, error in errors]
-    return Outcome(
-        BROKEN, "\n".join(lines), "\n".join(trace_of(error) for _, error in errors), errors[0][1] if errors else None
-    )
+    explanation = Explanation("Cleaning up failed: something may have been left behind.")
+    for function, error in errors:
+        explanation = explanation.followed_by(describe_error(error).prefixed(f'In "{function}": '))
+    traces = "\n".join(trace_of(error) for _, error in errors)
+    return Outcome(BROKEN, explanation, traces, errors[0][1] if errors else None)
 
 
-def _also_failed(errors: list[tuple[str, BaseException]]) -> list[str]:
-    return [f'Cleaning up failed as well, in "{where}": {text_of(error)}' for where, error in errors]
-
-
-def _with(outcome: Outcome, more: list[str]) -> Outcome:
-    return Outcome(outcome.status, "\n".join([outcome.message, *more]), outcome.trace, outcome.error)
+def _with_clean_up_errors(outcome: Outcome, errors: list[tuple[str, BaseException]]) -> Outcome:
+    explanation = outcome.explanation
+    for function, error in errors:
+        failure = describe_error(error).prefixed(f'Cleaning up failed as well, in "{function}": ')
+        explanation = explanation.followed_by(failure)
+    return replace(outcome, explanation=explanation)
 
 
 def _traceback(statement: Any) -> TracebackType | None:

@@ -8,6 +8,7 @@ from math import inf
 from pathlib import Path
 from typing import Any, Literal
 
+from holdfast.base.explanation import labelled
 from holdfast.base.inferred import mark_inferred, mark_inferred_briefly
 from holdfast.report.attach import attach_json, read_attached
 from holdfast.verdicts.restore import Bounds, Verdict, span
@@ -51,8 +52,8 @@ class RestoreFigure:
     @property
     def line(self) -> str:
         """For the console, below its scenario."""
-        told = f"Restore:   {self.title}: {self.value}, promised {span(self.promised)}"
-        return "; ".join(filter(None, (told, self.remark)))
+        figure = f"{self.title}: {self.value}, promised {span(self.promised)}"
+        return labelled("Restore", f"{figure}; {self.remark}" if self.remark else figure)
 
     @property
     def brief(self) -> str:

@@ -1,10 +1,16 @@
-"""An `Explanation` as JSON without secrets, for result files and for the messages of parallel workers."""
+"""An `Explanation` as JSON without secrets, for result files and for the messages of parallel workers.
+
+A result has the fields under `statusDetails.explanation`, beside the rendered `message`. Allure ignores that key.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import asdict, dataclass, replace
 from typing import Any
+
+import attr
+from allure_commons.model2 import StatusDetails
 
 from holdfast.base.explanation import Advice, Detail, Explanation, RunStop, Suggestion
 from holdfast.base.plain_text import parse_message
@@ -18,6 +24,46 @@ class StoredFinding:
 
     code: str
     text: str
+
+
+@attr.s
+class ExplainedDetails(StatusDetails):
+    """Allure's status details, with the fields of their message as JSON."""
+
+    explanation: dict[str, Any] | None = attr.ib(default=None)
+
+    def __setattr__(self, name: str, value: object) -> None:
+        super().__setattr__(name, value)
+        if name == "message":  # a team's Allure hook has rewritten it, so the fields are out of date
+            self.explanation = None
+
+
+def status_details(explanation: Explanation, trace: str | None = None) -> ExplainedDetails:
+    """Return the status details of a result or step that is about to be written."""
+    return ExplainedDetails(message=str(explanation), trace=trace or None, explanation=to_json(explanation))
+
+
+def explanation_in_details(details: StatusDetails | None) -> Explanation:
+    """Return the explanation of a result or step that is still in memory."""
+    return explanation_in({"statusDetails": vars(details) if details else {}})
+
+
+def explanation_in(stored: Mapping[str, Any]) -> Explanation:
+    """Return the explanation of a stored result or step. An earlier release has stored only the message."""
+    details = stored.get("statusDetails") or {}
+    if details.get("explanation"):
+        return from_json(details["explanation"])
+    return parse_message(str(details.get("message") or ""))
+
+
+def explanations_by_message(stored: Mapping[str, Any]) -> dict[str, Explanation]:
+    """Return the explanations that are stored with a result and its steps."""
+    explanations = {}
+    for part in (*stored.get("steps", ()), stored):
+        details = part.get("statusDetails") or {}
+        if details.get("explanation"):
+            explanations[details.get("message", "")] = from_json(details["explanation"])
+    return explanations
 
 
 def to_json(explanation: Explanation) -> dict[str, Any]:

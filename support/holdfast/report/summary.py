@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 
 import httpx
 
+from holdfast.base.explanation import CHANGE, LOOK_AT
 from holdfast.report.changes import Change
 from holdfast.report.issues import Issue, shown_issues
 from holdfast.report.model import OF_STATUS, SIGNS, Run, headline, lost_of, restore_rows
@@ -87,8 +88,9 @@ def _issue(issue: Issue, run: Run) -> Iterator[list[str]]:
     faults = (f"When: {one}" for one in run.faults_behind(issue.results))
     own = (f"{one.name} ({one.own})" for one in issue.results if one.own)
     yield [f"- {markdown(line)}" for line in (*faults, *issue.causes, *own)]
-    for label, items in (("Change", advice.changes), ("Look at", advice.look_at)):
-        yield from ([f"{label}: {markdown(one.text)}", *_fenced(one.copy)] for one in items)
+    for label, items in ((CHANGE, advice.changes), (LOOK_AT, advice.look_at)):
+        for item in items:
+            yield [f"{label}: {markdown(item.text)}", *_fenced(item.copy)]
     yield ["Prove it:" if advice.changes else "Run it again:", *_fenced(advice.prove)] if advice.prove else []
 
 

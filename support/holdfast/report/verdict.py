@@ -16,7 +16,9 @@ from typing import Any, Literal
 
 from allure_commons.utils import md5
 
-from holdfast.base.stops import STOPPED
+from holdfast.base.explanation import Explanation
+from holdfast.base.plain_text import parse_message
+from holdfast.report.stored_explanation import explanation_in, explanations_by_message
 from holdfast.report.subjects import Subject, named
 
 State = Literal["kept", "kept in part", "broken", "not known", "not checked"]
@@ -65,6 +67,18 @@ class Result:
     whole: Result | None = field(default=None, compare=False, repr=False)  # of which this is one of the `findings`
     again: str = ""  # the label AGAIN
     shapes: frozenset[str] = frozenset()  # of the store that it is written for, such as "no_leader"
+    # The fields of `message` and of the messages in `apart`. Earlier releases have not stored them.
+    explanations: Mapping[str, Explanation] = field(default_factory=dict, compare=False, repr=False)
+
+    @property
+    def has_stored_explanation(self) -> bool:
+        """Whether the result has its explanation as fields, and not only as text."""
+        return self.message in self.explanations
+
+    @property
+    def explanation(self) -> Explanation:
+        """Why the result is red or skipped."""
+        return self.explanations.get(self.message) or parse_message(self.message)
 
     def findings(self) -> list[Result]:
         """Itself, or one result for each group of its promises that have fared alike."""
@@ -84,7 +98,7 @@ class Result:
     @property
     def first_line(self) -> str:
         """What the owner reads first."""
-        return next(iter(self.message.splitlines()), "")[:LINE]
+        return next(iter(self.explanation.headline.splitlines()), "")[:LINE]
 
 
 @dataclass(frozen=True, slots=True)
@@ -189,8 +203,11 @@ class RunVerdict:
     @property
     def stops(self) -> list[str]:
         """What has stopped the run and how its faults were ended, for each scenario that was under way."""
-        told = (one.first_line for one in (*self.checks, *self.around) if one.message.startswith(STOPPED))
-        return list(dict.fromkeys(one.removeprefix("Not judged: ").removesuffix(".") for one in told))
+        summaries = []
+        for result in (*self.checks, *self.around):
+            if stop := result.explanation.stop:
+                summaries.append(stop.summary[:LINE].removesuffix("."))
+        return list(dict.fromkeys(summaries))
 
     def lines(self) -> list[str]:
         """The result in words, the same on the console and in the report: a line for each subject, and for a stop."""
@@ -318,9 +335,10 @@ def result_of(told: Mapping[str, Any]) -> Result:
         feature=str(filed.get("feature", "")),
         agreed=dict(_AGREED.findall(str(told.get("description", "")))),
         history=str(told.get("historyId", "")),
-        apart={} if message.startswith(STOPPED) else _apart(told.get("steps", ())),
+        apart={} if explanation_in(told).stop else _apart(told.get("steps", ())),
         again=str(filed.get(AGAIN, "")),
         shapes=shapes_in(tag for name, tag in labels if name == "tag"),
+        explanations=explanations_by_message(told),
     )
 
 

@@ -8,6 +8,7 @@ from collections.abc import Callable, Collection, Iterable
 from dataclasses import dataclass
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.explanation import RunStop
 from holdfast.base.limits import Limits
 from holdfast.base.stops import StopNote
 from holdfast.base.terminal import activity
@@ -96,9 +97,9 @@ def stop_watch(
     return StopWatch(StopNote(results_dir()), conditions, _tell_stop)
 
 
-def _tell_stop(words: str) -> None:
-    tell_stop(words)
-    warning.note(words)
+def _tell_stop(stop: RunStop | str) -> None:
+    tell_stop(stop)
+    warning.note(stop.summary if isinstance(stop, RunStop) else stop)
 
 
 def open_fault_session(

@@ -8,8 +8,9 @@ from typing import Any
 
 from behave.model_type import Status
 
+from holdfast.base.explanation import AFTERWARDS
 from holdfast.faults.stop import Stopped, StopWatch
-from holdfast.report.outcome import text_of
+from holdfast.report.outcome import describe_error
 
 
 @contextmanager
@@ -22,7 +23,7 @@ def watch_ended_after(scenario: Any, watch: StopWatch) -> Iterator[None]:
             raise
     except Exception as error:
         if (stopped := watch.close()) and not _retract(scenario, stopped):
-            raise Stopped(f"{stopped}\nAfterwards: {text_of(error)}") from error
+            raise Stopped(stopped.explanation.followed_by(describe_error(error), AFTERWARDS)) from error
         raise
     else:
         if (stopped := watch.close()) and not _retract(scenario, stopped):

@@ -7,7 +7,9 @@ from typing import Any
 from behave.capture import Captured
 from behave.model_core import Status
 
+from holdfast.base.errors import ExplainedError, explanation_of
 from holdfast.report.labels import rule_of
+from holdfast.report.stored_explanation import from_json, to_json
 
 Json = dict[str, Any]
 
@@ -61,13 +63,23 @@ def _packed(statement: Any) -> Json:
         "status": statement.status.name,
         "hook_failed": bool(getattr(statement, "hook_failed", False)),
         "message": statement.error_message,
-        "error": (type(error).__name__, str(error), getattr(error, "exit_code", None)) if error is not None else None,
+        "error": _packed_error(error) if error is not None else None,
     }
 
 
-def _restore(statement: Any, known: Json) -> None:
-    statement.error_message = known["message"]
-    if known["error"] is not None:
-        name, words, code = known["error"]
+def _packed_error(error: BaseException) -> Json:
+    return {
+        "class": type(error).__name__,
+        "text": str(error),
+        "explanation": to_json(explanation_of(error)),
+        "exit_code": getattr(error, "exit_code", None),
+    }
+
+
+def _restore(statement: Any, packed: Json) -> None:
+    statement.error_message = packed["message"]
+    if error := packed["error"]:
         # JUnit shows the name of the class; the runner asks for the exit code of a refusal.
-        statement.exception = type(name, (Exception,), {} if code is None else {"exit_code": code})(words)
+        attributes = {} if error["exit_code"] is None else {"exit_code": error["exit_code"]}
+        statement.exception = type(error["class"], (ExplainedError,), attributes)()
+        statement.exception.set_message(error["text"], from_json(error["explanation"]))

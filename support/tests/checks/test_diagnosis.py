@@ -10,6 +10,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import diagnosis
 from holdfast.checks.diagnosis import AreaDiagnosis
@@ -247,19 +248,20 @@ def test_what_cannot_be_looked_at_leaves_the_other_causes() -> None:
 
 
 def test_what_the_run_has_broken_itself_is_not_called_the_cause() -> None:
-    red = Outcome(FAILED, "It stayed in service.\nSeen: it calls itself ready\nTimeline: y")
-    lines = explained(red, [], meanwhile=["database has 0 of 1 replicas"]).message.splitlines()
-    assert lines[1:3] == ["Seen: it calls itself ready", "Meanwhile: database has 0 of 1 replicas"]
+    red = Outcome(FAILED, Explanation("It stayed in service.", observations=["it is ready"], details=["more"]))
+    explanation = explained(red, [], meanwhile=["database has 0 of 1 replicas"]).explanation
+    assert explanation.causes == ()
+    assert [entry.text for entry in explanation.entries()] == ["it is ready", "database has 0 of 1 replicas", "more"]
 
 
 def test_causes_stand_right_below_the_owners_line_of_every_red_result() -> None:
-    red = Outcome(FAILED, "A sale is missing.\nLast seen: x\nTimeline: y")
-    lines = explained(red, ["scheduler celery-beat has 0 of 1 replicas"] * 2).message.splitlines()
-    assert lines[:3] == ["A sale is missing.", "Cause:     scheduler celery-beat has 0 of 1 replicas", "Last seen: x"]
-    assert explained(Outcome(BROKEN, ""), ["a"]).message.splitlines()[1].endswith("a")
+    red = Outcome(FAILED, Explanation("A sale is missing.", observations=["9 sales"]))
+    cause = "scheduler celery-beat has 0 of 1 replicas"
+    assert [entry.text for entry in explained(red, [cause, cause]).explanation.entries()] == [cause, "9 sales"]
+    assert explained(Outcome(BROKEN, ""), ["a"]).explanation.causes == ("a",)
     assert explained(Outcome(PASSED), ["a"]) == Outcome(PASSED)
-    many = explained(red, [str(number) for number in range(20)]).message.splitlines()
-    assert many.index("Last seen: x") < 10
+    many = explained(red, [str(number) for number in range(20)])
+    assert len(many.message.splitlines()) <= 10
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import takewhile
 
-from holdfast.base.errors import Refusal
+from holdfast.base.errors import AccessDenied, Refusal, explanation_of
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Deadline, Unknown
@@ -75,7 +75,7 @@ def observer_for(cluster: Cluster, platform: ClusterProvider, profile: Profile) 
         observer.ensure(source, Limits().scaled(settings_from().patience).observer_ready, hasty=True)
         observer.ask_dns("localhost")
     except (ApiError, NotInstalled, ObserverError) as error:
-        return str(error).splitlines()[0].rstrip(".")
+        return explanation_of(error).headline.rstrip(".")
     return observer
 
 
@@ -158,8 +158,13 @@ def _try(suite: Suite, deadline: Deadline, asked: _Asked, subject: str) -> tuple
 
 
 def _without_title(error: Exception) -> str:
-    lines = str(error).splitlines()
-    return "\n    ".join(lines[1:] if lines[0].startswith("The suite cannot get") else lines)
+    """Return an error as an item of the list. The headline of a store's rejected login would only repeat its name."""
+    explanation = explanation_of(error)
+    lines = [str(entry) for entry in explanation.entries()]
+    is_store_login = isinstance(error, AccessDenied) and explanation.observations and not explanation.context
+    if not is_store_login:
+        lines.insert(0, explanation.headline)
+    return "\n".join(lines).replace("\n", "\n    ")
 
 
 def _try_site(system: GenericSystem) -> tuple[Sequence[str], str]:

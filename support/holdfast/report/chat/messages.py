@@ -6,6 +6,7 @@ import html
 import re
 from collections.abc import Sequence
 
+from holdfast.base.explanation import CHANGE, Detail
 from holdfast.report.issues import Issue, issues, shortened
 from holdfast.report.model import headline
 from holdfast.report.outages import Failure, length_of, promise_of
@@ -30,7 +31,7 @@ def outcome(verdict: RunVerdict, failures: Sequence[Failure]) -> str:
 
 
 def _issue(issue: Issue) -> str:
-    lines = [*issue.causes, *(shortened(f"Change: {one.text}") for one in issue.advice.changes)]
+    lines = [*issue.causes, *(shortened(Detail(CHANGE, change.text).inline()) for change in issue.advice.changes)]
     return "\n".join([f"• {text(issue.words)}", *(f"    {text(line)}" for line in lines)])
 
 

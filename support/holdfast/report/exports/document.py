@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from dataclasses import asdict
 from datetime import UTC, datetime
 from typing import Any
 
+from holdfast.base.explanation import Suggestion
 from holdfast.report.changes import Changes, Point
 from holdfast.report.issues import Issue, issues
 from holdfast.report.model import OF_STATUS, Check, Promised, Run, headline
@@ -100,15 +100,25 @@ def _bounds(seen: PublishedOutage | RestoreFigure) -> Json:
     return {"lower_s": seen.least, "upper_s": seen.most}
 
 
+def _suggestion(suggestion: Suggestion) -> Json:
+    return {"text": suggestion.text, "copy": suggestion.copy}
+
+
 def _issue(issue: Issue) -> Json:
+    explanation = issue.results[0].explanation
+    codes = {finding.code for finding in explanation.findings}
+    for change in issue.advice.changes:
+        codes.update(change.codes)
     return {
         "subject": issue.results[0].subject,
         "promises": sorted({promise for one in issue.results for promise in one.promises or [one.own] if promise}),
         "verdict": OF_STATUS[issue.results[0].status],
         "text": issue.words,
         "causes": list(issue.causes),
-        "change": [asdict(one) for one in issue.advice.changes],
-        "look_at": [asdict(one) for one in issue.advice.look_at],
+        "observations": list(explanation.observations),
+        "findings": sorted(codes),
+        "change": [_suggestion(change) for change in issue.advice.changes],
+        "look_at": [_suggestion(place) for place in issue.advice.look_at],
         "prove": issue.advice.prove or None,
     }
 

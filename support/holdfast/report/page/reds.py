@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from holdfast.report.advice import Item
+from holdfast.base.explanation import CHANGE, KNOWN, LOOK_AT, MEANWHILE, SEEN, WHY, Suggestion
 from holdfast.report.issues import Issue
 from holdfast.report.model import OF_STATUS, Run, lost_of
 from holdfast.report.page.markup import capital, code, ids, link, mark, name, prose, style_of, text
@@ -25,19 +25,21 @@ def cards(run: Run, issues: Iterable[Issue], status: str) -> Iterator[str]:
 
 
 def _rows(issue: Issue, run: Run) -> Iterator[tuple[str, str]]:
-    uuids, advice = {one.uuid for one in issue.results}, issue.advice
-    checks = [one for one in run.checks if one.result.uuid in uuids]
-    yield "When", "".join(f"<p>{capital(one)}.</p>" for one in run.faults_behind(issue.results))
+    uuids, advice = {result.uuid for result in issue.results}, issue.advice
+    checks = [check for check in run.checks if check.result.uuid in uuids]
+    yield "When", "".join(f"<p>{capital(fault)}.</p>" for fault in run.faults_behind(issue.results))
     yield "Promised", _promised(issue, run)
     yield "Writes", "".join(f"<p>{lost_of(one.writes)}</p>" for one in checks if one.writes and one.writes.lost)
-    for cause in issue.causes:
-        label, _, words = cause.partition(": ")
-        yield (label, prose(words)) if label in ("Why", "Known", "Seen", "Meanwhile") else ("Seen", prose(cause))
+    for reason in issue.reasons:
+        if reason.label in (WHY, KNOWN, SEEN, MEANWHILE):
+            yield reason.label, prose(reason.text)
+        else:
+            yield SEEN, prose(reason.inline())
     unexplained = issue.results[0].status == "failed" and not advice.changes
-    yield "Change", _items(advice.changes)
-    yield "Look at", _items(advice.look_at) or (_NO_ADVICE if unexplained else "")
+    yield CHANGE, _items(advice.changes)
+    yield LOOK_AT, _items(advice.look_at) or (_NO_ADVICE if unexplained else "")
     yield "Prove it" if advice.changes else "Run again", code(advice.prove)
-    yield "Evidence", "".join(f"<p>{link(one, text(one.name))}</p>" for one in issue.results)
+    yield "Evidence", "".join(f"<p>{link(result, text(result.name))}</p>" for result in issue.results)
 
 
 def _promised(issue: Issue, run: Run) -> str:
@@ -50,5 +52,5 @@ def _promised(issue: Issue, run: Run) -> str:
     )
 
 
-def _items(items: tuple[Item, ...]) -> str:
+def _items(items: tuple[Suggestion, ...]) -> str:
     return "".join(f"<p>{prose(one.text)}</p>{code(one.copy)}" for one in items)

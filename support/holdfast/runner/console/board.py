@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from time import monotonic
 from typing import Literal, NamedTuple
 
-from holdfast.base.stops import BECAUSE
+from holdfast.base.explanation import CHANGE, Advice, Explanation, RunStop, Suggestion
+from holdfast.base.plain_text import as_explanation
 from holdfast.base.terminal import words
-from holdfast.report import advice
+from holdfast.report.advice import refer_back
 from holdfast.runner.console.events import Event
 
 Colour = Literal["", "green", "red", "yellow", "dim", "bold"]
@@ -22,8 +22,6 @@ _ENDS: dict[str, tuple[str, Colour]] = {
 }
 _SERVED: dict[str, Colour] = {"served": "green", "not served": "red"}
 _INDENT = "    "
-_ENTRY = re.compile(r"\n(?! )")  # an indented line belongs to the one above it
-_NOT_ENDED = "A fault could NOT be ended."
 _BAR = 20  # characters
 
 
@@ -44,8 +42,8 @@ class _Scenario:
     trouble: str = ""  # the first line of its first red step
     shown: bool = False  # whether its title was printed
     steps: list[Line] = field(default_factory=list)
-    said: set[str] = field(default_factory=set)  # entries of messages
-    held: str = ""  # the message of a red step, where that is printed only at the end
+    printed: set[str] = field(default_factory=set)  # entries of messages
+    held: Explanation | None = None  # of its first red step, if that is printed only at the end
 
 
 class Board:
@@ -58,8 +56,9 @@ class Board:
         self._activities: dict[int, str] = {}
         self._numbers = self._ended = self._red = 0
         self._messages: dict[str, str] = {}  # -> the scenario below which it was printed
-        self._changes: dict[str, str] = {}  # the same of each change
-        self._of_stop: set[str] = set()  # entries that were printed
+        self._changes: dict[Suggestion, str] = {}  # -> the scenario below which it was printed in full
+        self._stop_endings: set[bool] = set()  # `faults_ended` of the stops whose headline was printed
+        self._stop_entries: set[str] = set()  # what was printed below those headlines
 
     def take(self, worker: int, event: Event) -> list[Line]:
         """The lines that stay."""
@@ -70,7 +69,8 @@ class Board:
             self.total += bool(self.total)
             return []
         if event.kind == "stop":
-            return [Line(one, "yellow") for one in self._stop(event.text, again="")]
+            stop = as_explanation(event.message).stop or RunStop(event.text)
+            return [Line(stop.summary, "yellow")] if self._note_stop(stop) else []
         if event.kind == "begin" or (event.kind == "end" and worker not in self._running):
             self._numbers += bool(event.place)
             number = self._numbers if event.place else 0  # 0: trouble around scenarios
@@ -130,12 +130,16 @@ class Board:
 
     def _step_end(self, scenario: _Scenario, event: Event) -> list[Line]:
         line = f"{event.text} ... {event.status} in {event.seconds:.1f}s"
-        message = advice.split(event.message)[0]  # what to change is known only after the diagnosis
+        # What to change is known only after the diagnosis.
+        explanation = replace(as_explanation(event.message), advice=Advice())
         if not self._live:
-            return [*self._title(scenario), Line(f"{self._mark(scenario)}  {line}"), *self._new(scenario, message)]
-        scenario.steps.append(Line(_INDENT + line, "red" if message else "dim"))
-        scenario.held = scenario.held or message
-        scenario.trouble = "" if BECAUSE in scenario.held else scenario.held.partition("\n")[0]
+            step = Line(f"{self._mark(scenario)}  {line}")
+            return [*self._title(scenario), step, *self._unprinted(scenario, explanation)]
+        is_red = bool(str(explanation))
+        scenario.steps.append(Line(_INDENT + line, "red" if is_red else "dim"))
+        if is_red and scenario.held is None:
+            scenario.held = explanation
+            scenario.trouble = "" if explanation.stop else explanation.headline
         return []
 
     def _end(self, scenario: _Scenario, event: Event) -> list[Line]:
@@ -154,38 +158,60 @@ class Board:
         else:
             where = f": {scenario.place}" if red else ""
             lines = [*self._title(scenario), Line(f"{self._mark(scenario)}{word} after {took}{where}")]
-        lost = scenario.held if event.seconds == 0 else ""  # its process has died, and left no message of its own
-        message = "" if event.status == "skipped" else event.message
-        return [*lines, *self._new(scenario, lost), *self._new(scenario, message), *_indented(event.below)]
+        if scenario.held and event.seconds == 0:  # its process has died, and left no message of its own
+            lines += self._unprinted(scenario, scenario.held)
+        if event.status != "skipped":
+            lines += self._unprinted(scenario, as_explanation(event.message))
+        return [*lines, *_indented(event.below)]
 
-    def _new(self, scenario: _Scenario, message: str) -> list[Line]:
-        """What has not been printed of a message: neither for this scenario, nor word for word for another."""
-        entries = [one for one in _ENTRY.split(message) if one and one not in scenario.said]
-        scenario.said.update(entries)
+    def _unprinted(self, scenario: _Scenario, explanation: Explanation) -> list[Line]:
+        """Return the lines of an explanation that were printed neither for this scenario nor, alike, for another."""
+        entries = [entry for entry in _rendered_entries(explanation) if entry not in scenario.printed]
+        scenario.printed.update(entries)
         if not entries:
             return []
-        text = "\n".join(entries)
-        if BECAUSE in message.partition("\n")[0]:
-            return _indented("\n".join(self._stop(text, again="Not judged: the run was stopped.")))
+        if explanation.stop:
+            return _indented("\n".join(self._stop_once(explanation.stop, explanation.headline, entries)))
+
         name = f'"{scenario.title}"' if self._live or not scenario.number else self._mark(scenario).strip()
-        first = self._messages.setdefault(text, name)
-        if first != name:
-            return _indented(f"The same as for {first}.")
-        return _indented("\n".join(dict.fromkeys(self._change_once(one, name) for one in entries)))
+        first_name = self._messages.setdefault("\n".join(entries), name)
+        if first_name != name:
+            return _indented(f"The same as for {first_name}.")
 
-    def _change_once(self, entry: str, name: str) -> str:
-        first = self._changes.setdefault(entry, name) if entry.startswith(advice.CHANGE) else name
-        short = first != name and advice.same_as(entry.removeprefix(advice.CHANGE), f"for {first}")
-        return advice.CHANGE + short if short else entry
+        references = {}
+        for change in explanation.advice.changes:
+            first_name = self._changes.setdefault(change, name)
+            if first_name != name:
+                references[str(change.entry(CHANGE))] = str(refer_back(change, f"for {first_name}").entry(CHANGE))
+        return _indented("\n".join(dict.fromkeys(references.get(entry, entry) for entry in entries)))
 
-    def _stop(self, text: str, again: str) -> list[str]:
-        """Every scenario that a stop has met tells why; once is enough."""
-        found = []
-        for entry in _ENTRY.split(text):
-            key = BECAUSE + _NOT_ENDED * (_NOT_ENDED in entry) if BECAUSE in entry else entry
-            found.append(entry if key not in self._of_stop else again if BECAUSE in entry else "")
-            self._of_stop.add(key)
-        return list(filter(None, found))
+    def _stop_once(self, stop: RunStop, headline: str, entries: list[str]) -> list[str]:
+        """Return the entries that are new. Every scenario that a stop has interrupted gives the same reason."""
+        new_entries = []
+        for entry in entries:
+            if entry == headline:
+                new_entries.append(entry if self._note_stop(stop) else "Not judged: the run was stopped.")
+            elif entry not in self._stop_entries:
+                self._stop_entries.add(entry)
+                new_entries.append(entry)
+        return new_entries
+
+    def _note_stop(self, stop: RunStop) -> bool:
+        """Remember a stop, and return whether it is news. A fault that could not be ended makes it news again."""
+        is_new = stop.faults_ended not in self._stop_endings
+        self._stop_endings.add(stop.faults_ended)
+        return is_new
+
+
+def _rendered_entries(explanation: Explanation) -> list[str]:
+    """Return the headline and each entry as text. An indented line stays with the one above it."""
+    rendered = [explanation.headline]
+    for entry in explanation.entries():
+        if not entry.label and entry.text.startswith(" "):
+            rendered[-1] += f"\n{entry.text}"
+        else:
+            rendered.append(str(entry))
+    return [text for text in rendered if text]
 
 
 def _indented(text: str) -> list[Line]:

@@ -6,13 +6,16 @@ import contextlib
 import json
 import os
 import tempfile
-from dataclasses import asdict, dataclass
+from dataclasses import dataclass
 from typing import Literal
+
+from holdfast.base.explanation import Explanation
+from holdfast.report.stored_explanation import from_json, to_json
 
 Kind = Literal["retry", "begin", "step", "step_end", "end", "activity", "served", "stop"]
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Event:
     """Its texts are redacted by the process that makes it, which alone knows the secrets."""
 
@@ -20,7 +23,7 @@ class Event:
     text: str = ""  # the title of a scenario, step or activity, or a sentence
     status: str = ""  # of a step as behave has it, of a scenario as Allure has it, or a `served.State`
     seconds: float = 0.0
-    message: str = ""  # why it is red or skipped
+    message: Explanation | str = ""  # why it is red or skipped, or why the run was stopped
     place: str = ""  # of a scenario: file and line
     below: str = ""  # of a scenario: its outages, and what it has printed
 
@@ -34,8 +37,11 @@ class EventFile:
 
     def send(self, event: Event) -> None:
         """From any thread of the worker."""
+        document = dict(vars(event))
+        if isinstance(event.message, Explanation):
+            document["message"] = to_json(event.message)
         with contextlib.suppress(OSError):  # a full disk must not fail a scenario here
-            self._file.write(json.dumps(asdict(event)).encode() + b"\n")
+            self._file.write(json.dumps(document).encode() + b"\n")
 
     def take(self) -> list[Event]:
         """In the parent: those that have come since the last time."""
@@ -46,7 +52,10 @@ class EventFile:
         events = []
         for line in whole.splitlines():
             with contextlib.suppress(ValueError):  # cut short by a full disk
-                events.append(Event(**json.loads(line)))
+                document = json.loads(line)
+                if isinstance(document["message"], dict):
+                    document["message"] = from_json(document["message"])
+                events.append(Event(**document))
         return events
 
     def close(self) -> None:

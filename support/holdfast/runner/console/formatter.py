@@ -21,12 +21,15 @@ from typing import Any, ClassVar, TextIO, cast
 import allure_commons
 from behave.formatter.base import Formatter
 
+from holdfast.base.explanation import Explanation, RunStop, labelled
+from holdfast.base.plain_text import as_explanation
 from holdfast.base.terminal import HEARTBEAT, current_activity, inert, write
 from holdfast.report import formatter as report
 from holdfast.report import scenario_runs
 from holdfast.report.labels import AROUND, WHOLE, name_of
-from holdfast.report.outcome import BROKEN, PASSED, SKIPPED, Outcome, message_of, scenario_outcome, step_outcome
+from holdfast.report.outcome import BROKEN, Outcome, explain_error, scenario_outcome, step_outcome
 from holdfast.report.redaction import redact
+from holdfast.report.stored_explanation import explanation_in_details, redact_explanation
 from holdfast.runner import workspace
 from holdfast.runner.console.events import Event, EventFile, Kind
 from holdfast.runner.console.screen import Screen
@@ -41,10 +44,11 @@ _FRAME = re.compile(r'^  File "(.*)", line (\d+)', re.MULTILINE)
 _OUTPUT_LINES = 20  # the last ones of what a red scenario has printed; the report has more
 
 
-def tell_stop(words: str) -> None:
-    """Says at once that a stop condition has tripped; from any thread."""
+def tell_stop(words: RunStop | str) -> None:
+    """Print at once that a stop condition has tripped. Any thread may call this."""
+    stop = words if isinstance(words, RunStop) else RunStop(words)
     if ConsoleFormatter.active:
-        ConsoleFormatter.active.send("stop", words)
+        ConsoleFormatter.active.send("stop", message=Explanation(stop.summary, stop=stop))
 
 
 def title_of(scenario: Any) -> str:
@@ -95,8 +99,14 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
         self._open.callback(over.set)
         ConsoleFormatter.active = self
 
-    def send(self, kind: Kind, text: str = "", seconds: float = 0.0, **texts: str) -> None:
-        self._show(Event(kind, redact(text), seconds=seconds, **{name: redact(one) for name, one in texts.items()}))
+    def send(
+        self, kind: Kind, text: str = "", seconds: float = 0.0, message: Explanation | str = "", **texts: str
+    ) -> None:
+        """Show an event, without secrets."""
+        redacted = {name: redact(value) for name, value in texts.items()}
+        if message:
+            message = redact_explanation(as_explanation(message))
+        self._show(Event(kind, redact(text), seconds=seconds, message=message, **redacted))
 
     def feature(self, feature: Any) -> None:
         self._list(f"Feature: {feature.name}")
@@ -117,8 +127,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
 
     def result(self, step: Any) -> None:
         if self._runner:
-            outcome, error = step_outcome(step), step.exception
-            message = "" if outcome.status in (PASSED, SKIPPED) else message_of(error) if error else outcome.message
+            message = explain_error(step.exception) if step.exception else step_outcome(step).explanation
             self.send(
                 "step_end", f"{step.keyword} {step.name}", step.duration, status=step.status.name, message=message
             )
@@ -128,7 +137,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
         """The report has a result: of the scenario that runs, or of trouble around scenarios."""
         self._result = result
         if not self._runner and result.titlePath[:1] == [AROUND] and result.name != WHOLE:
-            self.send("end", result.name, status=result.status, message=result.statusDetails.message)
+            self.send("end", result.name, status=result.status, message=explanation_in_details(result.statusDetails))
 
     def _is_in_results(self, error: str) -> bool:
         return bool(self._runner) or (report.is_written() if error.startswith("HOOK") else report.hears_of_clean_ups())
@@ -158,14 +167,11 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
             with self._lock:
                 self._runner = self._world = None
             outcome = self._outcome(scenario)
-            red = outcome.status not in (PASSED, SKIPPED)
-            below = [
-                *report.outage_lines(),
-                *([*_raised_at(outcome), *_output(scenario, outcome.message)] if red else []),
-            ]
-            self.send(
-                "end", "", monotonic() - begun, status=outcome.status, message=outcome.message, below="\n".join(below)
-            )
+            below = list(report.outage_lines())
+            if outcome.is_red:
+                below += [*_raised_at(outcome), *_output(scenario, outcome.message)]
+            seconds = monotonic() - begun
+            self.send("end", "", seconds, outcome.explanation, status=outcome.status, below="\n".join(below))
         if self.screen and self.screen.unread:  # as after `| head`: this scenario is the last
             runner.aborted = failed = True
         return failed
@@ -174,7 +180,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
         if self._result is None:  # no report is written
             return scenario_outcome(scenario, ())
         details = self._result.statusDetails
-        return Outcome(self._result.status, details.message if details else "", (details and details.trace) or "")
+        return Outcome(self._result.status, explanation_in_details(details), (details and details.trace) or "")
 
     def _watch(self, over: threading.Event) -> None:
         """Tells what the process is busy with and, from a fault on, whether customers are served."""
@@ -212,8 +218,8 @@ class _WithoutHookErrors:
 def _raised_at(outcome: Outcome) -> list[str]:
     """Of an unexpected error, the last place in the user's own code."""
     frames = _FRAME.findall(outcome.trace) if outcome.status == BROKEN else []
-    own = [f"{os.path.relpath(file)}:{line}" for file, line in frames if not _is_installed(Path(file))]
-    return [f"Raised at: {own[-1]}"] if own else []
+    places = [f"{os.path.relpath(file)}:{line}" for file, line in frames if not _is_installed(Path(file))]
+    return [labelled("Raised at", places[-1])] if places else []
 
 
 def _is_installed(file: Path) -> bool:
@@ -221,8 +227,11 @@ def _is_installed(file: Path) -> bool:
 
 
 def _output(scenario: Any, message: str) -> list[str]:
-    """What its steps and hooks have printed or logged, beyond what its message says."""
-    parts = (text for one in scenario.captured.captures for text in (one.stdout, one.stderr, one.log) if text)
-    lines = [line for text in parts for line in _BEHAVES_OWN.sub("", redact(text)).splitlines() if line.strip()]
-    said = redact(message).splitlines()
-    return [f"Output:    {line}" for line in dict.fromkeys(lines) if line not in said][-_OUTPUT_LINES:]
+    """Return the last lines that a scenario's steps and hooks have printed or logged, beyond those of its message."""
+    lines: list[str] = []
+    for capture in scenario.captured.captures:
+        for text in (capture.stdout, capture.stderr, capture.log):
+            lines += _BEHAVES_OWN.sub("", redact(text or "")).splitlines()
+    in_message = redact(message).splitlines()
+    new_lines = [line for line in dict.fromkeys(lines) if line.strip() and line not in in_message]
+    return [labelled("Output", line) for line in new_lines[-_OUTPUT_LINES:]]

@@ -12,7 +12,7 @@ from typing import Any
 import yaml
 from hamcrest import equal_to
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal, explanation_of
 from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.kube.admission import NotAdmitted, admitting, denial
@@ -106,7 +106,8 @@ class Job:
         try:
             eventually(held_up, equal_to(""), within, "The suite's pod does not run", retrying=(Unreachable,))
         except (Broken, Unknown) as error:
-            sentence = " ".join(" ".join(str(error).splitlines()[:2]).split())
+            explanation = explanation_of(error)
+            sentence = " ".join([explanation.headline, *(entry.inline() for entry in explanation.entries()[:1])])
             raise Refusal(f"{sentence}.", remedy, ExitCode.PLATFORM_FAILED) from error
         return found[0]
 
