@@ -1,1 +1,5 @@
-"""What every other folder builds on: errors, paths, waiting, matchers, and readers of files."""
+"""What every other layer builds on: errors, assertions, waiting, matchers, paths and the plugin loader.
+
+Start with `expect.py` and `waiting.py`. They raise the errors in `errors.py`, which carry the record in
+`explanation.py`.
+"""

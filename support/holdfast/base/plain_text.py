@@ -34,7 +34,7 @@ _TODAYS_LABELS = {
 _LABELLED_LINE = re.compile(r"(?P<label>[A-Z][a-z]+(?: [a-z]+)?): +(?P<text>.*)")
 _ADVICE_BLOCK = re.compile(rf"\n({CHANGE}|{PROVE}|{LOOK_AT})(.*)((?:\n{INDENT}.*)*)")
 _FINDING_CODE = re.compile(r"(?:^|(?<=\] ))\[([a-z0-9-]+)\]")
-_SIGHT_SEPARATOR = re.compile(r" \| (?=(?:… \| )?\d+\.\d s )")
+_SIGHT_SEPARATOR = re.compile(r"(?<!\| …) \| (?=(?:… \| )?\d+\.\d s )")
 _SIGHT = re.compile(r"(?P<gap>… \| )?(?P<at>\d+\.\d) s (?P<text>.*)")
 _LEDGER_ENTRY = re.compile(r"\b\d+ phantom(?![\w-])|\w-0\d{5}\b")  # its counts, or the zero-padded id of a write
 _AROUND_REMEDY = re.compile(r"^\[[a-z-]+\] | To prove it: `[^`]*`\.$")

@@ -54,6 +54,7 @@ def attach_all(attachments: Iterable[Attachment]) -> None:
 
 
 def attach_text(name: str, text: str) -> None:
+    """Attach a text to the running step or scenario in the report. Secrets in it are masked."""
     attach(Attachment(name, text))
 
 
@@ -97,6 +98,7 @@ def _show(fragment: str) -> None:
 
 
 def attach_table(name: str, headings: Sequence[str], rows: Iterable[Sequence[Any]]) -> None:
+    """Attach a table to the running step or scenario in the report. Secrets in it are masked."""
     attach(table(name, headings, rows))
 
 

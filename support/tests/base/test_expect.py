@@ -8,6 +8,7 @@ import pytest
 from hamcrest import equal_to
 
 from holdfast.base.expect import expect
+from holdfast.base.explanation import PROMISED, look_at
 from holdfast.base.waiting import Broken
 
 
@@ -18,11 +19,11 @@ def test_a_kept_promise_says_nothing() -> None:
 def test_a_broken_promise_begins_with_the_owners_sentence() -> None:
     with pytest.raises(Broken) as broken:
         expect(2, equal_to(3), "There are not three rings", look_at="attachment stock")
-    first, seen, promised, where = str(broken.value).splitlines()
-    assert first == "There are not three rings."
-    assert seen == "Seen:      was 2"
-    assert promised == "Promised:  3"
-    assert where.endswith("attachment stock")
+    explanation = broken.value.explanation
+    assert explanation.headline == "There are not three rings."
+    assert explanation.observations == ("was 2",)
+    assert explanation.texts(PROMISED) == ["3"]
+    assert explanation.advice == look_at("attachment stock")
 
 
 @pytest.mark.parametrize("nothing", [True, False, 3, None, "text"])

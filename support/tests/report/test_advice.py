@@ -1,6 +1,7 @@
-"""Advice is written into a message and read back from it unchanged."""
+"""The released functions that handle advice and errors as text keep working."""
 
-from holdfast.report.advice import Advice, Item, advice_of, advised, split
+from holdfast.report.advice import Advice, Item, advice_of, advised, same_as, split
+from holdfast.report.outcome import NOT_JUDGED, findings, message_of, text_of
 
 _ADVICE = Advice(
     (Item("Add a budget.", "kubectl apply -f - <<'EOF'\nspec:\n  maxUnavailable: 1\nEOF"), Item("Add a node.")),
@@ -31,3 +32,11 @@ def test_a_later_block_replaces_the_earlier_one_for_the_same_findings():
     first = advised("Red.", Advice((Item("[a] Do.", "a: 1"), Item("[c] Other."), Item("Plain."))))
     both = Item("[a] [b] Do both.", "a: 1\nb: 2")
     assert split(advised(first, Advice((both,))))[1].changes == (Item("[c] Other."), Item("Plain."), both)
+
+
+def test_the_other_functions_still_return_text():
+    assert same_as("[a] Do.", "above").startswith("[a] ")
+    assert same_as("Do.", "above") == ""
+    assert text_of(OSError("gone")) == "OSError: gone"
+    assert message_of(OSError("gone")) == f"{NOT_JUDGED}\nOSError: gone"
+    assert [line.split()[-1] for line in findings(["a"], ["b"])] == ["a", "b"]

@@ -6,7 +6,7 @@ import json
 import os
 import subprocess
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
@@ -14,7 +14,8 @@ from xml.etree import ElementTree
 import pytest
 
 from holdfast.base.catalogue import promises
-from holdfast.report.advice import split
+from holdfast.base.explanation import AFTERWARDS, Advice
+from holdfast.report.stored_explanation import explanation_in
 from support.tests import forked
 from support.tests.patience import HUNG_S
 
@@ -242,22 +243,24 @@ def test_a_failure_speaks_to_the_owner_first_and_keeps_the_trace_apart(mixture: 
     ],
 )
 def test_the_message_says_what_happened(mixture: Run, name: str, lines: list[str]) -> None:
-    message = split(mixture.results[name]["statusDetails"]["message"])[0].splitlines()
+    message = str(replace(explanation_in(mixture.results[name]), advice=Advice())).splitlines()
     assert len(message) == len(lines)
     for shown, expected in zip(message, lines, strict=True):
         assert shown.startswith(expected)
 
 
 def test_a_red_result_without_a_finding_says_where_to_look(mixture: Run) -> None:
-    (place,) = split(mixture.results["Breaks in a step"]["statusDetails"]["message"])[1].look_at
+    (place,) = explanation_in(mixture.results["Breaks in a step"]).advice.look_at
     assert place.text == "the stack trace in the report"
 
 
 def test_a_broken_promise_stays_the_first_line_when_clean_up_fails_too(mixture: Run) -> None:
-    message = mixture.results["Fails and cannot clean up"]["statusDetails"]["message"].splitlines()
-    assert message[0] == "1 confirmed order is missing."
-    assert message[2].startswith("Afterwards: RuntimeError: events could not be read")
-    assert message[3].startswith('Cleaning up failed as well, in "close_probe": OSError')
+    explanation = explanation_in(mixture.results["Fails and cannot clean up"])
+    assert explanation.headline == "1 confirmed order is missing."
+    of_hook, of_clean_up = explanation.notes[:2]
+    assert of_hook.label == AFTERWARDS
+    assert of_hook.text.startswith("RuntimeError: events could not be read")
+    assert '"close_probe": OSError' in of_clean_up.text
 
 
 def test_what_a_sentence_tells_has_no_stack_trace_anywhere(mixture: Run) -> None:

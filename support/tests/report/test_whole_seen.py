@@ -16,7 +16,7 @@ STEPS = """
 from behave import then
 from holdfast.base.expect import expect
 from holdfast.base.matchers import without_complaints
-from holdfast.report.advice import Advice
+from holdfast.base.explanation import Advice
 
 @then("much is wrong")
 def much(context):

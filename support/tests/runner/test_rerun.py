@@ -10,6 +10,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.explanation import BEFORE
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import run as command
 from holdfast.report import folders, report
@@ -78,12 +79,9 @@ def test_green_after_red_counts_only_when_something_was_changed(home: Path, runn
         assert second.code == ExitCode.PROMISE_BROKEN, second.text
         assert last(home) == {"always green": "passed", "by chance": "broken"}
     assert [result["name"] for result in second.results].count("always green") == 1
-    told = next(one for one in read_results(home / "results") if one.status == "broken").message
-    assert told.splitlines()[:2] == [
-        "Unstable: it is green now, but was red before, and nothing has been changed.",
-        "Before:    A ring is missing.",
-    ]
-    assert told.splitlines()[0] in (home / "TESTS-holdfast.xml").read_text()
+    unstable = next(result for result in read_results(home / "results") if result.status == "broken").explanation
+    assert unstable.texts(BEFORE) == ["A ring is missing."]
+    assert unstable.headline in (home / "TESTS-holdfast.xml").read_text()
     mended = run(home, luck="yes", set_up="mended", runner=runner)
     assert mended.code == ExitCode.OK, mended.text
     assert last(home) == {"always green": "passed", "by chance": "passed"}

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.catalogue import promises
+from holdfast.base.explanation import ALSO
 from holdfast.base.feature_files import features_of, read
 from holdfast.base.paths import shipped_dir
 from holdfast.report.issues import issues
@@ -64,7 +65,7 @@ def test_a_red_then_neither_hides_nor_taints_the_other_promises(tmp_path):
     verdict = verdict_of(tmp_path / "results")
     (check,) = verdict.checks
     assert check.status == "failed"
-    assert "Also:      Not seen: the database accepts" in check.message
+    assert ACCEPTS in check.explanation.texts(ALSO)[0]
     (broken,), (unknown,) = issues(verdict, "failed"), issues(verdict, "broken")
     assert (KEPT in broken.words, broken.results[0].promises) == (True, ["PG-104"])
     assert (ACCEPTS in unknown.words, unknown.results[0].promises) == (True, ["PG-103"])

@@ -4,11 +4,12 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.base.explanation import MEANWHILE, labelled
 from holdfast.runner import lifecycle, steal
 from holdfast.scenario.world import Things
 
 BEFORE = "cpu  700 0 200 50 0 0 0 50 0 0\ncpu0 1 2 3\n"
-TOLD = "Meanwhile: the cluster's host lost 20 % of its CPU time to its hypervisor (steal)"
+TOLD = labelled(MEANWHILE, "the cluster's host lost 20 % of its CPU time to its hypervisor (steal)")
 
 
 @pytest.mark.parametrize(

@@ -150,7 +150,7 @@ def test_a_known_defect_is_said_of_a_red_result_until_its_day_and_leaves_it_red(
     assert agreed_limits.known_defects(known, {"JS-502"}, date(2026, 6, 1)) == []
     red = explained(Outcome(FAILED, "A sale is missing.\nLast seen: x"), [], told)
     assert red.status == FAILED
-    assert red.message.splitlines()[:2] == ["A sale is missing.", f"Known:     {told[0]}"]
+    assert (red.explanation.headline, red.explanation.known_defects) == ("A sale is missing.", (told[0],))
     assert explained(Outcome(PASSED), [], told) == Outcome(PASSED)
 
 

@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 import pytest
 
-from holdfast.base.stops import BECAUSE, STOPPED
+from holdfast.base.explanation import Advice, Explanation, RunStop, Suggestion
 from holdfast.runner.console.board import Board
 from holdfast.runner.console.events import Event, EventFile
 
 BEGIN = Event("begin", "A crash", place="features/a.feature:3")
 STEP = Event("step", "Then it is back")
-SEEN = "It is not back.\nSeen:      nothing"
-CHANGE = "Change:    Add a replica.\n           a:\n             on: true\n           b:\n             on: true"
+SEEN = Explanation("It is not back.", observations=["nothing"])
+ADVICE = Advice((Suggestion("Add a replica.", "a:\n  on: true\nb:\n  on: true"),))
 RED = Event("step_end", "Then it is back", "failed", 31.0, SEEN)
-FAILED = Event("end", status="failed", seconds=40.0, message=f"{SEEN}\nCause:     one replica\n{CHANGE}")
+FAILED = Event("end", status="failed", seconds=40.0, message=replace(SEEN, causes=["one replica"], advice=ADVICE))
 
 
 class Shown:
@@ -36,18 +38,22 @@ def test_a_log_has_each_step_when_it_ends_and_each_line_of_a_message_once():
     assert shown(RED) == [
         "[1/3]   Then it is back ... failed in 31.0s",
         "    It is not back.",
-        "    Seen:      nothing",
+        f"    {SEEN.entries()[0]}",
     ]
     end, *rest = shown(FAILED)
     assert end == "[1/3] FAILED after 40 s: features/a.feature:3"
-    assert rest == [f"    {line}" for line in ["Cause:     one replica", *CHANGE.splitlines()]]
+    assert rest == [f"    {line}" for line in [FAILED.message.entries()[0], *ADVICE.lines()]]
 
 
 def test_a_change_is_printed_in_full_once():
-    shown, change = Shown(), "Change:    [single-replica] Add one.\n           replicas: 2"
-    assert shown(BEGIN, Event("end", status="failed", message=f"Lost.\n{change}"))[-1].strip() == "replicas: 2"
-    last = shown(BEGIN, Event("end", status="broken", message=f"Refused.\n{change}"))[-1]
-    assert last == "    Change:    [single-replica] The same as for [1/3]."
+    shown, advice = Shown(), Advice((Suggestion("Add one.", "replicas: 2", ["single-replica"]),))
+    assert (
+        shown(BEGIN, Event("end", status="failed", message=Explanation("Lost.", advice=advice)))[-1].strip()
+        == "replicas: 2"
+    )
+    last = shown(BEGIN, Event("end", status="broken", message=Explanation("Refused.", advice=advice)))[-1]
+    assert "[single-replica]" in last
+    assert "[1/3]" in last
 
 
 def test_a_terminal_shows_what_runs_on_each_worker_and_keeps_only_the_end():
@@ -70,7 +76,7 @@ def test_a_red_step_is_seen_during_the_clean_up_and_outlives_its_process():
     shown(BEGIN, STEP, RED)
     assert shown.now[2:] == ["0 s cleaning up", "It is not back."]
     lost = shown(Event("end", "A crash", "broken", message="It has died.", place="features/a.feature:3"))
-    assert lost[-3:] == ["    It is not back.", "    Seen:      nothing", "    It has died."]
+    assert lost[-3:] == ["    It is not back.", f"    {SEEN.entries()[0]}", "    It has died."]
 
 
 def test_a_quiet_log_is_told_what_goes_on():
@@ -101,9 +107,10 @@ def test_the_same_trouble_of_several_scenarios_is_told_once(live):
 
 
 def test_a_stop_is_told_once_unless_a_fault_could_not_be_ended():
-    shown, why = Shown(), '"errors" was 2.'
-    ends = [f"{STOPPED} {why} {end}\nCause:     errors is 2" for end in ("All ended.", "A fault could NOT be ended.")]
-    lines = shown(Event("stop", f"{BECAUSE} {why} All ended."))
+    shown = Shown()
+    stops = [RunStop("All ended."), RunStop("A fault could NOT be ended.", faults_ended=False)]
+    ends = [Explanation(stop.summary, causes=["errors is 2"], stop=stop) for stop in stops]
+    lines = shown(Event("stop", message=ends[0]))
     for message in (ends[0], *ends):
         lines += shown(BEGIN, Event("end", status="broken", seconds=1.0, message=message))
     text = "\n".join(lines)

@@ -1,4 +1,4 @@
-"""`Seen` is short, says each thing once, and loses nothing."""
+"""A broken promise's message is short, says each thing once, and loses nothing."""
 
 from __future__ import annotations
 
@@ -8,9 +8,13 @@ import pytest
 from hamcrest import equal_to
 
 from holdfast.base.english import plainly, the
+from holdfast.base.errors import Broken, Unknown, explanation_of, whole_of
 from holdfast.base.expect import expect
+from holdfast.base.explanation import PROMISED
 from holdfast.base.matchers import without_complaints
-from holdfast.base.waiting import Broken, Unknown, eventually, whole_of
+from holdfast.base.shortening import MORE
+from holdfast.base.timeline import Sight
+from holdfast.base.waiting import eventually
 from support.tests.base.test_waiting import FakeClock
 
 AS_THEY_ARE = without_complaints("nothing", lambda complaints: complaints)
@@ -20,6 +24,10 @@ def broken(*complaints: str, reason: str = "It is broken") -> Broken:
     with pytest.raises(Broken) as raised:
         expect(complaints, AS_THEY_ARE, reason)
     return raised.value
+
+
+def shown(*complaints: str, reason: str = "It is broken") -> list[str]:
+    return list(explanation_of(broken(*complaints, reason=reason)).observations)
 
 
 @pytest.mark.parametrize(
@@ -34,24 +42,21 @@ def broken(*complaints: str, reason: str = "It is broken") -> Broken:
     ],
 )
 def test_what_members_have_in_common_is_said_once(complaints: list[str], seen: str) -> None:
-    assert str(broken(*complaints)).splitlines()[1] == f"Seen:      {seen}"
+    assert "; ".join(shown(*complaints)) == seen
 
 
 def test_the_owners_line_is_not_repeated() -> None:
     reason = "It was late: away for 32.5 s, promised 15 s"
-    lines = str(broken("the proxy is slow", "away for 32.5 s, promised 15 s", reason=reason)).splitlines()
-    assert lines[1] == "Seen:      the proxy is slow"
-    assert "Seen:" not in str(broken("away for 32.5 s, promised 15 s", reason=reason))
-    assert "Seen:" in str(broken("away for 32.5 s, promised 1", reason=reason))
+    assert shown("the proxy is slow", "away for 32.5 s, promised 15 s", reason=reason) == ["the proxy is slow"]
+    assert not shown("away for 32.5 s, promised 15 s", reason=reason)
+    assert shown("away for 32.5 s, promised 1", reason=reason)
 
 
 def test_a_long_line_keeps_its_first_complaints_and_the_whole_is_kept() -> None:
     complaints = [f"complaint number {number} about the system" for number in range(50)]
     error = broken(*complaints)
-    seen = str(error).splitlines()[1]
-    assert seen.startswith(f"Seen:      {complaints[0]}; {complaints[1]}; ")
-    assert seen.endswith("the system; … (the rest is attached)")
-    assert len(seen) < 375
+    assert shown(*complaints) == [*complaints[:9], MORE]
+    assert len(str(error).splitlines()[1]) < 375
     assert "; ".join(complaints) in error.whole
     assert str(Broken(str(error))) == str(error)
     passed_on = Unknown(str(error))
@@ -65,18 +70,18 @@ class View:
     missing: int
 
 
-def waited(*missing: int) -> list[str]:
+def waited(*missing: int) -> list[Sight]:
     views = iter(missing)
     matcher = without_complaints("all", lambda seen: [f"{seen[0].missing} replicas are missing"])
     with pytest.raises(Broken) as raised:
         eventually(lambda _: [View(next(views, missing[-1]))], matcher, 5, "Not whole", clock=FakeClock())
-    return str(raised.value).splitlines()
+    return list(explanation_of(raised.value).timeline)
 
 
 def test_a_timeline_has_words_and_no_repr() -> None:
-    assert waited(2, 1)[-1] == "Timeline:  0.0 s 2 replicas are missing | 0.2 s as above"
-    assert waited(6, 5, 4, 3, 2, 1)[-1].count(" | ") == 3
-    assert waited(1)[-1] == "Promised:  all"
+    assert waited(2, 1) == [Sight(0.0, "2 replicas are missing"), Sight(0.25, "as above")]
+    assert [sight.after_gap for sight in waited(6, 5, 4, 3, 2, 1)] == [False, True, False]
+    assert waited(1) == []
 
 
 def test_only_a_common_noun_or_a_phrase_gets_an_article() -> None:
@@ -93,7 +98,8 @@ def test_collections_are_listed_without_pythons_brackets() -> None:
 def test_a_matcher_of_hamcrest_shows_no_repr_either() -> None:
     with pytest.raises(Broken) as raised:
         expect(["a", "b"], equal_to([]), "Pods are left")
-    assert str(raised.value).splitlines()[1:] == ["Seen:      was a, b", "Promised:  none"]
+    assert raised.value.explanation.observations == ("was a, b",)
+    assert raised.value.explanation.texts(PROMISED) == ["none"]
 
 
 @pytest.mark.parametrize("before", range(200, 240, 4))
