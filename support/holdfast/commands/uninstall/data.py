@@ -20,6 +20,7 @@ from holdfast.observer.observer import Observer, ObserverError
 from holdfast.profiles import Profile
 from holdfast.profiles.live import completed
 from holdfast.report.redaction import redact
+from holdfast.scenario.platform.store_abilities import RemovesTestData
 from holdfast.scenario.suite import Lazy, Suite
 from holdfast.scenario.world import World
 
@@ -54,8 +55,9 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, d
         world.installation.left_data.ended_runs = dead
         try:
             store = any_store_of(world.installation, entry.noun)
-            if (store.pods() or not entry.has_pods) and (what := store.remove_own_data()):
-                removal.removed(f"{what} in {name}")
+            is_running = bool(store.pods()) or not entry.has_pods
+            if is_running and isinstance(store, RemovesTestData) and (removed := store.remove_own_data()):
+                removal.removed(f"{removed} in {name}")
             for spared, reason in world.installation.left_data.spared.items():
                 removal.stays(f"{spared} in {name}", reason)
         except TROUBLE as error:

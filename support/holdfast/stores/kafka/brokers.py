@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
-from holdfast.plugin.store import Access, Pod, Unknown, Workload, access_denied, password_of, tls_of
+from holdfast.plugin.store import Access, Explanation, Pod, Unknown, Workload, access_denied, password_of, tls_of
 from holdfast.stores.kafka.section import KafkaSection
 from holdfast.stores.kafka.view import View, pod_behind
 
@@ -52,73 +52,93 @@ class Brokers:
         return {"port": entry.port, "login": {**login, "tls": tls_of(self._store, entry.tls)}}
 
     def look(self, topics: Sequence[str] | None) -> View:
-        """Asks every pod for these topics, or for all. Raises Unknown when the profile does not fit the brokers."""
+        """Query every pod for these topics, or for all. Raise Unknown if the profile does not fit the brokers."""
         pods = sorted((pod for pod in self._store.pods() if not pod.leaving), key=lambda pod: pod.name)
         answers = self.ask_each(pods, "look", topics=topics)
-        troubles = {name: str(one["trouble"]) for name, one in answers.items() if "trouble" in one}
-        told = {name: one for name, one in answers.items() if name not in troubles}
-        self._learn_names(pods, told)
-        strangers = [pod.name for pod in pods if pod.name not in self._names.values()]
-        replicas = {
-            node for one in told.values() for its in one["topics"].values() for p in its for node in p["replicas"]
-        }
+        errors = {name: str(answer["trouble"]) for name, answer in answers.items() if "trouble" in answer}
+        metadata = {name: answer for name, answer in answers.items() if name not in errors}
+        self._learn_names(pods, metadata)
+        unlisted = [pod.name for pod in pods if pod.name not in self._names.values()]
+        replicas: set[int] = set()
+        for answer in metadata.values():
+            for partitions in answer["topics"].values():
+                for partition in partitions:
+                    replicas.update(partition["replicas"])
         idle = [
-            pod.name for pod in pods if pod.ready and pod.name in strangers and "refused" in troubles.get(pod.name, "")
+            pod.name for pod in pods if pod.ready and pod.name in unlisted and "refused" in errors.get(pod.name, "")
         ]
-        if idle and replicas and replicas <= self._names.keys():  # so it is no broker that is down
+        if idle and replicas and replicas <= self._names.keys():  # every broker is accounted for, so none is down
             raise Unknown(
-                f"{idle[0]} is ready, but it is no broker: nothing listens on its port {self._entry.port}\n"
-                "Remedy:    Name the workload of controllers that are no brokers under `controllers`."
+                Explanation(
+                    f"{idle[0]} is ready, but it is no broker: nothing listens on its port {self._entry.port}",
+                    remedies=["Name the workload of controllers that are no brokers under `controllers`."],
+                )
             )
-        down = [name for name in troubles if told and name in strangers]  # their peers miss them, too
-        self._access.judge(pods, troubles, down=down)
-        silent = {name: f"{name} does not answer: {why}" for name, why in troubles.items()}
-        return View(pods, told, silent, dict(self._names))
+        down = [name for name in errors if metadata and name in unlisted]  # their peers miss them, too
+        self._access.judge(pods, errors, down=down)
+        silent = {name: f"{name} does not answer: {error}" for name, error in errors.items()}
+        return View(pods, metadata, silent, dict(self._names))
 
-    def _learn_names(self, pods: Sequence[Pod], told: Mapping[str, Answer]) -> None:
-        """Raises Unknown at the first look if a broker is none of the pods, though all of these are there."""
-        listed = {(node, host) for one in told.values() for node, host, _ in one["brokers"]}
-        alone = len(listed) == len(pods) == self._entry.least == 1  # it may advertise any name
-        behind = {(node, host): pods[0] if alone else pod_behind(host, pods) for node, host in sorted(listed)}
-        whole = len(pods) >= self._entry.least and all(pod.ready for pod in pods)
-        for node, host in (broker for broker, pod in behind.items() if pod is None and whole and not self._names):
-            raise Unknown(
-                f"broker {node} advertises {host}, which is none of the entry's pods\n"
-                "Remedy:    Name the workloads of all brokers, and as `port` that of a listener that advertises "
-                "the pods' names or addresses."
-            )
-        self._names |= {node: pod.name for (node, _), pod in behind.items() if pod}
+    def _learn_names(self, pods: Sequence[Pod], metadata: Mapping[str, Answer]) -> None:
+        """Map broker ids to pods. On the first poll, raise Unknown if all pods are ready and a broker matches none."""
+        advertised: set[tuple[int, str]] = set()
+        for answer in metadata.values():
+            advertised.update((node, host) for node, host, _ in answer["brokers"])
+        is_single = len(advertised) == len(pods) == self._entry.least == 1  # a single broker may advertise any name
+        all_ready = len(pods) >= self._entry.least and all(pod.ready for pod in pods)
+        names: dict[int, str] = {}
+        for node, host in sorted(advertised):
+            pod = pods[0] if is_single else pod_behind(host, pods)
+            if pod:
+                names[node] = pod.name
+            elif all_ready and not self._names:
+                headline = f"broker {node} advertises {host}, which is none of the entry's pods"
+                remedy = (
+                    "Name the workloads of all brokers, and as `port` that of a listener that advertises "
+                    "the pods' names or addresses."
+                )
+                raise Unknown(Explanation(headline, remedies=[remedy]))
+        self._names |= names
 
     def addresses(self) -> Answer:
-        """Where a probe begins: the advertised addresses, and the Service. Raises Unknown if none outlasts a pod."""
-        view, namespace = self.look([]), self._store.system.namespace
-        brokers, names = list(view.brokers.values()), [pod.name for pod in view.pods]
-        if not self._entry.services and any(host == pod.ip for host, _ in brokers for pod in view.pods):
+        """Return a probe's bootstrap addresses. Raise Unknown if none of them would outlast a pod."""
+        view = self.look([])
+        namespace = self._store.system.namespace
+        brokers = list(view.brokers.values())
+        pod_names = {pod.name for pod in view.pods}
+        pod_ips = {pod.ip for pod in view.pods}
+        if not self._entry.services and any(host in pod_ips for host, _ in brokers):
             raise Unknown(
-                "the brokers advertise the addresses of their pods, so a client could not find new pods\n"
-                "Remedy:    Name the Service by which applications find the brokers (key `service`)."
+                Explanation(
+                    "the brokers advertise the addresses of their pods, so a client could not find new pods",
+                    remedies=["Name the Service by which applications find the brokers (key `service`)."],
+                )
             )
-        # <Service> and <pod>.<Service> resolve only in their own namespace.
-        labels = {host: host.split(".") for host, _ in brokers if ":" not in host}
-        short = [host for host, its in labels.items() if len(its) == 1 or (len(its) == 2 and its[0] in names)]
-        suffixes = dict.fromkeys(short, f".{namespace}")
-        for host, port in (one for one in brokers if len(view.pods) == 1 and not pod_behind(one[0], view.pods)):
-            self._demand_reached(host, suffixes.get(host, ""), port)
+        suffixes: dict[str, str] = {}
+        for host, port in brokers:
+            labels = host.split(".")
+            # <Service> and <pod>.<Service> resolve only in their own namespace.
+            if ":" not in host and (len(labels) == 1 or (len(labels) == 2 and labels[0] in pod_names)):
+                suffixes[host] = f".{namespace}"
+            if len(view.pods) == 1 and not pod_behind(host, view.pods):
+                self._demand_reached(host, suffixes.get(host, ""), port)
         for name, ports in list(self._entry.services.items())[:1]:
             brokers.append((f"{name}.{namespace}", self._entry.port if self._entry.port in ports else min(ports)))
         return {"brokers": brokers, "suffixes": suffixes}
 
     def _demand_reached(self, host: str, suffix: str, port: int) -> None:
-        """For a single broker, which may advertise another name than its pod's."""
+        """Raise Unknown unless a single broker is reachable by the name that it advertises in place of its pod's."""
         trouble = "it is each client's own address"
         if not _LOOPBACK.fullmatch(host):
-            question = {**self.way, "port": port, "hosts": [host + suffix], "topics": []}
-            came = self._store.system.observer.ask_store("kafka", "look", question, within=_SLOW_S)
-            trouble = came["error"] or came["each"][0].get("trouble")
+            request = {**self.way, "port": port, "hosts": [host + suffix], "topics": []}
+            response = self._store.system.observer.ask_store("kafka", "look", request, within=_SLOW_S)
+            trouble = response["error"] or response["each"][0].get("trouble")
         if trouble:
             raise Unknown(
-                f"the broker advertises {host}:{port}, at which it is not reached: {trouble}\n"
-                "Remedy:    Name as `port` that of a listener that advertises its pod's or its Service's name."
+                Explanation(
+                    f"the broker advertises {host}:{port}, at which it is not reached: {trouble}",
+                    remedies=["Name as `port` that of a listener that advertises its pod's or its Service's name."],
+                )
             )
 
     def ask_each(self, pods: Sequence[Pod], query: str, within: float = 0.0, **question: Any) -> dict[str, Answer]:

@@ -12,10 +12,16 @@ from holdfast.plugin.store import (
     DIRECT,
     LONGEST_S,
     MINORITY,
+    NOT_DERIVED,
     AtLeastOnce,
     Broken,
     Checker,
+    ConsumesMessages,
     Deadline,
+    EstimatesTakeover,
+    ExplainsDowntime,
+    ExplainsLostWrites,
+    Explanation,
     InOrder,
     Installation,
     Leadership,
@@ -25,20 +31,28 @@ from holdfast.plugin.store import (
     Pod,
     ProbePlan,
     ReadPlace,
+    ReadsPlaces,
     RecoveryBudget,
+    RemovesTestData,
+    ReportsOtherRisks,
     StoredRow,
     StoreProbe,
     Traffic,
     Unknown,
     World,
     Writers,
+    WritersSpec,
+    WritesToMember,
     access_denied,
     attach_caveat,
     budget,
     eventually,
+    explanation_of,
     mounts_only_ephemeral,
     new_ledger,
     row_of_note,
+    start_consumer,
+    start_member_writer,
     without_complaints,
 )
 from holdfast.stores.kafka.brokers import Brokers
@@ -54,7 +68,17 @@ _LEFT = "topics of holdfast"
 _DESCRIBE = "Allow the account Describe and DescribeConfigs on the team's topics. It needs neither Read nor Write."
 
 
-class Kafka(PartitionedStore):
+class Kafka(
+    PartitionedStore,
+    ConsumesMessages,
+    EstimatesTakeover,
+    ExplainsDowntime,
+    ExplainsLostWrites,
+    ReadsPlaces,
+    RemovesTestData,
+    ReportsOtherRisks,
+    WritesToMember,
+):
     """Faults aim at the leader of holdfast's topic, which has one partition."""
 
     entry: KafkaSection
@@ -105,7 +129,7 @@ class Kafka(PartitionedStore):
         """The controller fences a silent broker when its session ends, which a new controller counts anew."""
         broker = self._settings().broker
         if "controller" not in broker.get("process.roles", "") or not all(map(broker.get, TAKEOVER_KEYS)):
-            return super().takeover()  # a broker's copy of these settings says nothing
+            return NOT_DERIVED  # a broker's copy of these settings says nothing
         return budget("takeover", *((key, int(broker[key]) / 1000) for key in TAKEOVER_KEYS), ("elections", 3))
 
     def data_folders(self, pod: Pod) -> list[str]:
@@ -130,10 +154,10 @@ class Kafka(PartitionedStore):
         self._create(topic, settings, rehearse=False)
         self._own = topic
         try:
-            led: Any = without_complaints("a leader that every broker names", list)
-            eventually(lambda _: self._own_leadership().disputes, led, _KNOWN_S, f"{topic} is not ready")
+            has_leader: Any = without_complaints("a leader that every broker names", list)
+            eventually(lambda _: self._own_leadership().disputes, has_leader, _KNOWN_S, f"{topic} is not ready")
         except Broken as late:
-            raise Unknown(str(late)) from None
+            raise Unknown(explanation_of(late)) from None
         view, judged = self._look()
         if others := len([name for name in view.topics if _is_teams(name) and name not in judged]):
             attach_caveat(
@@ -141,12 +165,12 @@ class Kafka(PartitionedStore):
             )
         probe = self._probe(DIRECT, _RATE, ledger, acks=self.entry.acks)
         run = self.system.observer.start(ProbePlan([probe], LONGEST_S))
-        self._traffic = Writers(run, ledger, DIRECT, members=self, most=self.system.capped(_MOST))
+        self._traffic = Writers(run, ledger, DIRECT, members=self, spec=WritersSpec(max_rate=self.system.capped(_MOST)))
         return self._traffic
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
         probe = self._probe(MINORITY, _BESIDE, traffic.ledger, acks=self.entry.acks, only=pod.ip)
-        return self.start_beside(traffic, pod, probe)
+        return start_member_writer(self, traffic, pod, probe)
 
     def read_beside(self, traffic: Traffic) -> str:
         group, coordinated_by_leader = self._group()
@@ -158,7 +182,7 @@ class Kafka(PartitionedStore):
                 "The reader has committed no offsets, so the loss of a group's coordinator was not tried: the account "
                 f"sees no consumer group, or may not Read those with the prefix {self.entry.prefix}holdfast-."
             )
-        return self.start_reader(traffic, self._probe("reader", _POLLS, traffic.ledger, group=group))
+        return start_consumer(self, traffic, self._probe("reader", _POLLS, traffic.ledger, group=group))
 
     def await_return(self, world: World) -> None:
         """A topic that has gone does not come back, and its loss needs no complete cluster to be told."""
@@ -205,20 +229,26 @@ class Kafka(PartitionedStore):
         return f"the topics {', '.join(removed)}" if removed else ""
 
     def _look(self) -> tuple[View, Sequence[str]]:
-        """With the names of the team's topics. Raises Unknown when the brokers have none, or not those named."""
+        """Return the brokers' view and the team's topics. Raise Unknown if there is none, or a named one is missing."""
         named = self.entry.topics
         view = self._brokers.look(None)
-        for topic in (one for one in named if view.told and one not in view.topics):
-            errors = {one["errors"].get(topic, "") for one in self._brokers.look([topic]).told.values()}
+        for topic in named:
+            if not view.told or topic in view.topics:
+                continue
+            errors = {answer["errors"].get(topic, "") for answer in self._brokers.look([topic]).told.values()}
             if "TOPIC_AUTHORIZATION_FAILED" in errors:
                 raise access_denied(self.name, f"the account is not shown the topic {topic}", _DESCRIBE)
             if errors == {_NO_TOPIC} and not (view.silent or self._own):
-                raise Unknown(f"there is no topic {topic}\nRemedy:    Name the team's topics (key `topics`).")
+                raise Unknown(
+                    Explanation(f"there is no topic {topic}", remedies=["Name the team's topics (key `topics`)."])
+                )
         topics = named or list(filter(_is_teams, view.topics))
         if view.told and not (topics or self._own):
             raise Unknown(
-                "the account sees no topic, so there are no settings to check and to copy\n"
-                f"Remedy:    Let the application create its topics first. {_DESCRIBE}"
+                Explanation(
+                    "the account sees no topic, so there are no settings to check and to copy",
+                    remedies=[f"Let the application create its topics first. {_DESCRIBE}"],
+                )
             )
         return view, topics or ["every topic"]
 

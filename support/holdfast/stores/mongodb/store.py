@@ -12,8 +12,14 @@ from holdfast.plugin.store import (
     DIRECT,
     LONGEST_S,
     MINORITY,
+    NOT_DERIVED,
     ConnectionLimit,
     Deadline,
+    EstimatesTakeover,
+    ExplainsDowntime,
+    ExplainsLostWrites,
+    Explanation,
+    GuardsSwitchover,
     Installation,
     Leadership,
     LedgerVerdict,
@@ -21,17 +27,24 @@ from holdfast.plugin.store import (
     ObserverError,
     Pod,
     ProbePlan,
+    ReadsMembers,
     RecoveryBudget,
+    RemovesTestData,
+    ReportsConnectionLimits,
+    ReportsOtherRisks,
     Store,
     StoredRow,
     StoreProbe,
+    SwitchesOver,
     Traffic,
     Unknown,
     World,
     Writers,
+    WritesToMember,
     budget,
     new_ledger,
     row_of_note,
+    start_member_writer,
     with_port,
     without_complaints,
 )
@@ -51,7 +64,19 @@ _WIRE_8_0 = 25  # the protocol of MongoDB 8.0
 _JITTER = 0.15  # of the election timeout, by which each member waits longer at most
 
 
-class MongoDB(Store):
+class MongoDB(
+    Store,
+    EstimatesTakeover,
+    ExplainsDowntime,
+    ExplainsLostWrites,
+    GuardsSwitchover,
+    ReadsMembers,
+    RemovesTestData,
+    ReportsConnectionLimits,
+    ReportsOtherRisks,
+    SwitchesOver,
+    WritesToMember,
+):
     """A server alone is its own primary."""
 
     entry: MongoSection
@@ -108,7 +133,7 @@ class MongoDB(Store):
         """Secondaries call an election when they have not heard of the primary for `electionTimeoutMillis`."""
         speaker = self.look().speaker
         if not (self.entry.failover and speaker and (settings := speaker.config.get("settings"))):
-            return super().takeover()
+            return NOT_DERIVED
         timeout, beat = settings["electionTimeoutMillis"] / 1000, settings["heartbeatIntervalMillis"] / 1000
         # The winner then waits to hear who is ahead, also of the former primary.
         limit, unheard = settings.get("catchUpTimeoutMillis", -1) / 1000, settings["heartbeatTimeoutSecs"]
@@ -175,7 +200,7 @@ class MongoDB(Store):
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
         """Straight to that member, under the same write concern."""
         writer = self._writer(MINORITY, _BESIDE_RATE, traffic.ledger, {pod.name: self.members.address(pod)})
-        return self.start_beside(traffic, pod, writer)
+        return start_member_writer(self, traffic, pod, writer)
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
         """Until each has applied the primary's latest write, which it does only after its own rollback."""
@@ -244,8 +269,10 @@ class MongoDB(Store):
         default = self.members.settings(view.speaker.pod)[0]
         if view.speaker.config and not default.get("ok") and not self._concern:
             raise Unknown(
-                f"{view.speaker.pod.name} does not tell its default write concern: {default.get('errmsg')}\n"
-                "Remedy:    Name that of the application in the profile (`write_concern`)."
+                Explanation(
+                    f"{view.speaker.pod.name} does not tell its default write concern: {default.get('errmsg')}",
+                    remedies=["Name that of the application in the profile (`write_concern`)."],
+                )
             )
         return Durability(
             view.speaker.config, default, self._concern, view.speaker.hello["maxWireVersion"] >= _WIRE_8_0

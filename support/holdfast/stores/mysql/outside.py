@@ -14,11 +14,13 @@ from holdfast.plugin.store import (
     NoAnswer,
     OutsideStore,
     ProbePlan,
+    ReportsConnectionLimits,
     Stops,
     StoredRow,
     Traffic,
     Unknown,
     Writers,
+    WritersSpec,
     access_denied,
 )
 from holdfast.stores.mysql import rules, table
@@ -27,7 +29,7 @@ from holdfast.stores.mysql.member import Member
 from holdfast.stores.mysql.section import MysqlSection
 
 
-class OutsideMysql(OutsideStore):
+class OutsideMysql(OutsideStore, ReportsConnectionLimits):
     """One entry with `external`."""
 
     entry: MysqlSection
@@ -85,12 +87,15 @@ class OutsideMysql(OutsideStore):
 
     def start_writers(self) -> Traffic:
         host, port = self.address.host, self.address.port
-        own = self._table = table.OwnTable(self.client, [self._primary()])
-        own.make(host, lambda: [host])
+        test_table = self._table = table.OwnTable(self.client, [self._primary()])
+        test_table.make(host, lambda: [host])
         plan = ProbePlan(
-            [own.writer(DIRECT, self.system.capped(self.rate), host, port)], LONGEST_S, [own.left(host, port)]
+            [test_table.writer(DIRECT, self.system.capped(self.rate), host, port)],
+            LONGEST_S,
+            [test_table.left(host, port)],
         )
-        return Writers(self.system.observer.start(plan), own.ledger, DIRECT, members=self, most=self.most, dense=False)
+        spec = WritersSpec(max_rate=self.most, dense_during_fault=False)
+        return Writers(self.system.observer.start(plan), test_table.ledger, DIRECT, members=self, spec=spec)
 
     def read_back(self, traffic: Traffic) -> Iterable[StoredRow]:
         """Only a primary is read: a former one has what its successor may lack."""

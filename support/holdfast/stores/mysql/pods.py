@@ -14,9 +14,13 @@ from holdfast.plugin.store import (
     BaseStore,
     ConnectionLimit,
     Deadline,
+    ExplainsLostWrites,
     Installation,
     LedgerVerdict,
     Pod,
+    ReadsMembers,
+    RemovesTestData,
+    ReportsConnectionLimits,
     Stops,
     StoredRow,
     StoreProbe,
@@ -24,8 +28,10 @@ from holdfast.plugin.store import (
     Unknown,
     Way,
     WayWriters,
+    WritesToMember,
     access_denied,
     await_none,
+    start_member_writer,
 )
 from holdfast.stores.mysql import rules, table
 from holdfast.stores.mysql.client import Client, Failed
@@ -50,7 +56,7 @@ class View:
         return self.pods[member.name].ip
 
 
-class InPods(BaseStore):
+class InPods(BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, ReportsConnectionLimits, WritesToMember):
     """A subclass says which members take writes."""
 
     entry: MysqlSection
@@ -181,7 +187,7 @@ class InPods(BaseStore):
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
         probe = self._table.writer(MINORITY, self.system.capped(_RATE), pod.ip, self.entry.port, keeps=True)
-        return self.start_beside(traffic, pod, probe)
+        return start_member_writer(self, traffic, pod, probe)
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
         del traffic

@@ -7,10 +7,10 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 
 from holdfast.clients.sql import Account, SqlClient
-from holdfast.failover.base import BaseStore
-from holdfast.failover.connections import ConnectionLimit
+from holdfast.failover.base import BaseStore, begin_writing
 from holdfast.failover.credentials import name_at, password_of, tls_of
 from holdfast.profiles import model
+from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.connections import read_limits
 from holdfast.stores.postgres.section import PostgresSection
@@ -19,7 +19,7 @@ from holdfast.stores.postgres.table import OwnTable, table_in
 SLOW_RATE = 2.0  # writes a second
 
 
-class AnyPostgres(BaseStore):
+class AnyPostgres(BaseStore, ReportsConnectionLimits):
     """Its accounts, and the suite's own table."""
 
     entry: PostgresSection
@@ -29,7 +29,7 @@ class AnyPostgres(BaseStore):
         """As `begin_writing`, with one writer at SLOW_RATE, which may go on for so long."""
         self.slowly_for = seconds
         try:
-            return self.begin_writing()
+            return begin_writing(self)
         finally:
             self.slowly_for = 0.0
 

@@ -13,7 +13,9 @@ from hamcrest import not_
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually, steadily
 from holdfast.clients.sql import QuestionFailed, Row
 from holdfast.failover.access import Access, access_denied
-from holdfast.failover.store import LOOK_S, Leadership, Store
+from holdfast.failover.base import main_data_folder
+from holdfast.failover.led import Leadership
+from holdfast.failover.store import Store
 from holdfast.failover.way_in import WayIn
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
@@ -21,7 +23,15 @@ from holdfast.findings.finding import Finding, Stops
 from holdfast.kube.workloads import mount_under
 from holdfast.profiles import model
 from holdfast.profiles.ways import Way
+from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_abilities import (
+    AwaitsWorstMoment,
+    DiagnosesFailover,
+    ReportsBlockedFailover,
+    ReportsSynchronousReplicas,
+    SwitchesOver,
+)
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.stores.postgres import authentication, auto_failover, durability, host_lists, rules
 from holdfast.stores.postgres.accounts import AnyPostgres
@@ -48,7 +58,15 @@ _SECONDS = "SELECT setting::float / 1000 AS seconds FROM pg_settings WHERE name 
 _ASK_S = 3.0  # a member that is well answers in milliseconds; a frozen one must not hold up the view of the others
 
 
-class Postgres(AnyPostgres, Store):
+class Postgres(
+    AnyPostgres,
+    Store,
+    AwaitsWorstMoment,
+    DiagnosesFailover,
+    ReportsBlockedFailover,
+    ReportsSynchronousReplicas,
+    SwitchesOver,
+):
     """One PostgreSQL of the profile."""
 
     entry: PostgresSection
@@ -164,8 +182,9 @@ class Postgres(AnyPostgres, Store):
             return self.mended(wrong_services)
 
     def _on_no_volume(self, pod: Pod) -> bool:
-        """Not even on an emptyDir: then a crash loses the data, too."""
-        folder, body = self.data_folder(pod), self.system.cluster.get("pods", pod.name, self.system.namespace)
+        """Return whether the data is not even on an emptyDir, so that a crash loses it, too."""
+        folder = main_data_folder(self, pod)
+        body = self.system.cluster.get("pods", pod.name, self.system.namespace)
         return bool(folder) and mount_under(body, self.entry.container, folder) is None
 
     def demand_access(self) -> None:

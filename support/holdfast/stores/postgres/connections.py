@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.clients.sql import SqlClient
-from holdfast.failover.connections import ConnectionLimit
+from holdfast.scenario.platform.store_abilities import ConnectionLimit
 
 _QUERY_S = 5.0
 # Every role sees the database and the role of all sessions, but only a privileged one sees their type.

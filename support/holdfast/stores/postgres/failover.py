@@ -9,7 +9,7 @@ from functools import partial
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.failover.failover import Event, Failover
-from holdfast.failover.store import LOOK_S
+from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.incident import Figure
 from holdfast.scenario.judging.blame import blamed
 from holdfast.scenario.judging.measured_way import MeasuredWay

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import AccessDenied
 from holdfast.clients.sql import HOST_TIMEOUT_S
 from holdfast.discovery.declared import discovered
@@ -44,14 +45,20 @@ def require_write_endpoint(database: BaseStore, service: str, behind: Behind) ->
     labels = behind.endpoints["metadata"].get("labels") or {}
     if behind.proxied or len(behind.addresses) < 2 or _HEADLESS_LABEL not in labels:
         return
-    found = discovered(database.around, "postgres", database.entry)
-    for endpoint in found.ways if found else ():
+    draft = discovered(database.around, "postgres", database.entry)
+    for endpoint in draft.ways if draft else ():
         if "," in endpoint:
             raise AccessDenied(
-                f'The profile does not say how clients find the primary of "{database.name}".\n'
-                f"Seen:      the headless Service {service} lists every member, and no Service follows the primary\n"
-                "Remedy:    If clients list the hosts with target_session_attrs=read-write, "
-                f"add `writes_to: {endpoint}` to the profile.",
+                Explanation(
+                    f'The profile does not say how clients find the primary of "{database.name}".',
+                    observations=[
+                        f"the headless Service {service} lists every member, and no Service follows the primary"
+                    ],
+                    remedies=[
+                        "If clients list the hosts with target_session_attrs=read-write, "
+                        f"add `writes_to: {endpoint}` to the profile."
+                    ],
+                ),
                 certain=True,
             )
 

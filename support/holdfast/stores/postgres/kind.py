@@ -7,8 +7,10 @@ from functools import partial
 
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.failover.access import all_obstacles
-from holdfast.failover.store import LOOK_S, Kind
+from holdfast.failover.store import Kind
+from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.injection.injector import comeback_of
+from holdfast.scenario.platform.store_abilities import ReadsMembers, RemovesTestData, ReportsOtherRisks, WritesToMember
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT, MINORITY, Traffic
 from holdfast.scenario.world import World
@@ -32,7 +34,7 @@ from holdfast.stores.postgres.view import follow_one_leader
 from holdfast.verdicts.ledger import StoredRow
 
 
-class PostgresStore(Postgres):
+class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, WritesToMember):
     """The cluster with its writers, its ledger and its failover."""
 
     def write(self) -> Traffic:

@@ -8,13 +8,16 @@ from functools import cached_property, partial
 from types import MappingProxyType
 
 from holdfast.base.errors import unsafe_target
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.failover.access import all_obstacles
 from holdfast.failover.outside import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.findings.finding import Change, Finding, Stops
 from holdfast.observer.plan import ProbePlan
+from holdfast.scenario.platform.store_abilities import ReportsOtherRisks
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, Writers, new_ledger
+from holdfast.scenario.traffic.spec import WritersSpec
 from holdfast.stores.postgres import authentication, durability, ledger, slots, writer
 from holdfast.stores.postgres.accounts import SLOW_RATE, AnyPostgres
 from holdfast.stores.postgres.restore import drill
@@ -49,7 +52,7 @@ class _Address:
     ip: str
 
 
-class OutsidePostgres(AnyPostgres, OutsideStore):
+class OutsidePostgres(AnyPostgres, OutsideStore, ReportsOtherRisks):
     """One entry with `external`."""
 
     entry: PostgresSection
@@ -106,10 +109,10 @@ class OutsidePostgres(AnyPostgres, OutsideStore):
         return [*slots.unbounded(self), *drill.risks(self)]
 
     def start_writers(self) -> Traffic:
-        """Rows into the suite's own table, each on a new connection."""
+        """Insert rows into holdfast's own table, each on a new connection."""
         system, name, table = self.system, new_ledger(self.system), self.own_table
-        if wrong := self.unsettled(Deadline(ASK_S)):
-            raise Unknown(f"{wrong[0]}, so nothing was written")
+        if problems := self.unsettled(Deadline(ASK_S)):
+            raise Unknown(f"{problems[0]}, so nothing was written")
         self._refuse_other_run()
         system.clean_up("remove the rows of the writers", partial(self._forget, name))
         table.make(name, self._timeline)
@@ -117,7 +120,8 @@ class OutsidePostgres(AnyPostgres, OutsideStore):
         probe = writer.direct_probe(system, DIRECT, self.leader_address, name, system.capped(rate))
         probe = replace(probe, server=_SERVER, connect_s=_CONNECT_S)
         run = system.observer.start(ProbePlan([probe], seconds, [*map(probe.asking, table.left(name))]))
-        return Writers(run, name, DIRECT, members=self, most=self.most, dense=False)
+        spec = WritersSpec(max_rate=self.most, dense_during_fault=False)
+        return Writers(run, name, DIRECT, members=self, spec=spec)
 
     def _refuse_other_run(self) -> None:
         """A run in another cluster shares no lease with this one, and would take its table's removal for a loss."""
@@ -129,10 +133,12 @@ class OutsidePostgres(AnyPostgres, OutsideStore):
             )
 
     def _forget(self, name: str) -> None:
-        if not self.identity().primary:  # there the removal of a table that it lacks would succeed
+        if not self.identity().primary:  # on a replica that lacks the table, the removal would seem to succeed
             raise Unknown(
-                f"{self.address} leads to no primary, so holdfast's rows are left in {self.table}\n"
-                "Remedy:    When it does again, the next run or `holdfast uninstall` removes them."
+                Explanation(
+                    f"{self.address} leads to no primary, so holdfast's rows are left in {self.table}",
+                    remedies=["When it does again, the next run or `holdfast uninstall` removes them."],
+                )
             )
         self.own_table.forget(name)
 

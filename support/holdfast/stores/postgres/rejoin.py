@@ -9,7 +9,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, throughout
 from holdfast.clients.sql import QuestionFailed
 from holdfast.failover.failover import Failover
-from holdfast.failover.store import LOOK_S
+from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 from holdfast.stores.postgres.cluster import Postgres, postgres_of

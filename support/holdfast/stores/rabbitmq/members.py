@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 from urllib.parse import quote
 
-from holdfast.plugin.store import Leadership, Pod, Unknown
+from holdfast.plugin.store import Explanation, Leadership, Pod, Unknown
 from holdfast.stores.rabbitmq.queues import Queue
 from holdfast.stores.rabbitmq.servers import Servers, Silent, best_connected
 
@@ -41,12 +41,14 @@ def leaderships(servers: Servers, own: Sequence[str], least: int) -> dict[str, L
 
 
 def _apart(pods: Mapping[str, Pod], views: Mapping[str, Any], least: int, *, complete: bool) -> Iterator[str]:
-    """The servers that do not form one cluster. Raises Unknown where the profile names only a part of it."""
+    """Report servers that do not form one cluster. Raise Unknown if the profile names only a part of it."""
     for name, view in views.items():
         running = {node["name"] for node in view if node["running"]}
         if complete and len(pods) >= least and len(running) > len(pods) and running > pods.keys():
             remedy = "Name the workloads of all its nodes (statefulset), and their number (replicas)."
-            raise Unknown(f"{name} is in a cluster with {', '.join(sorted(running - {*pods}))}\nRemedy:    {remedy}")
+            raise Unknown(
+                Explanation(f"{name} is in a cluster with {', '.join(sorted(running - {*pods}))}", remedies=[remedy])
+            )
         if missed := {*pods, *(node["name"] for node in view)} - running:
             yield f"{name} is not in touch with {', '.join(sorted(_called(node, pods) for node in missed))}"
         if any(node.get("being_drained") and _called(node["name"], pods) == name for node in view):

@@ -9,7 +9,18 @@ from functools import cached_property
 from typing import Any
 from urllib.parse import quote
 
-from holdfast.plugin.store import Access, Pod, Unknown, Workload, access_denied, name_at, password_of, tls_of, with_port
+from holdfast.plugin.store import (
+    Access,
+    Explanation,
+    Pod,
+    Unknown,
+    Workload,
+    access_denied,
+    name_at,
+    password_of,
+    tls_of,
+    with_port,
+)
 from holdfast.stores.rabbitmq.queues import PREFIX, Queue
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 
@@ -89,15 +100,17 @@ class Servers:
         return [one or () for one in self.get(pod, f"policies/{self.vhost}", f"operator-policies/{self.vhost}")]
 
     def teams(self, pod: Pod, query: str = PLAIN) -> tuple[list[Queue], list[str]]:
-        """The team's queues, and the named ones that have gone meanwhile. Raises Unknown where the profile is wrong."""
+        """Return the team's queues, and the named ones that have vanished. Raise Unknown if the profile is wrong."""
         named, place = self._entry.queues, f'the virtual host "{self._entry.vhost}" of {self._store.name}'
-        found = [one for one in self.queues(pod, named, query) if not one.name.startswith(PREFIX)]
-        usable = [one for one in found if one.type in ("classic", "quorum") and (named or one.outlives_clients)]
-        self._found |= {one.name for one in usable}
-        if (wrong := [name for name in named if name not in self._found]) or not self._found:
-            lacks = f"quorum or classic queue {', '.join(wrong)}" if wrong else "queue that outlives its clients"
-            raise Unknown(f"{place} has no {lacks}\nRemedy:    {_NAME_THEM}")
-        return usable, [name for name in named if name not in {one.name for one in usable}]
+        queues = [queue for queue in self.queues(pod, named, query) if not queue.name.startswith(PREFIX)]
+        usable = [
+            queue for queue in queues if queue.type in ("classic", "quorum") and (named or queue.outlives_clients)
+        ]
+        self._found |= {queue.name for queue in usable}
+        if (missing := [name for name in named if name not in self._found]) or not self._found:
+            lacks = f"quorum or classic queue {', '.join(missing)}" if missing else "queue that outlives its clients"
+            raise Unknown(Explanation(f"{place} has no {lacks}", remedies=[_NAME_THEM]))
+        return usable, [name for name in named if name not in {queue.name for queue in usable}]
 
     def others(self, pod: Pod, judged: Collection[str]) -> tuple[list[Queue], int]:
         """The further lasting queues of all virtual hosts, and the number of those that this user may not see."""

@@ -21,9 +21,15 @@ from holdfast.plugin.store import (
     Broken,
     Checker,
     ConnectionLimit,
+    ConsumesMessages,
     Deadline,
+    ExplainsDowntime,
+    ExplainsLostWrites,
+    Explanation,
     Failover,
     Finding,
+    GuardsEviction,
+    GuardsOutage,
     InOrder,
     Installation,
     Leadership,
@@ -32,19 +38,28 @@ from holdfast.plugin.store import (
     PartitionedStore,
     Pod,
     ReadPlace,
+    ReadsPlaces,
+    RemovesTestData,
+    ReportsConnectionLimits,
+    ReportsOtherRisks,
+    ReportsPartitionRisks,
     Skipped,
     Stops,
     StoredRow,
     StoreProbe,
     Traffic,
     Unknown,
+    VerifiesGuesses,
     Way,
     WayWriters,
     World,
+    WritesToMember,
     attach_caveat,
     eventually,
     new_ledger,
     row_of_note,
+    start_consumer,
+    start_member_writer,
     the,
     unsafe_target,
     without_complaints,
@@ -79,7 +94,21 @@ class _Failover(Failover):
         return (seen.leader.name, str(seen.term)) if seen.leader else ("a server that does not tell", "none")
 
 
-class RabbitMq(PartitionedStore):
+class RabbitMq(
+    PartitionedStore,
+    ConsumesMessages,
+    ExplainsDowntime,
+    ExplainsLostWrites,
+    GuardsEviction,
+    GuardsOutage,
+    ReadsPlaces,
+    RemovesTestData,
+    ReportsConnectionLimits,
+    ReportsOtherRisks,
+    ReportsPartitionRisks,
+    VerifiesGuesses,
+    WritesToMember,
+):
     """Each queue has a leader of its own. The team's queues are only ever looked at through the management API."""
 
     entry: RabbitMqSection
@@ -114,14 +143,20 @@ class RabbitMq(PartitionedStore):
 
     def risks(self, deadline: Deadline) -> list[str]:
         del deadline
-        told = self._tells_its_folder(pod := self._servers.answering())  # first: without it, any volume passes
-        found = [*(one for one in self._of_queues() if one.rule.stops is Stops.PRIMARY), *self.not_persistent()]
-        if not found and not told:
+        pod = self._servers.answering()
+        knows_folder = self._tells_its_folder(pod)  # first, because any volume passes if the folder is unknown
+        risks = [
+            *(finding for finding in self._of_queues() if finding.rule.stops is Stops.PRIMARY),
+            *self.not_persistent(),
+        ]
+        if not risks and not knows_folder:
             raise Unknown(
-                f"{pod.name} does not tell where it keeps its data, so that may lie beside its volume\n"
-                "Remedy:    Set `management_agent.disable_metrics_collector = false`, or RABBITMQ_MNESIA_BASE."
+                Explanation(
+                    f"{pod.name} does not tell where it keeps its data, so that may lie beside its volume",
+                    remedies=["Set `management_agent.disable_metrics_collector = false`, or RABBITMQ_MNESIA_BASE."],
+                )
             )
-        return found
+        return risks
 
     def verify_guess(self, guess: Finding) -> Sequence[Finding]:
         pods_by_node, nodes_seen_by_pod, _ = self._servers.look()
@@ -219,30 +254,30 @@ class RabbitMq(PartitionedStore):
                     ) from error
 
     def write(self) -> Traffic:
-        """To a new queue like the weakest of the team's, which is led by the same server."""
+        """Send to a new queue that copies the team's weakest one and is led by the same server."""
         if near := self.room():  # no consent to a loss of data covers an alarm
             raise unsafe_target(
                 f"{the(self.name, 'The')} has too little room: {'; '.join(near)}.", rules.NEAR_ALARM.fix
             )
-        ledger, like = new_ledger(self.system), min(self._teams(), key=lambda one: one.strength)
+        ledger, like = new_ledger(self.system), min(self._teams(), key=lambda queue: queue.strength)
         self._declare(PREFIX + ledger, like)
 
         def sender(way: Way, name: str, rate: float) -> StoreProbe:
             return self._probe(name, rate, ledger, host=f"{way.name}.{self.system.namespace}", port=way.port)
 
         writers = WayWriters.start(self, self.entry.ways, sender, ledger=ledger, leading=DIRECT, rate=_RATE)
-        writers.most = MOST_PER_S
+        writers.spec = replace(writers.spec, max_rate=MOST_PER_S)
         return writers
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
         probe = self._probe(MINORITY, self.system.capped(_BESIDE), traffic.ledger, host=pod.ip, keeps=True)
-        return self.start_beside(traffic, pod, probe)
+        return start_member_writer(self, traffic, pod, probe)
 
     def read_beside(self, traffic: Traffic) -> str:
         way = self.entry.ways[0]
         host = f"{way.name}.{self.system.namespace}"
-        return self.start_reader(
-            traffic, self._probe("reader", _READS, traffic.ledger, host=host, port=way.port, consumes=True)
+        return start_consumer(
+            self, traffic, self._probe("reader", _READS, traffic.ledger, host=host, port=way.port, consumes=True)
         )
 
     def read_places(self, traffic: Traffic) -> Sequence[ReadPlace]:
@@ -293,13 +328,15 @@ class RabbitMq(PartitionedStore):
         return found
 
     def _is_persistent(self, queue: Queue) -> bool:
-        """Whether messages to it are marked so. Raises Unknown where that matters and the profile does not say."""
+        """Return whether its messages are persistent. Raise Unknown if that matters and the profile does not say."""
         if queue.holds_transient:
             return False
         if self.entry.persistent is None and queue.type == "classic" and queue.told["durable"]:
             raise Unknown(
-                f"{queue.name} is a classic queue, which writes only persistent messages to disk\n"
-                "Remedy:    Say in the profile whether applications send them so (persistent: true or false)."
+                Explanation(
+                    f"{queue.name} is a classic queue, which writes only persistent messages to disk",
+                    remedies=["Say in the profile whether applications send them so (persistent: true or false)."],
+                )
             )
         return self.entry.persistent is not False
 
@@ -326,9 +363,14 @@ class RabbitMq(PartitionedStore):
     def _refuse(self, settings: Sequence[str]) -> None:
         if settings:
             raise Unknown(
-                f"the policies of {the(self.name)} give holdfast's queue {', '.join(settings)}, so nothing was sent\n"
-                "Remedy:    Add a policy of higher priority for the pattern `^holdfast\\.`, with the mirroring of the "
-                "team's queues if they have any, and without limits or federation."
+                Explanation(
+                    f"the policies of {the(self.name)} give holdfast's queue {', '.join(settings)}, "
+                    "so nothing was sent",
+                    remedies=[
+                        "Add a policy of higher priority for the pattern `^holdfast\\.`, with the mirroring of the "
+                        "team's queues if they have any, and without limits or federation."
+                    ],
+                )
             )
 
     def _remove(self, name: str) -> None:

@@ -12,7 +12,8 @@ from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Deadline, Unknown, is_own_trouble
 from holdfast.failover.access import access_denied
-from holdfast.failover.store import Leadership, Store
+from holdfast.failover.led import Leadership
+from holdfast.failover.store import Store
 from holdfast.failover.way_in import WayIn
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
@@ -24,6 +25,7 @@ from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import model
 from holdfast.profiles.ways import Way
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_abilities import EstimatesTakeover, RemovesTestData
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast.stores.redis import authentication, shards
@@ -54,7 +56,7 @@ _REPLICA = re.compile(r"slave\d+")
 _HELD_S = 1.0  # a paused server does not answer at all, any other within milliseconds
 
 
-class Redis(Answering, Store):
+class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
     """One Redis of the profile."""
 
     entry: RedisSection

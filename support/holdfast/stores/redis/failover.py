@@ -12,10 +12,10 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.failover.failover import Failover, demand_writes
-from holdfast.failover.store import LOOK_S
 from holdfast.findings.finding import Finding
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table, attach_text
+from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.incident import Figure, Incident
 from holdfast.scenario.judging.blame import about, blamed
 from holdfast.scenario.world import World
@@ -182,8 +182,8 @@ def refused_writes(world: World, limit: float) -> RefusedWrites:
     traffic.settle(over, world.suite.limits.settle)
     told = {name: redis_of(world.installation).setting(incident.leader, name) for name in _SETTINGS}
     journal = traffic.stop()
-    ways = (traffic.leading, *traffic.beside)
-    attempts = [[one for one in journal.attempts(name) if one.start < traffic.settled_until] for name in ways]
+    ways = traffic.endpoint_probes
+    attempts = [[one for one in journal.attempts(name) if one.start < traffic.watch.settled_until] for name in ways]
     backs = [_back(its, over) for its in attempts]
     tried = [one for one in attempts[0] if incident.in_effect + limit <= one.start and one.end <= over]
     settings = {name: value for name, value in told.items() if value is not None}

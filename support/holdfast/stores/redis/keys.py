@@ -8,15 +8,16 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from holdfast.base.english import the
+from holdfast.base.errors import explanation_of
 from holdfast.base.ownership import owns_value, run_of
 from holdfast.base.waiting import Unknown
-from holdfast.failover.store import LOOK_S
 from holdfast.failover.writers import FURTHER
 from holdfast.kube import ApiError
 from holdfast.observer.agent.ledger_ids import KEY_LIFE_S
 from holdfast.observer.leftovers import Leftover, Share
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.caveats import attach_caveat
+from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import DIRECT, LONGEST_S
 from holdfast.verdicts.attempts import Attempt
@@ -77,13 +78,13 @@ def delete(ask: Ask, keys: Sequence[str]) -> None:
 
 
 def clean_up(remove: Callable[[], None], store: str, prefix: str, noted: Share) -> None:
-    """Where `remove` fails they expire by themselves, so it changes no verdict."""
+    """Remove the keys. A failure changes no verdict, because they expire by themselves."""
     try:
         remove()
         noted.stays(0)
     except (ApiError, ObserverError, RespError, Unknown) as error:
-        why = str(error).splitlines()[0]
-        attach_caveat(f"Keys that begin with {prefix} stay in {the(store)} for up to an hour: {why}")
+        reason = explanation_of(error).headline
+        attach_caveat(f"Keys that begin with {prefix} stay in {the(store)} for up to an hour: {reason}")
 
 
 def sweep(system: Installation, ask: Ask, prefix: str) -> str:

@@ -8,7 +8,6 @@ from itertools import product
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Deadline, Unknown, is_own_trouble
 from holdfast.failover.access import all_obstacles, together
-from holdfast.failover.connections import ConnectionLimit
 from holdfast.failover.store import Kind
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
@@ -19,6 +18,16 @@ from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.guards.safety import demand_room
+from holdfast.scenario.platform.store_abilities import (
+    ConnectionLimit,
+    ExplainsLostWrites,
+    ReadsMembers,
+    ReportsConnectionLimits,
+    ReportsOtherRisks,
+    ReportsPartitionRisks,
+    VerifiesGuesses,
+    WritesToMember,
+)
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
@@ -46,7 +55,16 @@ from holdfast.stores.redis.victims import VICTIMS
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
 
 
-class RedisStore(Redis):
+class RedisStore(
+    Redis,
+    ExplainsLostWrites,
+    ReadsMembers,
+    ReportsConnectionLimits,
+    ReportsOtherRisks,
+    ReportsPartitionRisks,
+    VerifiesGuesses,
+    WritesToMember,
+):
     """The servers with their writers, their ledger and their failover."""
 
     answers = (*Redis.answers, rules.NO_AOF, rules.WRITES_ALONE)
@@ -133,7 +151,7 @@ class RedisStore(Redis):
         return found
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-        return writer.stored(self, pod, traffic.ledger, traffic.attempts(traffic.leading, *traffic.beside))
+        return writer.stored(self, pod, traffic.ledger, traffic.attempts(traffic.leading, *traffic.spec.peer_probes))
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
         """Whether a server has nothing left of what was confirmed before the fault."""

@@ -9,13 +9,14 @@ from typing import Any
 from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.failover.access import access_denied, together
-from holdfast.failover.connections import ConnectionLimit
 from holdfast.failover.outside import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.observer.plan import ProbePlan, StoreProbe
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, new_ledger
+from holdfast.scenario.traffic.spec import WritersSpec
 from holdfast.stores.redis import authentication, keys, memory, rules, writer
 from holdfast.stores.redis.answering import Answering, facts_of
 from holdfast.stores.redis.cluster import redis_of
@@ -30,7 +31,7 @@ _MODES = {
 }
 
 
-class OutsideRedis(OutsideStore, Answering):
+class OutsideRedis(OutsideStore, Answering, ReportsConnectionLimits):
     """One entry with `external`."""
 
     entry: RedisSection
@@ -131,15 +132,16 @@ class OutsideRedis(OutsideStore, Answering):
     def start_writers(self) -> Traffic:
         """SET without WAIT, as programs do it, each on a new connection."""
         system, ledger, prefix = self.system, new_ledger(self.system), self.entry.key_prefix
-        if wrong := self.unsettled(Deadline(ASK_S)) or self._refusals():
-            raise Unknown(f"{wrong[0]}, so nothing was written")
+        if problems := self.unsettled(Deadline(ASK_S)) or self._refusals():
+            raise Unknown(f"{problems[0]}, so nothing was written")
         reserve = 0 if system.profile.allow.data_loss else memory.RESERVE
         place = {"host": with_port(self.address.host, self.address.port), "outside": True}
         settings = {**self.login, **place, "prefix": prefix, "reserve": reserve, "waits": False}
         probe = StoreProbe(writer.PROBE, DIRECT, system.capped(self.rate), ledger, settings)
         noted = keys.note(system, self.name, prefix)
         run = system.observer.start(ProbePlan([probe], LONGEST_S))
-        writers = writer.CacheWriters(run, ledger, DIRECT, members=self, most=self.most, dense=False)
+        spec = WritersSpec(max_rate=self.most, dense_during_fault=False)
+        writers = writer.CacheWriters(run, ledger, DIRECT, members=self, spec=spec)
         remove = partial(self._remove, writers)
         run_prefix = f"{prefix}{system.run}-"
         system.clean_up("remove the keys of the writers", partial(keys.clean_up, remove, self.name, run_prefix, noted))

@@ -1,10 +1,10 @@
-"""An etcd cluster as its members tell of it."""
+"""The profile section and the store class for etcd."""
 
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterable, Iterator, Sequence
-from typing import Any
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
 
 from pydantic import Field
 
@@ -20,17 +20,21 @@ from holdfast.plugin.store import (
     Name,
     Pod,
     ProbePlan,
+    ReadsMembers,
     Store,
     StoredRow,
     StoreProbe,
     StoreSection,
+    SwitchesOver,
     Switchover,
     Traffic,
     Unknown,
     Writers,
+    WritesToMember,
     access_denied,
     new_ledger,
     row_of_note,
+    start_member_writer,
 )
 
 _ASK_S = 3.0  # seconds; a healthy member answers in milliseconds
@@ -67,8 +71,8 @@ class EtcdSection(StoreSection):
         return self.least > 1
 
 
-class Etcd(Store):
-    """The four methods that every store needs, then a writer for a partition, a switchover and its data folder."""
+class Etcd(Store, ReadsMembers, SwitchesOver, WritesToMember):
+    """An etcd cluster: the required `leadership`, `risks` and `write`, then one method for each listed ability."""
 
     entry: EtcdSection
 
@@ -78,31 +82,30 @@ class Etcd(Store):
         self._settings: dict[str, Any] = {}  # of the scenario's writers
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """Every member names the same leader in the same term, and has applied nearly all that this one has."""
-        del deadline  # each question has a short time of its own
-        pods, told, silent = [pod for pod in self.pods() if not pod.leaving], {}, {}
+        """Check that every member names the same leader in the same term, and that none is far behind it."""
+        del deadline  # each request has its own short timeout
+        pods = [pod for pod in self.pods() if not pod.leaving]
+        statuses: dict[str, Any] = {}
+        errors: dict[str, str] = {}
         for pod in pods:
             try:
-                told[pod.name] = self._ask(pod, "maintenance/status")
+                statuses[pod.name] = self._ask(pod, "maintenance/status")
             except Silent as error:
-                silent[pod.name] = str(error)
-        self._access.judge(pods, silent)
-        names = {status["header"]["member_id"]: name for name, status in told.items()}
-        votes = {name: (names.get(one.get("leader"), "no member"), int(one["raftTerm"])) for name, one in told.items()}
-        seen = "; ".join(
-            [*(f"{name} follows {to} in term {term}" for name, (to, term) in votes.items()), *silent.values()]
-        )
-        leader = next((pod for pod in pods if votes.get(pod.name, ("",))[0] == pod.name), None)
+                errors[pod.name] = str(error)
+        self._access.judge(pods, errors)
+
+        votes = _votes(statuses)
+        descriptions = [f"{name} follows {vote.leader} in term {vote.term}" for name, vote in votes.items()]
+        summary = "; ".join([*descriptions, *errors.values()])
+        replicas = len(pods) - 1
+        leader = next((pod for pod in pods if pod.name in votes and votes[pod.name].leader == pod.name), None)
         if leader is None or len(set(votes.values())) > 1:
-            return Leadership(seen, [f"the members agree on no leader: {seen}"], len(pods) - 1, [])
-        applied = {name: int(status.get("raftAppliedIndex", 0)) for name, status in told.items()}
-        gaps = [
-            *silent.values(),
-            *(f"{name} is behind" for name in told if applied[leader.name] - applied[name] > _BEHIND),
-        ]
-        gaps += [f"{name} reports {error}" for name, status in told.items() for error in status.get("errors", [])]
-        gaps += [f"{len(pods)} members instead of {self.entry.least}"] if len(pods) < self.entry.least else []
-        return Leadership(seen, [], len(pods) - 1, gaps, leader, votes[leader.name][1])
+            return Leadership(summary, [f"the members agree on no leader: {summary}"], replicas, [])
+
+        gaps = [*errors.values(), *_unhealthy_members(statuses, leader.name)]
+        if len(pods) < self.entry.least:
+            gaps.append(f"{len(pods)} members instead of {self.entry.least}")
+        return Leadership(summary, [], replicas, gaps, leader, votes[leader.name].term)
 
     def risks(self, deadline: Deadline) -> list[str]:
         """A write is confirmed when most members have it on disk, unless fsync is off or that disk does not last."""
@@ -111,7 +114,7 @@ class Etcd(Store):
         return [*(f"{name} runs with --unsafe-no-fsync" for name in off), *self.not_persistent()]
 
     def write(self) -> Traffic:
-        """Keys below a prefix of their own, all under one lease, so that revoking it removes them."""
+        """Write keys below a prefix of their own, all under one lease, so that revoking it removes them."""
         ledger = new_ledger(self.system)
         lease = self._ask(self.leading_pod(), "lease/grant", TTL=_LEASE_S)["ID"]
         self.system.clean_up("remove the keys of the writers", lambda: self._revoke(lease))
@@ -124,19 +127,20 @@ class Etcd(Store):
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
         """A linearizable read: the member first catches up with the leader, then answers from its own data."""
         prefix = _prefix(traffic.ledger)
-        found = self._ask(pod, "kv/range", key=_encoded(prefix), range_end=_encoded(f"{prefix}~")).get("kvs", [])
-        for key, value in ((_decoded(one["key"]), _decoded(one.get("value", ""))) for one in found):
-            writer, _, seq = key.removeprefix(prefix).partition("/")
-            yield row_of_note(traffic.ledger, writer, int(seq), value)
+        pairs = self._ask(pod, "kv/range", key=_encoded(prefix), range_end=_encoded(f"{prefix}~")).get("kvs", [])
+        for pair in pairs:
+            writer, _, seq = _decoded(pair["key"]).removeprefix(prefix).partition("/")
+            yield row_of_note(traffic.ledger, writer, int(seq), _decoded(pair.get("value", "")))
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:
-        """A writer that stays with this member, whoever leads."""
-        settings, rate = {**self._settings, "member": pod.ip}, self.system.capped(_RATE / 2)
+        """Start a writer that stays with this member, whoever leads."""
+        settings = {**self._settings, "member": pod.ip}
+        rate = self.system.capped(_RATE / 2)
         probe = StoreProbe(f"{__package__}.probe", MINORITY, rate, traffic.ledger, settings)
-        return self.start_beside(traffic, pod, probe)
+        return start_member_writer(self, traffic, pod, probe)
 
     def switchover(self, leader: Pod, candidate: str, *, awaited: bool) -> Fault:
-        """MoveLeader, as `etcdctl move-leader` sends it."""
+        """Send MoveLeader, as `etcdctl move-leader` does."""
         target = next(pod for pod in self.followers() if pod.name == (candidate or pod.name))
         member = self._ask(target, "maintenance/status")["header"]["member_id"]
 
@@ -146,7 +150,7 @@ class Etcd(Store):
         return Switchover(self, leader, target, ask, awaited)
 
     def data_folders(self, pod: Pod) -> list[str]:
-        """Its --data-dir."""
+        """Return the member's --data-dir."""
         if not (folder := self._flag(pod, "data-dir")):
             raise Unknown(f"{pod.name} has neither --data-dir nor ETCD_DATA_DIR in its container's spec")
         return [folder]
@@ -155,25 +159,48 @@ class Etcd(Store):
         self._ask(self.leading_pod(), "lease/revoke", ID=lease)
 
     def _flag(self, pod: Pod, name: str) -> str | None:
-        """The value of a flag or of its variable; empty for a flag without one, None when it is not set."""
+        """Return the value of a flag or of its variable: empty for a bare flag, and None if it is not set."""
         containers = self.system.cluster.get("pods", pod.name, self.system.namespace)["spec"]["containers"]
-        own = next(one for one in containers if one["name"] == self.entry.container)
-        words = " ".join([*own.get("command", []), *own.get("args", [])]).split()
-        variables = {one["name"]: one.get("value") for one in own.get("env", [])}
+        etcd = next(container for container in containers if container["name"] == self.entry.container)
+        words = " ".join([*etcd.get("command", []), *etcd.get("args", [])]).split()
+        variables = {variable["name"]: variable.get("value") for variable in etcd.get("env", [])}
         return next(_values(words, f"--{name}"), variables.get(f"ETCD_{name.upper().replace('-', '_')}"))
 
     def _ask(self, pod: Pod, path: str, **body: object) -> Any:
         url = f"http://{pod.ip}:{self.entry.port}/v3/{path}"
-        came = self.system.observer.ask_http(url, method="POST", json=body, within=_ASK_S)
-        if any(words in came.text for words in _REFUSALS) and came.status != 200:
-            raise access_denied(self.name, f"{pod.name} answers {came.text.strip()}", _PLAIN)
-        if came.status != 200:
-            raise Silent(f"{pod.name} does not answer: {came.error or came.text.strip()}")
-        return came.json()
+        response = self.system.observer.ask_http(url, method="POST", json=body, within=_ASK_S)
+        if any(words in response.text for words in _REFUSALS) and response.status != 200:
+            raise access_denied(self.name, f"{pod.name} answers {response.text.strip()}", _PLAIN)
+        if response.status != 200:
+            raise Silent(f"{pod.name} does not answer: {response.error or response.text.strip()}")
+        return response.json()
 
 
 class Silent(Unknown):
     """A member gave no answer, or an error."""
+
+
+class _Vote(NamedTuple):
+    leader: str
+    term: int
+
+
+def _votes(statuses: Mapping[str, Any]) -> dict[str, _Vote]:
+    """Return the leader that each member follows, by pod name."""
+    names_by_id = {status["header"]["member_id"]: name for name, status in statuses.items()}
+    votes = {}
+    for name, status in statuses.items():
+        votes[name] = _Vote(names_by_id.get(status.get("leader"), "no member"), int(status["raftTerm"]))
+    return votes
+
+
+def _unhealthy_members(statuses: Mapping[str, Any], leader: str) -> list[str]:
+    """Report the members that lag behind the leader or have raised an alarm."""
+    applied = {name: int(status.get("raftAppliedIndex", 0)) for name, status in statuses.items()}
+    problems = [f"{name} is behind" for name in statuses if applied[leader] - applied[name] > _BEHIND]
+    for name, status in statuses.items():
+        problems.extend(f"{name} reports {error}" for error in status.get("errors", []))
+    return problems
 
 
 def _values(words: Sequence[str], flag: str) -> Iterator[str]:

@@ -6,6 +6,7 @@ import re
 from dataclasses import dataclass, field
 from math import inf
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.clients.sql import QuestionFailed, SqlClient
 from holdfast.faults.copies import COPY, Copy, fence
@@ -119,7 +120,7 @@ class Arrival:
 
     def _unknown(self) -> Unknown:
         sentence = f"The copy in {self.fault.place} was hindered, so nothing is known of the backup."
-        return Unknown(f"{sentence}\nSeen:      {self._last.hindered}")
+        return Unknown(Explanation(sentence, observations=[self._last.hindered]))
 
     def _causes(self) -> list[Finding]:
         """Return the causes that the copy's logs name. Raises Unknown if they show a blocked connection."""
@@ -127,10 +128,14 @@ class Arrival:
         causes = list(self.way.why(log))
         if not causes and _NO_CONNECTION.search(log):
             raise Unknown(
-                f"The restore could not open a connection, so the backup was not tested: {self._isolation}.\n"
-                f"Seen:      {self._last.failed or self._last.waits}, and a log reports an unreachable host\n"
-                "Remedy:    Open the path to the archive: with `manifest`, add a NetworkPolicy to the file. "
-                "The live database stays blocked, so restore into a server that the copy starts itself."
+                Explanation(
+                    f"The restore could not open a connection, so the backup was not tested: {self._isolation}.",
+                    observations=[f"{self._last.failed or self._last.waits}, and a log reports an unreachable host"],
+                    remedies=[
+                        "Open the path to the archive: with `manifest`, add a NetworkPolicy to the file. "
+                        "The live database stays blocked, so restore into a server that the copy starts itself."
+                    ],
+                )
             )
         return causes or pods.causes_in(log)
 

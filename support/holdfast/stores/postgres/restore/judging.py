@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from math import inf
 
+from holdfast.base.explanation import Advice, Detail, Explanation
 from holdfast.base.waiting import Broken, Unknown
 from holdfast.findings.finding import Finding
-from holdfast.scenario.judging.blame import with_changes
+from holdfast.scenario.judging.blame import changes_of
 from holdfast.stores.postgres.restore import rules
 from holdfast.stores.postgres.restore.freshness import Shortfall, TableComparison, find_shortfalls
 from holdfast.stores.postgres.restore.server import Contents
@@ -16,12 +17,21 @@ from holdfast.stores.postgres.restore.way import Cycle, Pin
 from holdfast.verdicts.restore import Bounds, Loss, span
 
 EMPTY = "The restored copy is empty"
+WHY = "Why"  # the label of the evidence for a verdict
 
 
 def broken(sentence: str, seen: str, causes: Sequence[Finding]) -> Broken:
-    """A red result with its causes, and what mends them."""
-    lines = [f"{sentence}.", *([f"Seen:      {seen}"] if seen else []), *(f"Why:       {one}" for one in causes)]
-    return Broken(with_changes("\n".join(dict.fromkeys(lines)), causes))
+    """Return the error for a broken promise, with its causes and their fixes."""
+    evidence = _as_evidence(dict.fromkeys(cause.text for cause in causes))
+    observations = [seen] if seen else []
+    advice = Advice(changes_of(causes))
+    return Broken(
+        Explanation(f"{sentence}.", observations=observations, details=evidence, findings=causes, advice=advice)
+    )
+
+
+def _as_evidence(texts: Iterable[str]) -> list[Detail]:
+    return [Detail(WHY, text) for text in texts]
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,31 +127,37 @@ class Restored:
         unreadable = [shortfall.table.name for shortfall in shortfalls if not shortfall.table.readable]
         if unreadable:
             remedy += f" With SELECT on {', '.join(unreadable)}, holdfast can also look for the missing rows' dates."
-        lines = ["The backup may hold old data: the copy lacks more of the live rows than its age explains."]
-        lines.append(f"Seen:      {seen}")
-        lines.extend(f"Why:       {shortfall.evidence}" for shortfall in shortfalls)
-        lines.append(f"Remedy:    {remedy}")
-        return Unknown("\n".join(lines))
+        headline = "The backup may hold old data: the copy lacks more of the live rows than its age explains."
+        evidence = _as_evidence(shortfall.evidence for shortfall in shortfalls)
+        return Unknown(Explanation(headline, observations=[seen], details=evidence, remedies=[remedy]))
 
     def _doubt(self, rpo: float, seen: str) -> Unknown | None:
-        """An RPO may be too long to wait for. An archive that stands still would break it later."""
+        """Return an inconclusive result if the copy proves too little.
+
+        An RPO may be too long to wait for, and an archive that has stalled would break it later.
+        """
         stalled = not self._has_ours and self.loss.age.least > self.cycle.seconds
         if stalled or self.age.against(rpo) != "kept":
-            so_far = f"The backup got nothing for {span(self.loss.age.least)}, although {self.cycle.setting}"
-            sentence = so_far if stalled else f"The loss is {self.age}"
-            why = "".join(f"\nWhy:       {one}" for one in self.pin.behind)
-            return Unknown(f"{sentence}, so it is not known whether {span(rpo)} is kept.\nSeen:      {seen}{why}")
+            stall = f"The backup got nothing for {span(self.loss.age.least)}, although {self.cycle.setting}"
+            sentence = stall if stalled else f"The loss is {self.age}"
+            headline = f"{sentence}, so it is not known whether {span(rpo)} is kept."
+            evidence = _as_evidence(finding.text for finding in self.pin.behind)
+            return Unknown(Explanation(headline, observations=[seen], details=evidence, findings=self.pin.behind))
         if not (self.copy.filled or self._has_ours):
             return Unknown(
-                "The copy has no data, and neither has the live database, so nothing could be compared.\n"
-                "Remedy:    Name the application's database in the profile's `account`."
+                Explanation(
+                    "The copy has no data, and neither has the live database, so nothing could be compared.",
+                    remedies=["Name the application's database in the profile's `account`."],
+                )
             )
         lacking = self.live.filled - self.copy.filled
         if not self.tables and 2 * len(lacking) > len(self.live.filled):
             return Unknown(
-                f"The copy has no rows in {len(lacking)} of the {len(self.live.filled)} tables that have some in the "
-                "live database, so the backup may be of another database, or of a part.\n"
-                "Remedy:    Name the tables that it must have in the profile's `tables`."
+                Explanation(
+                    f"The copy has no rows in {len(lacking)} of the {len(self.live.filled)} tables that have some "
+                    "in the live database, so the backup may be of another database, or of a part.",
+                    remedies=["Name the tables that it must have in the profile's `tables`."],
+                )
             )
         return None
 

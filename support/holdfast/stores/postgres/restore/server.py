@@ -7,6 +7,7 @@ from collections.abc import Collection, Mapping, Set
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed, SqlClient
 from holdfast.verdicts.ledger import StoredRow, row_of_table
@@ -75,20 +76,23 @@ class Server:
         return str(self.sql.ask(self.address, _WHO)[0]["started"])
 
     def write(self, live: Server, made_s: float, mark: str, *, into_table: bool) -> bool:
-        """Commits a change, unless it is in recovery. Raises Unknown, before that, unless it is a server of its own.
+        """Commit a change, or return False during recovery. First raise Unknown unless this is a new server.
 
-        `made_s`: seconds since the copy was created. `into_table`: the account may only write to holdfast's table.
+        `made_s` is the copy's age in seconds. With `into_table`, the account may write only to holdfast's table.
         """
-        own = self.sql.ask(self.address, _WHO)[0]
-        if own["started"] == live.started() or float(own["age"]) > made_s + _SLACK_S:
+        identity = self.sql.ask(self.address, _WHO)[0]
+        if identity["started"] == live.started() or float(identity["age"]) > made_s + _SLACK_S:
             raise Unknown(
-                "What answers for the copy is the live database, or another one that ran before, so nothing was "
-                "written to it.\nRemedy:    Let the copy's objects start a server of their own."
+                Explanation(
+                    "What answers for the copy is the live database, or another one that ran before, so nothing was "
+                    "written to it.",
+                    remedies=["Let the copy's objects start a server of their own."],
+                )
             )
-        if own["recovering"]:
+        if identity["recovering"]:
             return False
         statement = (_ROW if into_table else _SCHEMA).format(table=self.table, mark=re.sub(r"\W", "_", mark))
-        self.sql.ask(self.address, _WRITE.format(started=own["started"], statement=statement))
+        self.sql.ask(self.address, _WRITE.format(started=identity["started"], statement=statement))
         return True
 
     def rows(self, ledger: str) -> list[StoredRow]:

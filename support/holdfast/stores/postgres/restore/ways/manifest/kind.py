@@ -14,6 +14,7 @@ import yaml
 from pydantic import Field, model_validator
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import Account
@@ -116,8 +117,10 @@ class ByManifest:
         """Raises Unknown for a recovery target: a sound archive, too, may end before it."""
         if "recovery ended before configured recovery target" in log:
             raise Unknown(
-                f"The recovery target in {self.section.file} lies beyond the archived WAL, so the copy gave up.\n"
-                "Remedy:    Recover without a target: holdfast counts what lies beyond the pin as lost."
+                Explanation(
+                    f"The recovery target in {self.section.file} lies beyond the archived WAL, so the copy gave up.",
+                    remedies=["Recover without a target: holdfast counts what lies beyond the pin as lost."],
+                )
             )
         return ()
 

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from decimal import Decimal
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Unknown
 from holdfast.faults.copies.fence import namespace_named
 from holdfast.findings.finding import Finding, Rule
@@ -87,7 +88,7 @@ class PgBackRest:
         return CopyPlan(objects, restoring.labels, PORT, login, egress=[self._egress()])
 
     def why(self, log: str) -> Sequence[Finding]:
-        """Raises Unknown where the profile or the copy's surroundings are at fault."""
+        """Return the causes in the log. Raise Unknown if the profile or the copy's environment is at fault."""
         if self._lacks:
             return self._lacks
         if "No space left on device" in log:
@@ -96,12 +97,14 @@ class PgBackRest:
             raise Unknown(f"the copy's image has no {missing[1]}; set `restore.pgbackrest.image`")
         if not (error := _ERROR.search(log)):
             return []
-        told = f"pgBackRest ends with error {error[1]}: {error[2]}"  # it names files, and quotes none
+        message = f"pgBackRest ends with error {error[1]}: {error[2]}"  # it names files, and quotes none
         if error[1] in _DAMAGED and not re.search(r"(backup|archive)\.info", error[2]):
-            return [rules.INCOMPLETE.found(told, rules.PROMISE)]
+            return [rules.INCOMPLETE.found(message, rules.PROMISE)]
         raise Unknown(
-            f"the copy cannot read the repository that the live primary can: {told}\n"
-            "Remedy:    Check `restore.pgbackrest.options` and `secrets`, and that the repository admits the copy."
+            Explanation(
+                f"the copy cannot read the repository that the live primary can: {message}",
+                remedies=["Check `restore.pgbackrest.options` and `secrets`, and that the repository admits the copy."],
+            )
         )
 
     @property
@@ -116,13 +119,15 @@ class PgBackRest:
 
     def _run(self, *command: str) -> str:
         pod, system = self._primary["metadata"]["name"], self._system
-        told = system.cluster.exec(system.namespace, pod, command, container=self._server["name"], within=_LIST_S)
-        if told.code:
+        result = system.cluster.exec(system.namespace, pod, command, container=self._server["name"], within=_LIST_S)
+        if result.code:
             raise Unknown(
-                f"{command[0]} fails in {pod} with code {told.code}: {(told.stderr or told.stdout).strip()}\n"
-                "Remedy:    `restore.pgbackrest.command` must run pgBackRest there, as archive_command does."
+                Explanation(
+                    f"{command[0]} fails in {pod} with code {result.code}: {(result.stderr or result.stdout).strip()}",
+                    remedies=["`restore.pgbackrest.command` must run pgBackRest there, as archive_command does."],
+                )
             )
-        return told.stdout
+        return result.stdout
 
     def _size(self, backup: int) -> str:
         volumes = [
@@ -138,15 +143,19 @@ class PgBackRest:
     def _egress(self) -> Json:
         section, ports = self._section, [{"port": self._section.port}]
         if section.networks or not (place := section.service(self._system.namespace)):
-            return {"ports": ports, "to": [{"ipBlock": {"cidr": one}} for one in section.networks]}
+            return {"ports": ports, "to": [{"ipBlock": {"cidr": network}} for network in section.networks]}
         spec = find(self._system.cluster, "services", *place).get("spec", {})
         # A headless Service need not list its ports.
-        targets = [one.get("targetPort") for one in spec.get("ports", []) if one["port"] == section.port]
+        targets = [port.get("targetPort") for port in spec.get("ports", []) if port["port"] == section.port]
         headless = spec.get("clusterIP") == "None"
         if not (spec.get("selector") and (targets or headless)):
             raise Unknown(
-                f"no Service {place[0]} in {place[1]} selects pods for port {section.port}\n"
-                "Remedy:    Correct the repository's host and port in `restore.pgbackrest.options`, or name `networks`."
+                Explanation(
+                    f"no Service {place[0]} in {place[1]} selects pods for port {section.port}",
+                    remedies=[
+                        "Correct the repository's host and port in `restore.pgbackrest.options`, or name `networks`."
+                    ],
+                )
             )
         pods = namespace_named(place[1]) | {"podSelector": {"matchLabels": spec["selector"]}}
         return {"ports": ports if headless else [{"port": targets[0] or section.port}], "to": [pods]}
