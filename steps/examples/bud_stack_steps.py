@@ -19,9 +19,10 @@ from holdfast.scenario.world import BehaveContext
 from holdfast_examples.bud_stack.binding import checks, customers, health
 from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, secrecy, sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong
-from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
+from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.questions import asking, usage
 from holdfast_examples.bud_stack.binding.reasons import UNAVAILABLE
+from holdfast_examples.bud_stack.binding.records import Sight
 from holdfast_examples.bud_stack.binding.work import (
     messages,
     mistakes,
@@ -31,7 +32,6 @@ from holdfast_examples.bud_stack.binding.work import (
     troubles,
     witnesses,
 )
-from holdfast_examples.bud_stack.binding.work.forms import Sight
 from holdfast_examples.bud_stack.binding.work.operating import Deed
 from holdfast_examples.common.binding.doors import demand_open
 
@@ -351,7 +351,7 @@ def messages_are_set_aside(context: BehaveContext, limit: Duration) -> None:
 
 
 @then("{complaints:Truth} within {limit:Duration}")
-def platform_shows(context: BehaveContext, complaints: Callable[[BudStack], list[str]], limit: Duration) -> None:
+def platform_shows(context: BehaveContext, complaints: Callable[[Platform], list[str]], limit: Duration) -> None:
     """A failed model has no route any more, and other clusters stay available."""
     troubles.demand_shown(context.world, complaints, limit)
 

@@ -16,7 +16,7 @@ from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, Traffic, new_ledger
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, row_of_table
 from holdfast_examples.bud_stack.binding.accounts import sessions
-from holdfast_examples.bud_stack.binding.platform import GATEWAY, BudStack, bearing
+from holdfast_examples.bud_stack.binding.platform import GATEWAY, Platform, bearing
 from holdfast_examples.bud_stack.binding.questions import asking, refused, usage
 from holdfast_examples.bud_stack.binding.work import orders
 
@@ -64,29 +64,29 @@ def _probe(name: str, rate: float, way: InClusterClient, call: Call, **more: Any
     return HttpProbe(name, rate, [way.base + call.path], headers, call.method, call.body, within=_ANSWER_S, **more)
 
 
-def _asking(system: BudStack, name: str, rate: float, words: int = asking.WORDS, **more: Any) -> HttpProbe:
+def _asking(system: Platform, name: str, rate: float, words: int = asking.WORDS, **more: Any) -> HttpProbe:
     model, text = orders.the_model(system), "What is the answer?"
     right = asking.right_answer(model.entered["uri"], text, asking.WORDS)  # with which a long one begins, too
     return _probe(name, rate, system.service(GATEWAY), asking.question(model, text, words), expect_words=right, **more)
 
 
-def _questions(system: BudStack, rate: float = _RATE) -> HttpProbe:
+def _questions(system: Platform, rate: float = _RATE) -> HttpProbe:
     return _asking(system, _QUESTIONS, system.pace(rate))
 
 
-def _profiles(system: BudStack, rate: float = _RATE) -> HttpProbe:
+def _profiles(system: Platform, rate: float = _RATE) -> HttpProbe:
     page = system.by(system.customer, sessions.PROFILE)
     return _probe(_PROFILES, system.pace(rate), system.website, page, expect_words=system.customer.email)
 
 
-def _come(system: BudStack, probes: Sequence[ProbeSpec], ledger: str = "", **more: Any) -> Customers:
+def _come(system: Platform, probes: Sequence[ProbeSpec], ledger: str = "", **more: Any) -> Customers:
     """The first of them leads; all count but those who are to be refused."""
     counted = {one.name: "all" for one in probes if one.name not in _CLOSED} if len(probes) > 1 else {}
     run = system.observer.start(ProbePlan(probes, LONGEST_S, unguarded=list(_CLOSED)))
     return Customers(run, ledger, probes[0].name, titles=_TITLES, groups=counted, written="projects", **_NEEDED, **more)
 
 
-def _use(system: BudStack, rate: float, needed: int) -> Customers:
+def _use(system: Platform, rate: float, needed: int) -> Customers:
     change = system.by(system.customer, f"PATCH /users/{system.id_of(system.customer)}", {"purpose": "Acceptance"})
     slowly = [
         _asking(system, _LONG, 1.0, _LONG_WORDS),  # a second: one or two are always under way
@@ -96,7 +96,7 @@ def _use(system: BudStack, rate: float, needed: int) -> Customers:
     return _come(system, [_questions(system, rate), _profiles(system, rate), *slowly], needed_in_release=needed)
 
 
-def _come_and_go(system: BudStack) -> Customers:
+def _come_and_go(system: Platform) -> Customers:
     """Beside them somebody tries every second what must open nothing."""
     model, who, gateway = orders.the_model(system), system.customer, system.service(GATEWAY)
     ended, revoked = system.log_in(who, remember_me=True), system.new_key(who)
@@ -112,7 +112,7 @@ def _come_and_go(system: BudStack) -> Customers:
     return _come(system, [_questions(system), every_other_second, *tries])
 
 
-def _create(system: BudStack) -> Customers:
+def _create(system: Platform) -> Customers:
     who, ledger, name = system.customer, new_ledger(system), "Project {seq}"
     call = system.by(who, "POST /projects/", {"name": name, "description": "{note}"})
     urls, headers = [system.website.base + call.path], {"Host": system.website.host, **call.headers}
@@ -128,7 +128,7 @@ def _create(system: BudStack) -> Customers:
     )
 
 
-DOING: Mapping[str, Callable[[BudStack], Customers]] = {
+DOING: Mapping[str, Callable[[Platform], Customers]] = {
     "asking questions": lambda system: _come(system, [_questions(system)]),
     "opening their profiles": lambda system: _come(system, [_profiles(system)]),
     "asking questions and opening their profiles": lambda system: _use(system, _RATE, _IN_SHUTDOWN),

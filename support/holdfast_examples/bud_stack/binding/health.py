@@ -17,11 +17,11 @@ from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
 from holdfast_examples.bud_stack.binding import platform
 from holdfast_examples.bud_stack.binding.checks import not_accepted
-from holdfast_examples.bud_stack.binding.platform import BudStack, bearing, platform_of
+from holdfast_examples.bud_stack.binding.platform import Platform, bearing, platform_of
 from holdfast_examples.bud_stack.binding.work.forms import ORDINARY
 from holdfast_examples.common.binding.doors import demand_open
 
-Check = Callable[[BudStack], Sequence[str]]
+Check = Callable[[Platform], Sequence[str]]
 
 
 def _tells(answer: Answer, place: str) -> Sequence[str]:
@@ -33,12 +33,12 @@ def _inside(part: str, asked: str, place: str, body: Any = None) -> Check:
     return lambda system: _tells(system.inside(part).ask(system.as_service(Call(method, path, body))), place)
 
 
-def _gateway(system: BudStack) -> Sequence[str]:
+def _gateway(system: Platform) -> Sequence[str]:
     key = system.new_key(system.customer)["key"]
     return _tells(system.service(platform.GATEWAY).ask(bearing(key, "GET /v1/models")), "data")
 
 
-def _database(system: BudStack) -> Sequence[str]:
+def _database(system: Platform) -> Sequence[str]:
     newest = "SELECT max(version) AS version FROM schema_migrations"
     found = {
         name: system.rows(newest, database=name)[0]["version"]
@@ -53,7 +53,7 @@ def _database(system: BudStack) -> Sequence[str]:
     return [*behind, *tables.differences(system.database)]
 
 
-def _cache(system: BudStack) -> Sequence[str]:
+def _cache(system: Platform) -> Sequence[str]:
     name, value = f"hf:{system.run}:{secrets.token_hex(4)}", secrets.token_hex(4)
     kept = system.in_cache(["SET", name, value, "EX", "60"], ["GETDEL", name])[1]  # seconds: it goes by itself, too
     return [] if kept == value else ["it does not keep a value"]

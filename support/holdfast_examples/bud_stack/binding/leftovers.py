@@ -11,7 +11,7 @@ from holdfast.clients.answers import answered
 from holdfast.observer.probe_pods import LIFE_S
 from holdfast.report.attach import attach_text
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
-from holdfast_examples.bud_stack.binding.platform import BudStack
+from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.work.forms import CANCELLING
 
 WHAT = "accounts, projects, clusters and models"
@@ -40,7 +40,7 @@ SELECT DISTINCT mark FROM (
 WHERE mark IS NOT NULL AND since < now() - make_interval(secs => %s)"""
 
 
-def remove(system: BudStack) -> None:
+def remove(system: Platform) -> None:
     """Raises Broken when something stays; everything else goes all the same, the scenario's clusters last."""
     if not system.own.platform_tables:
         _remove_accounts(system)
@@ -55,7 +55,7 @@ def remove(system: BudStack) -> None:
         _end_work(system)
 
 
-def _remove_accounts(system: BudStack) -> None:
+def _remove_accounts(system: Platform) -> None:
     """With their projects, as far as the operator sees them. No form is begun where the tables cannot be read."""
     there = [one["id"] for one in system.accounts()]
     owners = {*there, *system.account_ids}
@@ -70,7 +70,7 @@ def _finding(place: str) -> str:
     return f"SELECT id FROM {place} AND status <> 'deleted'"  # noqa: S608
 
 
-def _remove_abandoned(system: BudStack) -> None:
+def _remove_abandoned(system: Platform) -> None:
     """What is older than any scenario. Its clusters may be gone, so nothing is waited for in its order."""
     marks = [one["mark"] for one in system.rows(_ABANDONED, LIFE_S)]
 
@@ -88,7 +88,7 @@ def _remove_abandoned(system: BudStack) -> None:
         system.left_data.swept(WHAT, LIFE_S)
 
 
-def _end_work(system: BudStack) -> None:
+def _end_work(system: Platform) -> None:
     """Forms are thrown away, and work is cancelled; what is refused here has ended, or is about to."""
     calls = [
         system.by(system.operator, CANCELLING[one["type"]], {"workflow_id": one["id"]})
@@ -100,7 +100,7 @@ def _end_work(system: BudStack) -> None:
         _await_none(system, _OPEN, list(system.workflows))
 
 
-def _remove_all(system: BudStack, asked: str, finding: str) -> None:
+def _remove_all(system: Platform, asked: str, finding: str) -> None:
     calls = [system.by(system.operator, asked.format(one["id"])) for one in system.rows(finding, system.mark)]
     for answer in system.ask_all(calls, _AT_ONCE):
         if answer.told("error.code") != "being_deleted":
@@ -109,7 +109,7 @@ def _remove_all(system: BudStack, asked: str, finding: str) -> None:
         _await_none(system, finding, system.mark)
 
 
-def _await_none(system: BudStack, finding: str, value: str | Sequence[str]) -> None:
+def _await_none(system: Platform, finding: str, value: str | Sequence[str]) -> None:
     def look(_: Deadline) -> list[str]:
         return [f"{one['id']} is still there" for one in system.rows(finding, value)]
 

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import secrets
+from abc import abstractmethod
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from holdfast.base.expect import expect
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
@@ -14,23 +15,18 @@ from holdfast.clients import jwt
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import Account, Row, SqlClient
-from holdfast.observer.leftovers import Leftover
 from holdfast.profiles import model
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.judging.refusals import Reason
 from holdfast.scenario.platform.installation import InClusterClient, Installation
-from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.reasons import REASONS, UNAVAILABLE
+from holdfast_examples.bud_stack.binding.records import Person, Question, Work
 from holdfast_examples.bud_stack.binding.settings import Own
+from holdfast_examples.bud_stack.binding.work.targets import Target
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
-
-if TYPE_CHECKING:  # all of them know the platform
-    from holdfast_examples.bud_stack.binding.questions.asking import Question
-    from holdfast_examples.bud_stack.binding.work.forms import Work
-    from holdfast_examples.bud_stack.binding.work.targets import Target
 
 # As profiles call them.
 APPLICATION, GATEWAY, CLUSTER_SERVICE = "application", "gateway", "cluster service"
@@ -39,21 +35,6 @@ OF_APPLICATION, OF_CLUSTERS, OF_USAGE = "budapp", "budcluster", "budmetrics"  # 
 ANSWER_S = 12.0  # seconds for one answer: longer than any that is promised
 _PAGE = 100  # entries of the longest page of a list
 _OF_GATEWAY = "2"  # the cache's database with keys and routes
-
-
-@dataclass(eq=False)
-class Person:
-    """Somebody who has an account, or wants one."""
-
-    email: str
-    password: str = field(repr=False)
-    name: str = "Anna Meyer"
-    access: str = field(default="", repr=False)  # of the session in which this person does what is not about sessions
-
-    @property
-    def form(self) -> dict[str, Any]:
-        """With which this person signs up."""
-        return {"email": self.email, "name": self.name, "password": self.password}
 
 
 def new_password() -> str:
@@ -69,7 +50,7 @@ def bearing(token: str, asked: str, body: Any = None) -> Call:
     return Call(method, path, body, {"Authorization": token and f"Bearer {token}"})
 
 
-class BudStack(OnPostgresAndRedis):
+class Platform(OnPostgresAndRedis):
     """The system under test as one scenario uses it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
@@ -108,16 +89,13 @@ class BudStack(OnPostgresAndRedis):
     @cached_property
     def mark(self) -> str:
         """With which every name begins that the scenario gives; whatever has it is removed afterwards."""
-        from holdfast_examples.bud_stack.binding import leftovers  # which knows everything that can be made here
-
         mark = f"hf-{self.run}-{secrets.token_hex(3)}"  # six digits: no two scenarios of a run share it
-        remedy = "Delete them as an operator; a later run that may read the tables does once they are ten minutes old."
-        left, name = (
-            Leftover("the platform", leftovers.WHAT, mark, remedy),
-            "remove what the scenario has made on the platform",
-        )
-        self.left_data.removed_by(name, lambda: leftovers.remove(self), left)
+        self.register_removal(mark)
         return mark
+
+    @abstractmethod
+    def register_removal(self, mark: str) -> None:
+        """Remove everything with this mark in its name when the scenario ends."""
 
     def unique(self) -> str:
         """A name that nothing else has."""
@@ -275,12 +253,6 @@ class BudStack(OnPostgresAndRedis):
         values = self.in_cache(["SELECT", _OF_GATEWAY], ["MGET", *names])[1] if names else []
         return {name: value for name, value in zip(names, values, strict=True) if value}
 
-    def customers(self, doing: str) -> Traffic:
-        """See Installation."""
-        from holdfast_examples.bud_stack.binding import customers  # who know everything that can be done here
-
-        return customers.DOING[doing](self)
-
     def _account(self, kept: model.Account, database: str) -> Account:
         return Account(kept.user, self.secret(kept.secret), database)
 
@@ -298,8 +270,8 @@ class BudStack(OnPostgresAndRedis):
         return self.secret(self.own.signing_key)
 
 
-def platform_of(world: World) -> BudStack:
+def platform_of(world: World) -> Platform:
     """The platform as this scenario uses it."""
-    if not isinstance(world.installation, BudStack):
+    if not isinstance(world.installation, Platform):
         raise Unknown(f"{world.installation.profile.title} is no platform for models")
     return world.installation

@@ -14,7 +14,7 @@ from holdfast.observer.observer import HttpAnswer
 from holdfast.scenario.judging.inspection_results import Agreement, Answers
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
+from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.settings import Dapr
 
 _HEALTHY = 204
@@ -71,7 +71,7 @@ class Sidecars(Agreement, Answers):
         return [f"{name} took {seconds:.1f} s" for name, seconds in slowest.items() if seconds > limit]
 
 
-def _beside(system: BudStack, part: str, pod: Pod, url: str, body: str = "") -> str:
+def _beside(system: Platform, part: str, pod: Pod, url: str, body: str = "") -> str:
     command, container = ["python3", "-c", _BESIDE, url, body], system.profile.entry(part).container
     return system.cluster.exec(system.namespace, pod.name, command, container=container).stdout
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 
 from holdfast_examples.bud_stack.binding.checks import Complaints
-from holdfast_examples.bud_stack.binding.platform import BudStack
+from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.common.binding.doors import demand_open
 
 # Without what changes by itself, and without what must not be shown.
@@ -30,7 +30,7 @@ UNION ALL SELECT 'workflow ' || (id, status, current_step, reason, triggered_at,
 _OF_ACCOUNTS = ("id", "email", "name", "role", "user_type", "status")
 
 
-def _everything(system: BudStack, workflows: Collection[str]) -> set[str]:
+def _everything(system: Platform, workflows: Collection[str]) -> set[str]:
     rows = {str(one["row"]) for one in system.rows(_ROWS, system.mark, list(workflows))}
     if not system.targets:
         return rows
@@ -38,7 +38,7 @@ def _everything(system: BudStack, workflows: Collection[str]) -> set[str]:
     return rows | routes | {name for target in system.targets for name in target.objects()}
 
 
-def watch(system: BudStack) -> Complaints:
+def watch(system: Platform) -> Complaints:
     """What will be stored otherwise than it is now. Without the tables, whoever asks for it is skipped."""
     if not system.own.platform_tables:
         return lambda: _unseen(system)
@@ -46,18 +46,18 @@ def watch(system: BudStack) -> Complaints:
     return _changes(lambda: _everything(system, workflows))
 
 
-def watch_accounts(system: BudStack) -> Complaints:
+def watch_accounts(system: Platform) -> Complaints:
     """The same where only accounts and the customer's projects can change: these the platform shows, too."""
     return watch(system) if system.own.platform_tables else _changes(lambda: _shown(system))
 
 
-def _shown(system: BudStack) -> set[str]:
+def _shown(system: Platform) -> set[str]:
     projects = system.listed(system.customer, "/projects/?", "projects") if system.people else ()
     accounts = {f"account {[one.get(name) for name in _OF_ACCOUNTS]}" for one in system.accounts()}
     return accounts | {f"project {one['project']['name']}" for one in projects}
 
 
-def _unseen(system: BudStack) -> list[str]:
+def _unseen(system: Platform) -> list[str]:
     demand_open(system.profile, "platform_tables")
     return []
 

@@ -8,7 +8,7 @@ from holdfast_examples.bud_stack.binding.settings import Own
 SYSTEM = System(
     "bud-stack",
     own=Own,
-    installation=f"{__package__}.platform:BudStack",
+    installation=f"{__package__}.installation:BudStack",
     words=f"{__package__}.words:WORDS",
     former_words=f"{__package__}.words:FORMERLY",
     victims=f"{__package__}.victims:OWN",

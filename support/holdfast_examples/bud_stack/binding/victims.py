@@ -18,22 +18,22 @@ from holdfast.scenario.world import World
 from holdfast.stores.redis.cluster import redis_of
 from holdfast_examples.bud_stack.binding.flush import CacheFlushed
 from holdfast_examples.bud_stack.binding.lock import LockHeld
-from holdfast_examples.bud_stack.binding.platform import OF_APPLICATION, OF_USAGE, BudStack, platform_of
+from holdfast_examples.bud_stack.binding.platform import OF_APPLICATION, OF_USAGE, Platform, platform_of
 from holdfast_examples.bud_stack.binding.work import progress, troubles
 
 
-def _locked(name: str, database: str, locking: Callable[[BudStack], str]) -> Victim:
+def _locked(name: str, database: str, locking: Callable[[Platform], str]) -> Victim:
     hit = Hit(Means("SQL (holds a lock)", ("lock-held",)), Whom.PRIMARY, store(DATABASE))
     return Victim(name, troubles={"is locked": run(_lock, name, database, locking).hitting(hit)})
 
 
-def _lock(world: World, name: str, database: str, locking: Callable[[BudStack], str], seconds: float) -> None:
+def _lock(world: World, name: str, database: str, locking: Callable[[Platform], str], seconds: float) -> None:
     system = platform_of(world)
     sql, host = system.meddler(database), system.database.leader_address
     let_happen(world, LockHeld(system.namespace, name, sql, host, locking(system), seconds))
 
 
-def _row_of_work(system: BudStack) -> str:
+def _row_of_work(system: Platform) -> str:
     return f"PERFORM FROM workflow WHERE id = '{progress.the_work(system)[0].id}' FOR UPDATE"
 
 

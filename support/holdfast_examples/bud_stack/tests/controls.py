@@ -15,8 +15,8 @@ from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried
 from holdfast.verdicts.attempts import Attempt as Try
 from holdfast_examples.bud_stack.binding import checks, health, reasons
 from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, sessions, signing_up
-from holdfast_examples.bud_stack.binding.platform import Person
 from holdfast_examples.bud_stack.binding.questions.asking import Capacity
+from holdfast_examples.bud_stack.binding.records import Person, Work
 from holdfast_examples.bud_stack.binding.settings import Rate
 from holdfast_examples.bud_stack.binding.work import forms, messages, suggestions, troubles
 from holdfast_examples.bud_stack.tests import fake_platform as made
@@ -47,7 +47,7 @@ def _on(make: Callable[[Any], FakePlatform], well: Any, broken: Any, *things: An
     return Control(THING, lambda: make(well), lambda: make(broken), things, beside)
 
 
-def _with(work: forms.Work) -> FakePlatform:
+def _with(work: Work) -> FakePlatform:
     return FakePlatform(current=[work])
 
 

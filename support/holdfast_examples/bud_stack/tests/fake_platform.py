@@ -10,11 +10,12 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import Row
 from holdfast.profiles import load_profile
-from holdfast_examples.bud_stack.binding.platform import BudStack, Person
-from holdfast_examples.bud_stack.binding.questions.asking import Question, right_answer
+from holdfast_examples.bud_stack.binding.installation import BudStack
+from holdfast_examples.bud_stack.binding.questions.asking import right_answer
 from holdfast_examples.bud_stack.binding.questions.usage import Usage
+from holdfast_examples.bud_stack.binding.records import Person, Question, Sight, Work
 from holdfast_examples.bud_stack.binding.work import forms, progress
-from holdfast_examples.bud_stack.binding.work.forms import MODEL, Sight, Work
+from holdfast_examples.bud_stack.binding.work.forms import MODEL
 from support.tests.controls.control import fake
 
 ANNA = Person("anna@example.com", "Aa1-secret", access="token")

@@ -19,6 +19,7 @@ from holdfast.scenario.judging.refusals import RefusalAttempt, is_refused_becaus
 from holdfast_examples.bud_stack.binding import checks, reasons, sidecars
 from holdfast_examples.bud_stack.binding.accounts import guessing, secrecy
 from holdfast_examples.bud_stack.binding.questions import usage
+from holdfast_examples.bud_stack.binding.records import Sight, Work
 from holdfast_examples.bud_stack.binding.settings import Dapr, Rate
 from holdfast_examples.bud_stack.binding.work import forms, progress, troubles, witnesses
 from holdfast_examples.bud_stack.tests import fake_platform as made
@@ -48,7 +49,7 @@ CANCELLED = "Cancelled by user"
         ("the model is damaged", work(made.DAMAGED.sights[0], replace(made.DAMAGED.now, at=22)), "21.0 s after"),
     ],
 )
-def test_failed_work_must_show_its_cause_at_its_step_in_time(cause: str, seen: forms.Work, words: str) -> None:
+def test_failed_work_must_show_its_cause_at_its_step_in_time(cause: str, seen: Work, words: str) -> None:
     assert words in mismatch(progress.has_failed(progress.CAUSES[cause], 20), seen)
 
 
@@ -58,11 +59,11 @@ def test_failed_work_must_show_its_cause_at_its_step_in_time(cause: str, seen: f
         (made.BACKWARDS.sights, "went from COMPLETED to STARTED"),
         ([sight(1, "in_progress", "FAILED"), made.DONE], "went from FAILED to COMPLETED"),
         ([sight(1, "in_progress", "STARTED"), sight(2, "in_progress", "STARTED", eta=2), made.DONE], "time grew"),
-        ([forms.Sight(1, "in_progress", steps={made.STEPS[1]: "STARTED"}), made.DONE], "out of their order"),
+        ([Sight(1, "in_progress", steps={made.STEPS[1]: "STARTED"}), made.DONE], "out of their order"),
         ([sight(1, "in_progress", "STARTED"), sight(2, "completed", "COMPLETED", eta=0)], "is not shown"),
     ],
 )
-def test_progress_that_goes_back_or_leaves_something_out_is_named(sights: list[forms.Sight], words: str) -> None:
+def test_progress_that_goes_back_or_leaves_something_out_is_named(sights: list[Sight], words: str) -> None:
     assert words in mismatch(progress.moves_forward(), work(*sights))
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import TYPE_CHECKING
 
 from holdfast.base.expect import expect
 from holdfast.clients.answers import answered
@@ -15,9 +14,7 @@ from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
 from holdfast.verdicts.ledger import StoredRow, row_of_item
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding import api
-
-if TYPE_CHECKING:  # the store knows its customers
-    from holdfast_examples.hello_dd.binding.store import HelloDD
+from holdfast_examples.hello_dd.binding.store import OnlineStore
 
 _SALES, _LOOKS, _LOOK_UPS = "sales", "looks", "look-ups"
 _TITLES = {_SALES: "orders", _LOOKS: "looks at goods", _LOOK_UPS: "looks at orders"}
@@ -40,7 +37,7 @@ class Customers(Traffic):
     """Traffic of people who order in the store; the name of each is the mark by which the order is known again."""
 
     written: str = "sales"
-    system: HelloDD | None = None
+    system: OnlineStore | None = None
 
     def stored(self, host: str) -> Iterable[StoredRow]:
         """The confirmed orders of this ledger as the database at this address has them. Raises QuestionFailed."""
@@ -52,7 +49,7 @@ class Customers(Traffic):
                 yield found
 
 
-def _buy(system: HelloDD, rate: float) -> Customers:
+def _buy(system: OnlineStore, rate: float) -> Customers:
     """Each order is for one piece, of several kinds of goods in turn."""
     goods, ledger = [product.id for product in system.in_plenty()], new_ledger(system)
     order = api.order("{item}", 1, "{note}")
@@ -72,7 +69,7 @@ def _buy(system: HelloDD, rate: float) -> Customers:
     return _come(system, probe, ledger)
 
 
-def _look(system: HelloDD, rate: float) -> Customers:
+def _look(system: OnlineStore, rate: float) -> Customers:
     """A page without stock or price is no page."""
     product = system.in_stock()  # nobody buys them
     figures = {"inventory.availableStock": str(product.left), "pricing.basePrice": str(product.price)}
@@ -80,7 +77,7 @@ def _look(system: HelloDD, rate: float) -> Customers:
     return _come(system, _asking(system, _LOOKS, rate, [api.page(product.id).path], shown))
 
 
-def _look_up(system: HelloDD, rate: float) -> Customers:
+def _look_up(system: OnlineStore, rate: float) -> Customers:
     """Each has ordered one piece before."""
     demand_open(system.profile, "order_look_up")  # before anything is ordered
     product = system.in_stock(_ORDERED)
@@ -92,32 +89,32 @@ def _look_up(system: HelloDD, rate: float) -> Customers:
     return _come(system, _asking(system, _LOOK_UPS, rate, paths, {"status": "CONFIRMED"}))
 
 
-def _asking(system: HelloDD, name: str, rate: float, paths: Sequence[str], shown: Mapping[str, str]) -> HttpProbe:
+def _asking(system: OnlineStore, name: str, rate: float, paths: Sequence[str], shown: Mapping[str, str]) -> HttpProbe:
     urls = [system.website.base + path for path in paths]
     return HttpProbe(name, rate, urls, {"Host": system.website.host}, expect_fields=shown)
 
 
-def _come(system: HelloDD, probe: ProbeSpec, ledger: str = "") -> Customers:
+def _come(system: OnlineStore, probe: ProbeSpec, ledger: str = "") -> Customers:
     run = system.observer.start(ProbePlan([probe], LONGEST_S))
     return Customers(run, ledger, probe.name, titles=_TITLES, most=_HURRY * probe.rate, system=system)
 
 
 # What customers do, and how often in a second: ten seconds of buying are enough for a verdict, and a minute of looking
 # shows a single one who is turned away.
-DOING: Mapping[str, tuple[Callable[[HelloDD, float], Customers], float]] = {
+DOING: Mapping[str, tuple[Callable[[OnlineStore, float], Customers], float]] = {
     "buying": (_buy, 20.0),
     "looking at goods": (_look, 50.0),
     "looking up their orders": (_look_up, 50.0),
 }
 
 
-def come(system: HelloDD, doing: str) -> Customers:
+def come(system: OnlineStore, doing: str) -> Customers:
     """Customers who do this all the time, whatever the store does."""
     begin, rate = DOING[doing]
     return begin(system, system.pace(rate))
 
 
-def crowd(system: HelloDD, number: int) -> LoadPlan:
+def crowd(system: OnlineStore, number: int) -> LoadPlan:
     """So many customers, more and more of them, who open the page of a product that nobody buys."""
     product = system.in_stock(price=Decimal("1299.99"))  # another one than on any other page
     url, seconds = system.website.base + api.page(product.id).path, _COMING_S + _PEAK_S

@@ -16,7 +16,7 @@ from holdfast.scenario.judging.comparison import differences
 from holdfast.scenario.judging.refusals import Asked
 from holdfast.scenario.world import World
 from holdfast_examples.hello_dd.binding import api
-from holdfast_examples.hello_dd.binding.store import STOCK, HelloDD, Product, store_of
+from holdfast_examples.hello_dd.binding.store import STOCK, OnlineStore, Product, store_of
 
 # What a page shows: the part of the answer that holds it.
 PARTS = {"stock": "inventory", "price": "pricing"}
@@ -80,7 +80,7 @@ def check_products(world: World, number: int, *, with_unknown: bool = False) -> 
     return Pages("The list of products", [system.website.ask(call)], products, unknown)
 
 
-def _unknown(system: HelloDD) -> str:
+def _unknown(system: OnlineStore) -> str:
     return f"{system.own.product_prefix}unknown-{secrets.token_hex(4)}"
 
 

@@ -13,14 +13,12 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.http import Call
 from holdfast.clients.sql import Row
-from holdfast.observer.load import LoadPlan
 from holdfast.profiles.stores import DATABASE
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
-from holdfast_examples.hello_dd.binding import api, books, customers
+from holdfast_examples.hello_dd.binding import api, books
 from holdfast_examples.hello_dd.binding.products import FixedProducts
 from holdfast_examples.hello_dd.binding.products import Product as Product
 from holdfast_examples.hello_dd.binding.reasons import REASONS
@@ -35,7 +33,7 @@ _USUAL_PRICE = Decimal("45.00")
 _PRICED = "SELECT product_id FROM pricing.prices WHERE product_id = ANY(%s)"
 
 
-class HelloDD(OnPostgresAndRedis):
+class OnlineStore(OnPostgresAndRedis):
     """The system under test as one scenario uses it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
@@ -60,14 +58,6 @@ class HelloDD(OnPostgresAndRedis):
     def names_instances(self) -> bool:
         """See Installation."""
         return True
-
-    def customers(self, doing: str) -> Traffic:
-        """See Installation."""
-        return customers.come(self, doing)
-
-    def crowd(self, number: int) -> LoadPlan:
-        """See Installation."""
-        return customers.crowd(self, number)
 
     def unserved(self) -> list[str]:
         """See Installation: each instance of the gateway is asked for the health of what is behind it."""
@@ -151,8 +141,8 @@ class HelloDD(OnPostgresAndRedis):
         )
 
 
-def store_of(world: World) -> HelloDD:
+def store_of(world: World) -> OnlineStore:
     """The online store as this scenario uses it."""
-    if not isinstance(world.installation, HelloDD):
+    if not isinstance(world.installation, OnlineStore):
         raise Unknown(f"{world.installation.profile.title} is no online store")
     return world.installation

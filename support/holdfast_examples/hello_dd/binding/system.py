@@ -8,7 +8,7 @@ from holdfast_examples.hello_dd.binding.settings import Own
 SYSTEM = System(
     "hello-dd",
     own=Own,
-    installation=f"{__package__}.store:HelloDD",
+    installation=f"{__package__}.installation:HelloDD",
     words=f"{__package__}.words:WORDS",
     victims=f"{__package__}.victims:OWN",
     types="holdfast_examples.common.binding.parameters:TYPES",

@@ -34,7 +34,8 @@ from holdfast_examples.hello_dd.binding import (
     reports,
     request_numbers,
 )
-from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, HelloDD, Product, store_of
+from holdfast_examples.hello_dd.binding.installation import HelloDD
+from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, Product, store_of
 from holdfast_examples.hello_dd.binding.victims import OWN
 from holdfast_examples.hello_dd.tests.real_store import HOME, PASSWORDS, Store
 from support.tests.controls.control import fake

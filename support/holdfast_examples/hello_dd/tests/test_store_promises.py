@@ -17,8 +17,9 @@ from holdfast.profiles import load_profile
 from holdfast.scenario.judging.refusals import is_refused_because
 from holdfast_examples.common.binding.sales import confirms_exactly, costs
 from holdfast_examples.hello_dd.binding import api, books, busy_day, customers, health, orders, pages, reasons, reports
+from holdfast_examples.hello_dd.binding.installation import HelloDD
 from holdfast_examples.hello_dd.binding.settings import Own
-from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, HelloDD, Product
+from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, Product
 from support.tests.controls.control import fake
 
 PRODUCT = Product("acc-1", 10, Decimal("45.00"))

@@ -6,7 +6,6 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import takewhile
-from typing import TYPE_CHECKING
 
 from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import Row
@@ -15,10 +14,8 @@ from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import DIRECT, INSTANCES, LONGEST_S, THROUGH, Traffic, new_ledger
 from holdfast.stores.postgres.writer import direct_probe
 from holdfast.verdicts.ledger import StoredRow, row_of_item
+from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
-
-if TYPE_CHECKING:  # the shop knows its customers
-    from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 
 SALES, LOOKS, WORK, JOBS, PAGES, READY, ALIVE = "sales", "looks", "work", "jobs", "page", "ready", "alive"
 
@@ -59,7 +56,7 @@ class Customers(Traffic):
     """Traffic of people who have a shop to buy in."""
 
     written: str = "sales"
-    system: JewelryShop | None = None
+    system: Shop | None = None
     store: Store | None = None
     earlier: str = ""  # id of the newest sale that an existing shop had before they came
 
@@ -101,7 +98,7 @@ class Customers(Traffic):
         self.others.append(system.observer.start(_plan(system, probes)))
 
 
-def buy(system: JewelryShop, rate: float) -> Customers:
+def buy(system: Shop, rate: float) -> Customers:
     """Customers of a new shop buy at the public entrance, and somebody writes to the leader by its own name.
 
     Both together, because only new connections to the leader can show two members that confirm at once.
@@ -119,7 +116,7 @@ def buy(system: JewelryShop, rate: float) -> Customers:
     return Customers(run, name, SALES, titles=_TITLES, members=members, system=system, store=store, earlier=earlier)
 
 
-def buy_at_instances(system: JewelryShop, traffic: Traffic, pods: Sequence[Pod]) -> None:
+def buy_at_instances(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
     """Beside the customers, somebody buys at each of these instances in turn, past entrance and front."""
     store = store_of(traffic)
     bases = [f"http://{pod.ip}:{system.profile.entry('application').port}" for pod in pods]
@@ -128,7 +125,7 @@ def buy_at_instances(system: JewelryShop, traffic: Traffic, pods: Sequence[Pod])
     traffic.instances = [pod.name for pod in pods]
 
 
-def ask_how_it_is(system: JewelryShop, traffic: Traffic, pods: Sequence[Pod]) -> None:
+def ask_how_it_is(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
     """Beside the customers, somebody asks each of these instances in turn whether it is ready, and alive."""
     port, headers = system.profile.entry("application").port, {"Host": system.profile.site.host}
 
@@ -140,7 +137,7 @@ def ask_how_it_is(system: JewelryShop, traffic: Traffic, pods: Sequence[Pod]) ->
     traffic.others.append(system.observer.start(plan))
 
 
-def work_for_workers(system: JewelryShop, traffic: Traffic) -> None:
+def work_for_workers(system: Shop, traffic: Traffic) -> None:
     """Beside the customers, the shop's owner has the stock valued again and again in the background."""
     headers = {**store_of(traffic).owner.authorization, "Host": system.profile.site.host}
     url = f"{_entrance(system)}/api/jobs/valuations/"
@@ -148,7 +145,7 @@ def work_for_workers(system: JewelryShop, traffic: Traffic) -> None:
     traffic.others.append(system.observer.start(_plan(system, [probe])))
 
 
-def look(system: JewelryShop, rate: float) -> Customers:
+def look(system: Shop, rate: float) -> Customers:
     """Customers of a new shop look at its goods through the public entrance."""
     store = system.open_store(_COMPANY)
     piece = store.stock("RING", "750.00", 10)
@@ -157,7 +154,7 @@ def look(system: JewelryShop, rate: float) -> Customers:
     return Customers(run, "", LOOKS, titles=_TITLES, system=system, store=store)
 
 
-def trade(system: JewelryShop, rate: float) -> Customers:
+def trade(system: Shop, rate: float) -> Customers:
     """Customers of a new shop look at its goods, and every fifth of them buys, through the public entrance."""
     store, tills = _stocked(system)
     headers, ledger = _headers(system, store), new_ledger(system)
@@ -168,7 +165,7 @@ def trade(system: JewelryShop, rate: float) -> Customers:
     return Customers(run, ledger, LOOKS, titles=_TITLES, system=system, store=store, earlier=earlier)
 
 
-def look_at_instances(system: JewelryShop, rate: float) -> Customers:
+def look_at_instances(system: Shop, rate: float) -> Customers:
     """Customers of a new shop look at its goods at every instance of the application, past entrance and front."""
     store, pods = system.open_store(_COMPANY), system.parts.ready_pods("application")
     piece, port = store.stock("RING", "750.00", 10), system.profile.entry("application").port
@@ -184,7 +181,7 @@ def look_at_instances(system: JewelryShop, rate: float) -> Customers:
     )
 
 
-def order_valuations(system: JewelryShop, company: str) -> Customers:
+def order_valuations(system: Shop, company: str) -> Customers:
     """The owner of a new shop hands the valuation of its stock to the background, again and again."""
     store = system.open_store(company)
     for number in range(_VALUED):
@@ -196,7 +193,7 @@ def order_valuations(system: JewelryShop, company: str) -> Customers:
     return Customers(run, "", JOBS, system=system, store=store, needed=_FEW_JOBS)
 
 
-def open_dashboards(system: JewelryShop, pods: Sequence[Pod], cookie: str, username: str) -> Customers:
+def open_dashboards(system: Shop, pods: Sequence[Pod], cookie: str, username: str) -> Customers:
     """One visitor opens the dashboard at each of these instances once a second, always with the same cookie."""
     port, host = system.profile.entry("application").port, system.profile.site.host
     probes = [
@@ -239,7 +236,7 @@ def _selling(
     )
 
 
-def _stocked(system: JewelryShop) -> tuple[Store, list[str]]:
+def _stocked(system: Shop) -> tuple[Store, list[str]]:
     store = system.open_store(_COMPANY)
     for number in range(_GOODS):
         store.stock(f"RING{number:02}", "750.00", _PLENTY)
@@ -253,16 +250,16 @@ def store_of(traffic: Traffic) -> Store:
     return traffic.store
 
 
-def _entrance(system: JewelryShop) -> str:
+def _entrance(system: Shop) -> str:
     return f"{system.profile.site.scheme}://{system.entrance_addresses[0]}"
 
 
-def _headers(system: JewelryShop, store: Store) -> Mapping[str, str]:
+def _headers(system: Shop, store: Store) -> Mapping[str, str]:
     return {**store.till.authorization, **system.forwarded, "Host": system.profile.site.host}
 
 
 def _plan(
-    system: JewelryShop, probes: Sequence[ProbeSpec], left: Sequence[Spec] = (), spares: Spares = "until_fault"
+    system: Shop, probes: Sequence[ProbeSpec], left: Sequence[Spec] = (), spares: Spares = "until_fault"
 ) -> ProbePlan:
     """Under a rate limit a 429 slows the probes down, and counts as no attempt.
 
@@ -298,7 +295,7 @@ def _facts(row: Row) -> dict[str, str]:
     return {name: str(row[name]) for name in ("id", "sale_number", "total")}
 
 
-def give_work_to_all(system: JewelryShop, traffic: Traffic) -> None:
+def give_work_to_all(system: Shop, traffic: Traffic) -> None:
     """Beside the customers, every instance of the application sells and the workers have jobs to do."""
     buy_at_instances(system, traffic, system.parts.ready_pods("application"))
     if system.own.jobs:
@@ -309,7 +306,7 @@ def give_work_to_all(system: JewelryShop, traffic: Traffic) -> None:
 # looks comes more often, so that two minutes give the 3,000 requests of a verdict; before a rush only as usual.
 # During a fault, twenty sales or fifty looks a second overload two slow processors: JS-503, 507 and 802 then turn red
 # for a healthy shop.
-DOING: Mapping[str, tuple[Callable[[JewelryShop, float], Customers], float]] = {
+DOING: Mapping[str, tuple[Callable[[Shop, float], Customers], float]] = {
     "buying": (buy, 10.0),
     "looking and buying": (trade, 25.0),
     "looking at goods": (look, 25.0),
@@ -318,7 +315,7 @@ DOING: Mapping[str, tuple[Callable[[JewelryShop, float], Customers], float]] = {
 }
 
 
-def come(system: JewelryShop, doing: str) -> Customers:
+def come(system: Shop, doing: str) -> Customers:
     """Customers of a new shop who do this all the time, whatever the shop does."""
     begin, rate = DOING[doing]
     customers = begin(system, system.pace(rate))

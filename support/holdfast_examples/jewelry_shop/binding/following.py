@@ -11,7 +11,7 @@ from holdfast.scenario.traffic import INSTANCES
 from holdfast.scenario.world import World
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast_examples.jewelry_shop.binding.customers import store_of
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
 _FIRST = "SELECT min(at) AS at FROM {table} WHERE ledger_id = %s AND timeline > %s"
 _JOBS = """
@@ -102,7 +102,7 @@ def _application(story: PostgresFailover, name: str, same: bool, first: float, *
     return Follow(name, same, max(0.0, min(wrote) - first) if wrote else None, told)
 
 
-def _seconds_of_workers(system: JewelryShop, story: PostgresFailover) -> dict[str, float]:
+def _seconds_of_workers(system: Shop, story: PostgresFailover) -> dict[str, float]:
     traffic = story.traffic
     rows = system.truth.ask(
         _FIRST.format(table=system.database.table), [traffic.ledger, f"{story.before.timeline:08X}"]

@@ -17,7 +17,7 @@ from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.judging.inspection_results import Answers
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of, workers_in
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of, workers_in
 
 _ANSWER_S = 3.0  # seconds for one page, as promised
 _ASKED_S = 5.0  # seconds until a question is given up: a page that is late shall be seen to be late
@@ -62,7 +62,7 @@ class HealthPages(Answers):
         return [*silent, *slow] if pages else ["no instance of the application is ready to be asked"]
 
 
-def ask_all(system: JewelryShop, instances: Sequence[Pod] = ()) -> HealthPages:
+def ask_all(system: Shop, instances: Sequence[Pod] = ()) -> HealthPages:
     """Every ready instance (or each of those given) is asked for each of its pages."""
     pods = instances or system.parts.ready_pods("application")
     with ThreadPoolExecutor(max_workers=max(1, len(pods))) as pool:  # a page with a missing part takes its time
@@ -77,7 +77,7 @@ def look_up(world: World) -> HealthPages:
     return ask_all(shop_of(world))
 
 
-def _pages_of(system: JewelryShop, pod: Pod) -> Pages:
+def _pages_of(system: Shop, pod: Pod) -> Pages:
     way = system.instance(pod)
     return Pages(pod.name, {path: way.send("GET", path, within=_ASKED_S) for path in _PAGES})
 

@@ -17,10 +17,9 @@ from holdfast.observer.leftovers import Leftover
 from holdfast.profiles.model import Account as Kept
 from holdfast.scenario.platform.installation import Clients, Installation, Versions
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
-from holdfast_examples.jewelry_shop.binding import customers, leftovers, other_shops
+from holdfast_examples.jewelry_shop.binding import leftovers, other_shops
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person, Session
 from holdfast_examples.jewelry_shop.binding.rate_limits import TOO_MANY, AtInstance, Entrance, Patience
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
@@ -40,7 +39,7 @@ _SERVED_S = 12.0  # as for every call of a session
 _ASKED_EACH = 4  # an instance has several processes, each with connections of its own
 
 
-class JewelryShop(OnPostgresAndRedis):
+class Shop(OnPostgresAndRedis):
     """The system under test as one scenario uses it. What it opens is removed through `clean_up`."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
@@ -146,10 +145,6 @@ class JewelryShop(OnPostgresAndRedis):
             way.patience = None
             answers.append((pod.name, way.send("GET", path, None, headers, _SERVED_S)))
         return [f"{who} does not serve: {cause_of(answer)}" for who, answer in answers if answer.status not in fine]
-
-    def customers(self, doing: str) -> Traffic:
-        """See Installation: they come to a shop of their own."""
-        return customers.come(self, doing)
 
     def refused_write(self) -> str:
         """A new shop is opened; without the platform's API, a category is added to one."""
@@ -299,8 +294,8 @@ def workers_in(check: Mapping[str, Any]) -> list[str]:
     return [str(name).rpartition("@")[2] for name in check.get("workers") or []]
 
 
-def shop_of(world: World) -> JewelryShop:
+def shop_of(world: World) -> Shop:
     """The jewelry shop as this scenario uses it."""
-    if not isinstance(world.installation, JewelryShop):
+    if not isinstance(world.installation, Shop):
         raise Unknown(f"{world.installation.profile.title} is no jewelry shop")
     return world.installation

@@ -8,7 +8,7 @@ from holdfast_examples.jewelry_shop.binding.settings import Own
 SYSTEM = System(
     "jewelry-shop",
     own=Own,
-    installation=f"{__package__}.shop:JewelryShop",
+    installation=f"{__package__}.installation:JewelryShop",
     words=f"{__package__}.words:WORDS",
     victims=f"{__package__}.victims:OWN",
     types=f"{__package__}.parameters:TYPES",

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.waiting import Unknown
 from holdfast.scenario.platform.workloads import Pod
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
+from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
 
 STAYS = Pod("django-1", "1", "10.0.0.1", "node-1", True, "a", {}, 0, False, "")
 GOES = replace(STAYS, name="django-2", uid="2")

@@ -21,13 +21,11 @@ from holdfast.observer.leftovers import Leftover
 from holdfast.scenario.judging.refusals import Reason
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import tls_requests
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
 from holdfast_examples.persys_cloud.binding.engines import Engines
-from holdfast_examples.persys_cloud.binding.operating import order_flow
 from holdfast_examples.persys_cloud.binding.reasons import REASONS
 from holdfast_examples.persys_cloud.binding.records import NODES, WORKLOADS, Record, Records
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, GATEWAY, GITHUB, SCHEDULER, Own
@@ -78,7 +76,7 @@ class Order:
         return str(self.answers[0].told("nodeId") or self.first_on)
 
 
-class PersysCloud(Installation):
+class Cloud(Installation):
     """The system under test as one scenario uses it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
@@ -263,10 +261,6 @@ class PersysCloud(Installation):
 
     # What the components ask of a system.
 
-    def customers(self, doing: str) -> Traffic:
-        """See Installation."""
-        return order_flow.DOING[doing](self)
-
     def unserved(self) -> list[str]:
         """See Installation: a gateway without service discovery, and a server that the schedulers do not know."""
         try:
@@ -317,8 +311,8 @@ class PersysCloud(Installation):
         _REMOVED.soon(self._world, left, _REMOVAL_S)
 
 
-def cloud_of(world: World) -> PersysCloud:
+def cloud_of(world: World) -> Cloud:
     """The cloud as this scenario uses it."""
-    if not isinstance(world.installation, PersysCloud):
+    if not isinstance(world.installation, Cloud):
         raise Unknown(f"{world.installation.profile.title} is no cloud")
     return world.installation

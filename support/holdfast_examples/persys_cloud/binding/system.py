@@ -8,7 +8,7 @@ from holdfast_examples.persys_cloud.binding.settings import Own
 SYSTEM = System(
     "persys-cloud",
     own=Own,
-    installation=f"{__package__}.cloud:PersysCloud",
+    installation=f"{__package__}.installation:PersysCloud",
     words=f"{__package__}.words:WORDS",
     former_words=f"{__package__}.words:FORMERLY",
     victims=f"{__package__}.victims:OWN",

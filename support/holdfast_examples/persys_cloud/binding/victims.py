@@ -33,7 +33,7 @@ from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change, change_of
 from holdfast_examples.persys_cloud.binding.access import decoys
 from holdfast_examples.persys_cloud.binding.checks import count_from_now
-from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating import announced, leading
 from holdfast_examples.persys_cloud.binding.operating.announced import Out
 from holdfast_examples.persys_cloud.binding.operating.parts_at_work import Before
@@ -130,7 +130,7 @@ def _delete_entry(world: World) -> None:
     count_from_now(world)
 
 
-def _this_server(world: World) -> tuple[PersysCloud, Pod]:
+def _this_server(world: World) -> tuple[Cloud, Pod]:
     demand_open(world.installation.profile, "example_servers")
     cloud = cloud_of(world)
     found = [pod for pod in cloud.parts.pods(AGENT) if pod.name == cloud.server]
@@ -139,11 +139,11 @@ def _this_server(world: World) -> tuple[PersysCloud, Pod]:
     return cloud, found[0]
 
 
-def _engine(cloud: PersysCloud, pod: Pod) -> Place:
+def _engine(cloud: Cloud, pod: Pod) -> Place:
     return Place(cloud.namespace, pod.name, cloud.own.engine)
 
 
-def _lose_server(how: Callable[[PersysCloud, Pod], Fault], world: World) -> None:
+def _lose_server(how: Callable[[Cloud, Pod], Fault], world: World) -> None:
     cloud, pod = _this_server(world)
     _lose(world, how(cloud, pod), pod)
     await_full_number(world, AGENT)
@@ -198,24 +198,24 @@ def _take_address_away(world: World) -> None:
     change(world, GATEWAY, {"PROW_SCHEDULER_ADDR": ""}, "no configured address")
 
 
-def _announce(world: World, certificate: Callable[[PersysCloud], Mapping[str, str]]) -> None:
+def _announce(world: World, certificate: Callable[[Cloud], Mapping[str, str]]) -> None:
     decoys.announce(world, certificate(cloud_of(world)))
 
 
-def _false(certificate: Callable[[PersysCloud], Mapping[str, str]]) -> dict[str, VictimAction]:
+def _false(certificate: Callable[[Cloud], Mapping[str, str]]) -> dict[str, VictimAction]:
     hit = Hit(Means("store command (put)"), Whom.OTHER, seconds=decoys.ANNOUNCED_S, target="one more scheduler entry")
     return {"is announced": run(_announce, certificate).hitting(hit)}
 
 
-def _agent_killed(cloud: PersysCloud, pod: Pod) -> Fault:
+def _agent_killed(cloud: Cloud, pod: Pod) -> Fault:
     return cloud.the(Workload, AGENT).lost(pod, "killed")
 
 
-def _engine_killed(cloud: PersysCloud, pod: Pod) -> Fault:
+def _engine_killed(cloud: Cloud, pod: Pod) -> Fault:
     return ProcessesKilled(_engine(cloud, pod), [Processes.APPLICATION])
 
 
-def _pod_deleted(cloud: PersysCloud, pod: Pod) -> Fault:
+def _pod_deleted(cloud: Cloud, pod: Pod) -> Fault:
     return PodDeleted(cloud.namespace, pod.name, by_force=True)
 
 

@@ -16,7 +16,8 @@ from holdfast.profiles import load_profile
 from holdfast_examples.common.tests.near_system import PASSED, Json, NearSystem
 from holdfast_examples.common.tests.near_system import shipped_steps as shipped_steps
 from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios, shut_for
-from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import cloud_of
+from holdfast_examples.persys_cloud.binding.installation import PersysCloud
 from holdfast_examples.persys_cloud.binding.operating import leading, order_flow
 from holdfast_examples.persys_cloud.binding.workloads import kinds
 from support.tests.marks import marks_tests

@@ -13,7 +13,7 @@ from holdfast.scenario.judging.comparison import differences, plain
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, OPEN, SEARCH, Listing, shown
-from holdfast_examples.svetu.binding.market import INVITED, MAIN, ORDINARY, TABLES, Svetu, market_of
+from holdfast_examples.svetu.binding.market import INVITED, MAIN, ORDINARY, TABLES, Marketplace, market_of
 from holdfast_examples.svetu.binding.visits import OTHER_PICTURES, Visit
 
 # Everything that both sides know of a listing; those of shops are not copied.
@@ -61,7 +61,7 @@ class InStep:
         return f"{self.number} listings; {'; '.join(complaints(self)) or 'the same on both sides'}"
 
 
-def look(system: Svetu, among: Collection[int] | None = None) -> InStep:
+def look(system: Marketplace, among: Collection[int] | None = None) -> InStep:
     """Both databases, the search index, and what people see of the listings that were made in this scenario.
 
     `among`: the only listings that count in databases and index.
@@ -90,7 +90,7 @@ def look(system: Svetu, among: Collection[int] | None = None) -> InStep:
     )
 
 
-def _seen(system: Svetu, made: Sequence[Listing]) -> Iterator[Visit]:
+def _seen(system: Marketplace, made: Sequence[Listing]) -> Iterator[Visit]:
     """An ordinary customer sees the monolith's listings, an invited one those of the listings service."""
     for (who,) in (system.people(ORDINARY, 1), system.people(INVITED, 1)):
         for deed in (OPEN, SEARCH):

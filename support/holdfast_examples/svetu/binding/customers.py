@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.sql import Row
 from holdfast.observer.agent.ledger_ids import read_note
-from holdfast.observer.leftovers import Leftover, Share
+from holdfast.observer.leftovers import Share
 from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
@@ -28,13 +27,8 @@ from holdfast_examples.svetu.binding.api import (
     TITLE,
     Listing,
 )
+from holdfast_examples.svetu.binding.market import LISTINGS_LEFT, Marketplace, Person
 
-if TYPE_CHECKING:  # the marketplace knows its customers
-    from holdfast_examples.svetu.binding.market import Person, Svetu
-
-LISTINGS_LEFT = Leftover(
-    "the marketplace", "listings", TITLE, "Delete them; with a copier, a later run does once they are 15 minutes old."
-)
 _NEW, _LEADING, _BESIDE = "publications", "invited-open", "ordinary-open"
 _NEW_RATE = 5.0  # publications a second, beside the other requests
 # Before and after a fault: pages of four seconds, and somewhat fewer publications than come meanwhile.
@@ -56,7 +50,7 @@ _WRITTEN = "SELECT id, title, description FROM marketplace_listings WHERE descri
 class Customers(Traffic):
     """Traffic of people who are served by either side; an attempt fails, too, that the other side has answered."""
 
-    system: Svetu = field(kw_only=True)
+    system: Marketplace = field(kw_only=True)
     strict: bool = False  # whether these count as turned away
 
     @property
@@ -86,7 +80,7 @@ class Customers(Traffic):
         return [*self.system.damage(), *self.system.unserved(), *helped, *errors] if told else []
 
 
-def come(system: Svetu, doing: str) -> Customers:
+def come(system: Marketplace, doing: str) -> Customers:
     """Half of them are invited, half ordinary; each group is judged alone. An invited seller publishes beside them."""
     demand_open(system.profile, "side_headers", "copier")
     people, base = {whose: system.people(whose, 1)[0] for whose in _SIDES}, system.door.base
@@ -121,7 +115,7 @@ def come(system: Svetu, doing: str) -> Customers:
     return customers
 
 
-def _headers(system: Svetu, who: Person) -> Mapping[str, str]:
+def _headers(system: Marketplace, who: Person) -> Mapping[str, str]:
     return {"Host": system.website.host, "Authorization": f"Bearer {system.sign_in(who)}"}
 
 

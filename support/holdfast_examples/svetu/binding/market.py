@@ -20,17 +20,18 @@ from holdfast.clients import jwt
 from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer, Call
 from holdfast.clients.sql import QuestionFailed, Row
+from holdfast.observer.leftovers import Leftover
 from holdfast.scenario.injection.hits import describes
 from holdfast.scenario.judging.refusals import Reason
 from holdfast.scenario.platform.installation import InClusterClient, Installation
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import LONGEST_S, Traffic
+from holdfast.scenario.traffic import LONGEST_S
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import tables
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change, change_of
-from holdfast_examples.svetu.binding import api, customers
+from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import COPIER, DESCRIPTION, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
 from holdfast_examples.svetu.binding.grpc import GrpcService
 from holdfast_examples.svetu.binding.reasons import REASONS
@@ -63,6 +64,9 @@ _LEFT = """
 SELECT id, user_id FROM marketplace_listings WHERE NOT is_deleted AND title LIKE %s
   AND (description = %s OR starts_with(description, 'lg:')) AND created_at < now() - make_interval(secs => %s)
 """
+LISTINGS_LEFT = Leftover(
+    "the marketplace", "listings", TITLE, "Delete them; with a copier, a later run does once they are 15 minutes old."
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +82,7 @@ class Person:
         return (api.OVER_GRPC if self.direct else api.OVER_HTTP)[deed](listing)
 
 
-class Svetu(Installation):
+class Marketplace(Installation):
     """The system under test as one scenario uses it."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
@@ -117,9 +121,7 @@ class Svetu(Installation):
     def keep(self, who: Person, listing: Listing) -> None:
         """Somebody's latest listing as it must be now; it is removed after the scenario."""
         if not self.made:
-            self.left_data.removed_by(
-                "remove what customers have published", self._remove_made, customers.LISTINGS_LEFT
-            )
+            self.left_data.removed_by("remove what customers have published", self._remove_made, LISTINGS_LEFT)
         self.published[who] = self.made[listing.id] = listing
         self._sellers[listing.id] = who
 
@@ -129,7 +131,7 @@ class Svetu(Installation):
         left = self.stored(MONOLITH, _LEFT, f"{TITLE} %", DESCRIPTION, LONGEST_S) if self.own.copier else []
         self.remove([(Person(row["user_id"]), Listing(row["id"], "", Decimal(0), row["user_id"])) for row in left])
         if self.own.copier:
-            self.left_data.swept(customers.LISTINGS_LEFT.what, LONGEST_S)
+            self.left_data.swept(LISTINGS_LEFT.what, LONGEST_S)
 
     def publish(self, who: Person, one: Listing) -> Listing:
         """The same listing with its number. Raises Broken when it is not confirmed."""
@@ -299,10 +301,6 @@ class Svetu(Installation):
             for row in rows
         ]
 
-    def customers(self, doing: str) -> Traffic:
-        """See Installation."""
-        return customers.come(self, doing)
-
     def unserved(self) -> list[str]:
         """See Installation: an instance of the monolith that does not call the listings service.
 
@@ -338,8 +336,8 @@ class Svetu(Installation):
         self.set(world, {"LISTINGS_GRPC_URL": f"{proxy.service}:{proxy.routes[service]}"}, "calls through the proxy")
 
 
-def market_of(world: World) -> Svetu:
+def market_of(world: World) -> Marketplace:
     """The marketplace as this scenario uses it."""
-    if not isinstance(world.installation, Svetu):
+    if not isinstance(world.installation, Marketplace):
         raise Unknown(f"{world.installation.profile.title} is no marketplace")
     return world.installation

@@ -12,7 +12,7 @@ from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH, Listing
-from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, Svetu, market_of
+from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, Marketplace, market_of
 
 _OFFERS = ((1, 10), (1, 30), (2, 50))  # category and price of each
 # What is asked for beside the word that they share, and which of them fit; the two ranges differ in nothing else.
@@ -32,7 +32,7 @@ class Offers:
     listings: Sequence[Listing]
 
 
-def publish(system: Svetu) -> Offers:
+def publish(system: Marketplace) -> Offers:
     """By an ordinary seller. Raises Broken when one is not confirmed."""
     (who,) = system.people(ORDINARY, 1)
     title = api.new_listing(who.number).title
@@ -43,7 +43,7 @@ def publish(system: Svetu) -> Offers:
     return Offers(title.split()[-1], [system.publish(who, one) for one in new])
 
 
-def wrong(system: Svetu, offers: Offers) -> list[str]:
+def wrong(system: Marketplace, offers: Offers) -> list[str]:
     """Each search on either side that finds other listings than fit."""
     demand_open(system.profile, "side_headers", "copier")
     found = []

@@ -16,7 +16,7 @@ from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_o
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import CHANGE, LISTINGS, OPEN, PRICE, PUBLISH, REMOVE, TITLE, Listing
-from holdfast_examples.svetu.binding.market import DIRECT, INVITED, ORDINARY, TABLES, Person, Svetu, market_of
+from holdfast_examples.svetu.binding.market import DIRECT, INVITED, ORDINARY, TABLES, Marketplace, Person, market_of
 from holdfast_examples.svetu.binding.visits import Visits
 
 _STRANGER = "the sign-in of another customer"
@@ -51,7 +51,7 @@ def pretend(world: World, what: str) -> RefusalAttempt:
     return RefusalAttempt(f"Changing a listing with {what}", tried, _watch(system, one), _SETTLED_S)
 
 
-def _token(system: Svetu, who: Person, what: str) -> str:
+def _token(system: Marketplace, who: Person, what: str) -> str:
     """What somebody comes with; empty: nothing."""
     if what in (_STRANGER, _ELSEWHERE):
         return system.sign_in(who, **({"iss": "somebody-else"} if what == _ELSEWHERE else {}))
@@ -59,7 +59,7 @@ def _token(system: Svetu, who: Person, what: str) -> str:
     return forge(system.sign_in(who), system.secret(system.own.signing_key), system.cluster.now()) if forge else ""
 
 
-def _watch(system: Svetu, one: Listing) -> Any:
+def _watch(system: Marketplace, one: Listing) -> Any:
     """What is stored of a listing on either side, beside what it should be."""
 
     def changes() -> Sequence[str]:

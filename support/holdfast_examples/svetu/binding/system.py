@@ -8,7 +8,7 @@ from holdfast_examples.svetu.binding.settings import Own
 SYSTEM = System(
     "svetu",
     own=Own,
-    installation=f"{__package__}.market:Svetu",
+    installation=f"{__package__}.installation:Svetu",
     words=f"{__package__}.words:WORDS",
     former_words=f"{__package__}.words:FORMERLY",
     steps=["svetu_*steps.py"],

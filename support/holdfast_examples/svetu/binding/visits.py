@@ -34,7 +34,7 @@ from holdfast_examples.svetu.binding.api import (
     SEARCH,
     Listing,
 )
-from holdfast_examples.svetu.binding.market import ORDINARY, TABLES, Person, Svetu, market_of
+from holdfast_examples.svetu.binding.market import ORDINARY, TABLES, Marketplace, Person, market_of
 from holdfast_examples.svetu.binding.reasons import REASONS, UNCERTAIN
 
 # Of a listing that is not simply one's own, or any.
@@ -153,7 +153,7 @@ def again(world: World) -> Visits:
 
 
 def _send(
-    system: Svetu, asked: Sequence[tuple[Person, Listing]], deed: str, which: str = "", at_once: int = 1
+    system: Marketplace, asked: Sequence[tuple[Person, Listing]], deed: str, which: str = "", at_once: int = 1
 ) -> list[Visit]:
     calls = [(who, who.call(deed, one)) for who, one in asked]
     visits = []
@@ -166,7 +166,7 @@ def _send(
     return visits
 
 
-def _meant(system: Svetu, people: Sequence[Person], deed: str, which: str, turn: int) -> list[Listing]:
+def _meant(system: Marketplace, people: Sequence[Person], deed: str, which: str, turn: int) -> list[Listing]:
     """The listing of each."""
     if deed == PUBLISH:
         new = [api.new_listing(who.number) for who in people]

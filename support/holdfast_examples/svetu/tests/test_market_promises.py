@@ -27,7 +27,8 @@ from holdfast_examples.svetu.binding import (
     words,
 )
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH, Listing
-from holdfast_examples.svetu.binding.market import Person, Svetu
+from holdfast_examples.svetu.binding.installation import Svetu
+from holdfast_examples.svetu.binding.market import Person
 from holdfast_examples.svetu.binding.settings import Own
 from holdfast_examples.svetu.binding.visits import Visit, Visits
 from support.tests.controls.control import fake

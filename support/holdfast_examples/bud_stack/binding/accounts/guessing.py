@@ -13,11 +13,11 @@ from holdfast.scenario.judging.refusals import Reason, Tried
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import not_accepted
-from holdfast_examples.bud_stack.binding.platform import BudStack, new_password
+from holdfast_examples.bud_stack.binding.platform import Platform, new_password
 from holdfast_examples.bud_stack.binding.reasons import TOO_MANY
 from holdfast_examples.bud_stack.binding.settings import Rate
 
-Trying = Callable[[BudStack, str], Call]  # something that would be accepted, from this address
+Trying = Callable[[Platform, str], Call]  # something that would be accepted, from this address
 
 _KINDS: Mapping[str, tuple[str, Trying]] = {  # what the features call it -> what the profile does, and the call
     "logs in": ("login", lambda system, address: system.logging_in(system.customer, address)),
@@ -42,7 +42,7 @@ class Flood:
     refusal: Reason = TOO_MANY
 
 
-def _flood(limit: str, trying: Trying, system: BudStack) -> None:
+def _flood(limit: str, trying: Trying, system: Platform) -> None:
     rate, address = getattr(system.own.protection, limit), system.new_address()
     calls, other = [trying(system, address) for _ in range(rate.attempts + 1)], trying(system, "")
     answers, ended = system.ask_all(calls), SYSTEM_CLOCK.now()
@@ -57,7 +57,7 @@ def _flood(limit: str, trying: Trying, system: BudStack) -> None:
     checks.allow(system.world, checks.LATER, later)
 
 
-def _forge(system: BudStack) -> None:
+def _forge(system: Platform) -> None:
     rate = system.own.protection.login
     calls = [system.logging_in(system.customer) for _ in range(rate.attempts + 1)]
     forged = [replace(call, headers={**call.headers, "X-Entrance-Token": ""}) for call in calls]
@@ -87,7 +87,7 @@ def is_slowed_down() -> ComplaintMatcher[Flood]:
     return without_complaints("the agreed number of attempts, and a time to come back", complaints)
 
 
-def _lock(system: BudStack) -> None:
+def _lock(system: Platform) -> None:
     """Afterwards the customer comes with the right password, and so does somebody else."""
     who, other, rate = system.customer, system.new_customer(), system.own.protection.lock
     changes = stored.watch(system)
@@ -105,7 +105,7 @@ def _lock(system: BudStack) -> None:
     checks.allow(system.world, checks.LATER, later)
 
 
-DEEDS: Mapping[str, Callable[[BudStack], None]] = {
+DEEDS: Mapping[str, Callable[[Platform], None]] = {
     **{
         f"{what} once more than the limit allows from one network address": partial(_flood, *how)
         for what, how in _KINDS.items()

@@ -16,7 +16,8 @@ from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted, nothing_wrong
-from holdfast_examples.bud_stack.binding.platform import BudStack, Person, new_password, platform_of
+from holdfast_examples.bud_stack.binding.platform import Platform, new_password, platform_of
+from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.bud_stack.binding.work import messages
 from holdfast_examples.common.binding.doors import demand_open
 
@@ -34,14 +35,14 @@ def _replacing(code: str, password: str = "") -> Call:
     )
 
 
-def codes_for(system: BudStack, who: Person) -> list[str]:
+def codes_for(system: Platform, who: Person) -> list[str]:
     """Those that were mailed, the newest first."""
     found = [json.loads(text)["data"]["token"] for text in messages.latest(system, messages.MAILS) if who.email in text]
     REDACTOR.register(*found)
     return found
 
 
-def _code(system: BudStack, who: Person) -> str:
+def _code(system: Platform, who: Person) -> str:
     """A new one. Raises Broken when none comes."""
     before = codes_for(system, who)
     system.surely(_asking(who))
@@ -57,7 +58,7 @@ class Forgetful:
     others: Mapping[str, Person]
 
 
-def _ask_for_three(system: BudStack) -> None:
+def _ask_for_three(system: Platform) -> None:
     known, others = (
         system.customer,
         {"an unknown address": system.visitor(), "a deleted account": sessions.former(system)},
@@ -67,13 +68,13 @@ def _ask_for_three(system: BudStack) -> None:
     system.world.things.put(Forgetful(others))
 
 
-def wrong_mails(system: BudStack, asked: Forgetful) -> list[str]:
+def wrong_mails(system: Platform, asked: Forgetful) -> list[str]:
     """Unless the customer has one, and nobody else."""
     found = [f"{what} got a mail" for what, who in asked.others.items() if codes_for(system, who)]
     return found + ([] if (own := len(codes_for(system, system.customer))) == 1 else [f"the customer got {own} mails"])
 
 
-def _replace(system: BudStack) -> None:
+def _replace(system: Platform) -> None:
     """With a session open; the old password is tried afterwards."""
     who, new = system.customer, new_password()
     old, call = system.logging_in(who), _replacing(_code(system, who), new)
@@ -83,7 +84,7 @@ def _replace(system: BudStack) -> None:
     system.world.things.put(RefusalAttempt("The old password", [Tried("the old password", system.ask(old))]))
 
 
-def _ask_too_often(system: BudStack) -> None:
+def _ask_too_often(system: Platform) -> None:
     *allowed, last = system.ask_all([_asking(system.customer)] * (_MAILS + 1), 1)
     checks.demand_worked(allowed)
 
@@ -97,24 +98,24 @@ STRANGER = {"asks for codes for the customer, an unknown address and a deleted a
 CUSTOMER = {"replaces the password with a mailed code": _replace, "asks for six codes": _ask_too_often}
 
 
-def _used(system: BudStack, who: Person) -> Call:
+def _used(system: Platform, who: Person) -> Call:
     system.surely(_replacing(code := _code(system, who)))
     return _replacing(code)
 
 
-def _followed(system: BudStack, who: Person) -> Call:
+def _followed(system: Platform, who: Person) -> Call:
     earlier, _ = _code(system, who), _code(system, who)
     return _replacing(earlier)
 
 
-def _expired(system: BudStack, who: Person) -> Call:
+def _expired(system: Platform, who: Person) -> Call:
     code = _code(system, who)
     sessions.await_own_time(system, SYSTEM_CLOCK.now() + system.own.protection.code_s)
     return _replacing(code)
 
 
 # -> the call that has it, and what its refusal must name.
-_MISTAKES: Mapping[str, tuple[Callable[[BudStack, Person], Call], str]] = {
+_MISTAKES: Mapping[str, tuple[Callable[[Platform, Person], Call], str]] = {
     "a code that was used": (_used, "reset_refused"),
     "a code that was followed by a newer one": (_followed, "reset_refused"),
     "a code that has expired": (_expired, "reset_refused"),

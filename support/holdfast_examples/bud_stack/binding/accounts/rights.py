@@ -19,10 +19,10 @@ from holdfast_examples.bud_stack.binding.platform import (
     MODEL_SERVICE,
     SIMULATOR,
     USAGE_SERVICE,
-    BudStack,
-    Person,
+    Platform,
 )
 from holdfast_examples.bud_stack.binding.questions import asking, usage
+from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.bud_stack.binding.work import forms, messages, orders, progress
 from holdfast_examples.common.binding.doors import demand_open
 
@@ -36,7 +36,7 @@ _OF_AN_ADMINISTRATOR = {
 }
 
 
-def pry(system: BudStack) -> None:
+def pry(system: Platform) -> None:
     """Another customer tries everything with what the customer has: project, workflow, model, key and usage."""
     model, owner, stranger = orders.the_model(system), system.customer, system.new_customer()
     project, form = model.entered["project_id"], forms.begin_model(system, owner, by=owner)
@@ -85,7 +85,7 @@ def pry(system: BudStack) -> None:
     checks.allow(system.world, checks.OWNER, by_owner)
 
 
-def _try_to_rule(system: BudStack, who: Person, before: Sequence[Tried] = ()) -> None:
+def _try_to_rule(system: Platform, who: Person, before: Sequence[Tried] = ()) -> None:
     """In a new session: the list of users, adding a cluster, removing a model."""
     (model,) = orders.set_up(system, [forms.for_cloud_model(system)])
     who.access = ""
@@ -100,14 +100,14 @@ def _try_to_rule(system: BudStack, who: Person, before: Sequence[Tried] = ()) ->
     checks.allow(system.world, checks.ADMINISTRATOR, lambda: not_accepted(system.ask_all(calls(system.operator), 1)))
 
 
-def _rise_at_sign_up(system: BudStack) -> None:
+def _rise_at_sign_up(system: Platform) -> None:
     who = system.visitor()
     system.surely(system.from_anywhere(signing_up.SIGN_UP, who.form | _OF_AN_ADMINISTRATOR))
     signing_up.confirmed(system, who)
     _try_to_rule(system, who)
 
 
-def _rise_later(system: BudStack) -> None:
+def _rise_later(system: Platform) -> None:
     signing_up.sign_up(system)
     who, changing = system.customer, f"PATCH /users/{system.id_of(system.customer)}"
     answers = system.ask_all(
@@ -152,7 +152,7 @@ def _internal() -> Mapping[str, Sequence[tuple[str, object, int]]]:
     }
 
 
-def _without_credential(system: BudStack, part: str, calls: Sequence[Call]) -> list[Tried]:
+def _without_credential(system: Platform, part: str, calls: Sequence[Call]) -> list[Tried]:
     demand_open(system.profile, "internal_routes")
     session = system.by(system.customer, "GET /").headers["Authorization"]
     shown = {
@@ -167,7 +167,7 @@ def _without_credential(system: BudStack, part: str, calls: Sequence[Call]) -> l
     ]
 
 
-def _call_internal(system: BudStack) -> None:
+def _call_internal(system: Platform) -> None:
     functions = {
         part: [(Call(asked.split()[0], asked.split()[1], body), status) for asked, body, status in own]
         for part, own in _internal().items()
@@ -190,7 +190,7 @@ def _call_internal(system: BudStack) -> None:
     checks.allow(system.world, checks.SERVICE, by_service)
 
 
-def _forge_message(system: BudStack) -> None:
+def _forge_message(system: Platform) -> None:
     """It says that the model is gone, and would be believed."""
     model, now = orders.the_model(system), system.cluster.now().isoformat()
     forged = [

@@ -12,7 +12,7 @@ from holdfast.checks.web import logs
 from holdfast.report.redaction import spellings
 from holdfast_examples.bud_stack.binding.accounts import sessions
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong
-from holdfast_examples.bud_stack.binding.platform import APPLICATION, GATEWAY, BudStack, bearing
+from holdfast_examples.bud_stack.binding.platform import APPLICATION, GATEWAY, Platform, bearing
 from holdfast_examples.bud_stack.binding.work import messages, orders
 
 _ANY_FORM = logs.LogFormat((), {}, {}, (), frozenset(), lambda _, __: (), {})  # nothing is said of the form of a line
@@ -31,7 +31,7 @@ class Used:
     pages: Sequence[str]  # that the operator may open later
 
 
-def use_secrets(system: BudStack) -> None:
+def use_secrets(system: Platform) -> None:
     """Sign-up, log-in, renewal, a new key and its use, and a new cluster. Raises Unknown when no log tells of it."""
     who, first = system.customer, system.log_in(system.customer)
     second = system.surely(sessions.renewing(system, first["refresh_token"])).told("token")
@@ -59,7 +59,7 @@ def use_secrets(system: BudStack) -> None:
         raise Unknown(str(broken)) from broken
 
 
-def search(system: BudStack, used: Used) -> Mapping[str, Sequence[str]]:
+def search(system: Platform, used: Used) -> Mapping[str, Sequence[str]]:
     """Place -> which of the secrets, and whether the harmless word, stand there in any spelling."""
     wanted = {form: what for value, what in used.secrets.items() for form in spellings(value)} | {used.harmless: ""}
     topics = (messages.PROGRESS, messages.USAGE, messages.MAILS, messages.SET_ASIDE)

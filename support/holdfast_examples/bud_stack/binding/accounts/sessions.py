@@ -16,15 +16,9 @@ from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_o
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
-from holdfast_examples.bud_stack.binding.platform import (
-    APPLICATION,
-    BudStack,
-    Person,
-    bearing,
-    new_password,
-    platform_of,
-)
+from holdfast_examples.bud_stack.binding.platform import APPLICATION, Platform, bearing, new_password, platform_of
 from holdfast_examples.bud_stack.binding.reasons import NO_SESSION
+from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.common.binding.former_cells import reworded
 
 Session = Mapping[str, Any]  # as a log-in tells it
@@ -36,7 +30,7 @@ _AT_ONCE = 10  # renewals with one code
 _LONGEST_S = 600.0  # seconds that a scenario waits for the end of a time of the platform
 
 
-def await_own_time(system: BudStack, moment: float) -> None:
+def await_own_time(system: Platform, moment: float) -> None:
     """Until a time of the platform is over. Raises Unknown when that takes longer than anybody waits for a test."""
     if moment - SYSTEM_CLOCK.now() > _LONGEST_S:
         raise Unknown(
@@ -45,7 +39,7 @@ def await_own_time(system: BudStack, moment: float) -> None:
     checks.await_moment(system.world, moment)
 
 
-def renewing(system: BudStack, code: str, address: str = "") -> Call:
+def renewing(system: Platform, code: str, address: str = "") -> Call:
     """With this code; with none when it is empty."""
     return system.from_anywhere("/auth/refresh-token", {"refresh_token": code} if code else {}, address)
 
@@ -57,7 +51,7 @@ def logging_out(session: Session, *, with_access: bool = True) -> Call:
     )
 
 
-def former(system: BudStack) -> Person:
+def former(system: Platform) -> Person:
     """A customer whose account was deleted."""
     who = system.new_customer()
     system.do(system.operator, f"DELETE /users/{system.id_of(who)}")
@@ -71,7 +65,7 @@ _FORMERLY = {
     "one that nobody has signed": "no signature",
     "one whose end was changed": "an altered expiry time",
 }
-_LOG_INS: Mapping[str, Callable[[BudStack], Call]] = {
+_LOG_INS: Mapping[str, Callable[[Platform], Call]] = {
     "a wrong password": lambda system: system.logging_in(system.customer, password=new_password()),
     "an unknown address": lambda system: system.logging_in(system.visitor()),
     "a deleted account": lambda system: system.logging_in(former(system)),
@@ -90,12 +84,12 @@ def log_in_wrongly(world: World, table: Any) -> RefusalAttempt:
     return attempted(world, "A wrong log-in", [Tried(*one) for one in zip(calls, answers, strict=True)], changes)
 
 
-def _forged(forge: Callable[[str, str, datetime], str]) -> Callable[[BudStack, str], str]:
+def _forged(forge: Callable[[str, str, datetime], str]) -> Callable[[Platform, str], str]:
     return lambda system, genuine: forge(genuine, system.signing_key or "any", system.cluster.now())
 
 
 # -> what somebody shows who has seen a genuine one.
-_FALSE: Mapping[str, Callable[[BudStack, str], str]] = {
+_FALSE: Mapping[str, Callable[[Platform, str], str]] = {
     "nothing at all": lambda _, __: "",
     "random text": lambda _, __: secrets.token_urlsafe(48),  # bytes: long enough to be taken for one
     "a forged signature": _forged(jwt.signed_elsewhere),
@@ -104,7 +98,7 @@ _FALSE: Mapping[str, Callable[[BudStack, str], str]] = {
 }
 
 
-def _pretend(world: World, table: Any, kind: str, calls: Callable[[BudStack, str], list[Call]]) -> RefusalAttempt:
+def _pretend(world: World, table: Any, kind: str, calls: Callable[[Platform, str], list[Call]]) -> RefusalAttempt:
     system = platform_of(world)
     genuine, tried = system.log_in(system.customer)[kind], list[Tried]()
     changes = stored.watch_accounts(system)
@@ -118,7 +112,7 @@ def _pretend(world: World, table: Any, kind: str, calls: Callable[[BudStack, str
 def open_pages(world: World, table: Any) -> RefusalAttempt:
     """Two pages that show something and one that stores something, with each false session of the table."""
 
-    def calls(system: BudStack, token: str) -> list[Call]:
+    def calls(system: Platform, token: str) -> list[Call]:
         storing = bearing(token, "POST /projects/", {"name": system.unique()})
         return [bearing(token, PROFILE), bearing(token, "GET /users/me/permissions"), storing]
 
@@ -130,7 +124,7 @@ def renew_falsely(world: World, table: Any) -> RefusalAttempt:
     return _pretend(world, table, "refresh_token", lambda system, code: [renewing(system, code)])
 
 
-def _renew_at_once(system: BudStack) -> None:
+def _renew_at_once(system: Platform) -> None:
     code = system.log_in(system.customer)["refresh_token"]
     answers = system.ask_all([renewing(system, code) for _ in range(_AT_ONCE)])
 
@@ -143,7 +137,7 @@ def _renew_at_once(system: BudStack) -> None:
     system.world.things.put(Race(answers, system.reason(NO_SESSION.text), "a one-time code worked twice", afterwards))
 
 
-def withdraw(system: BudStack, ending: Callable[[Session], Call]) -> None:
+def withdraw(system: Platform, ending: Callable[[Session], Call]) -> None:
     """A session of the customer that every instance has accepted is ended by this call."""
     session = system.log_in(system.customer)
     page, call = bearing(session["access_token"], PROFILE), ending(session)
@@ -156,7 +150,7 @@ def withdraw(system: BudStack, ending: Callable[[Session], Call]) -> None:
     system.world.things.put(Withdrawn("The old session", ask, SYSTEM_CLOCK.now(), GOES_ON))
 
 
-def _log_out(system: BudStack, *, with_access: bool = True) -> None:
+def _log_out(system: Platform, *, with_access: bool = True) -> None:
     other = system.log_in(system.customer)
     withdraw(system, lambda session: logging_out(session, with_access=with_access))
 
@@ -168,7 +162,7 @@ def _log_out(system: BudStack, *, with_access: bool = True) -> None:
     checks.allow(system.world, checks.OTHER_SESSION, elsewhere)
 
 
-def delete_account(system: BudStack) -> None:
+def delete_account(system: Platform) -> None:
     """The operator does it, while the customer is logged in."""
     call = system.by(system.operator, f"DELETE /users/{system.id_of(system.customer)}")
     withdraw(system, lambda _: call)
@@ -184,13 +178,13 @@ class Begun:
     after: float
 
 
-def _log_in_twice(system: BudStack) -> None:
+def _log_in_twice(system: Platform) -> None:
     remembered, before = system.log_in(system.customer, remember_me=True), SYSTEM_CLOCK.now()
     system.world.things.put(Begun(system.log_in(system.customer), remembered, before, SYSTEM_CLOCK.now()))
 
 
 def _lasts(
-    system: BudStack, what: str, begun: Begun, seconds: float, slack: float, ask: Callable[[], Answer]
+    system: Platform, what: str, begun: Begun, seconds: float, slack: float, ask: Callable[[], Answer]
 ) -> Iterator[str]:
     await_own_time(system, begun.before + seconds - slack)
     if wrong := not_accepted([ask()]):
@@ -202,7 +196,7 @@ def _lasts(
     yield from late.complaints(system.reason(NO_SESSION.text))
 
 
-def wrong_times(system: BudStack, begun: Begun, slack: float) -> list[str]:
+def wrong_times(system: Platform, begun: Begun, slack: float) -> list[str]:
     """What does not last as long as was agreed and announced, to so many seconds; it takes as long as a session."""
     agreed, session = system.own.sessions, dict(begun.ordinary)
     announced = {"access": session["expires_in"], "session": session["refresh_expires_in"]}
@@ -226,7 +220,7 @@ def wrong_times(system: BudStack, begun: Begun, slack: float) -> list[str]:
     )
 
 
-DEEDS: Mapping[str, Callable[[BudStack], None]] = {
+DEEDS: Mapping[str, Callable[[Platform], None]] = {
     "logs in twice, and asks once to be remembered": _log_in_twice,
     "renews the session ten times with one code at the same moment": _renew_at_once,
     "logs out": _log_out,

@@ -12,7 +12,8 @@ from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_o
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, Race, attempted, left, not_accepted, nothing_wrong
-from holdfast_examples.bud_stack.binding.platform import BudStack, Person, bearing, new_password, platform_of
+from holdfast_examples.bud_stack.binding.platform import Platform, bearing, new_password, platform_of
+from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.bud_stack.binding.work.mistakes import ACCEPTED
 from holdfast_examples.bud_stack.binding.work.operating import SAME_NAME
 
@@ -68,25 +69,25 @@ class Account:
         return Compared("the account", found + ([] if hashed else ["its password is not hashed"]))
 
 
-def confirmed(system: BudStack, who: Person) -> None:
+def confirmed(system: Platform, who: Person) -> None:
     """This one is the customer from now on."""
     system.people[:] = [who, *(one for one in system.people if one is not who)]
     system.world.things.put(Account(who, SYSTEM_CLOCK.now()))
 
 
-def sign_up(system: BudStack) -> None:
+def sign_up(system: Platform) -> None:
     """Raises Broken when that is refused."""
     confirmed(system, system.new_customer())
 
 
-def _again(system: BudStack) -> None:
+def _again(system: Platform) -> None:
     first, changes = system.customer, stored.watch_accounts(system)
     forms = [replace(first, email=email, password=new_password()).form for email in (first.email, first.email.upper())]
     answers = system.ask_all([system.from_anywhere(SIGN_UP, form) for form in forms], 1)
     attempted(system.world, "A second sign-up", [Tried("the same address", one) for one in answers], changes)
 
 
-def _at_once(system: BudStack) -> None:
+def _at_once(system: Platform) -> None:
     who = system.visitor()
     answers = system.ask_all([system.from_anywhere(SIGN_UP, who.form) for _ in range(_AT_ONCE)])
     system.world.things.put(Race(answers, system.reason(reasons.TAKEN.text), SAME_NAME))
@@ -127,7 +128,7 @@ def with_mistakes(world: World, table: Any) -> RefusalAttempt:
     return attempted(world, "A sign-up with a mistake", tried, changes)
 
 
-def shut_out(system: BudStack, account: Account) -> list[str]:
+def shut_out(system: Platform, account: Account) -> list[str]:
     """Unless a log-in opens the right profile and a first project."""
     answer = system.ask(system.logging_in(account.who))
     if wrong := not_accepted([answer]):

@@ -13,36 +13,14 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.http import Answer, Call
 from holdfast.report.attach import attach_table
 from holdfast_examples.bud_stack.binding.checks import not_accepted
-from holdfast_examples.bud_stack.binding.platform import ANSWER_S, GATEWAY, BudStack, bearing
+from holdfast_examples.bud_stack.binding.platform import ANSWER_S, GATEWAY, Platform, bearing
+from holdfast_examples.bud_stack.binding.records import FAILING, Question, Work
 from holdfast_examples.bud_stack.binding.work import orders, progress
-from holdfast_examples.bud_stack.binding.work.forms import Work
 
 CHAT = "POST /v1/chat/completions"
-FAILING, HANGING = "#fail", "#hang"  # with which a question begins that a model answers with an error, or not at all
 WORDS = 4  # of a short answer
-_PASSED_ON = (200, 502, 504)  # the statuses that tell of a model
 # Questions of one measurement, and so many at a time: chance gives each instance its half, and none idles.
 _MEASURED, _WAITING = 120, 12
-
-
-@dataclass(frozen=True, slots=True)
-class Question:
-    """One that a customer has asked."""
-
-    model: Work
-    text: str
-    words: int  # that its answer is to have
-    answer: Answer
-
-    @property
-    def passed_on(self) -> bool:
-        """Whether it came through the gateway's door."""
-        return self.answer.status in _PASSED_ON
-
-    @property
-    def is_good(self) -> bool:
-        """Whether a model can answer it."""
-        return not self.text.startswith((FAILING, HANGING))
 
 
 def right_answer(uri: str, text: str, words: int) -> str:
@@ -57,39 +35,39 @@ def question(model: Work, text: str = "", words: int = WORDS, key: str | None = 
     return bearing(model.key["key"] if key is None else key, asked, body)
 
 
-def _note(system: BudStack, model: Work, call: Call, answers: Sequence[Answer]) -> list[Answer]:
+def _note(system: Platform, model: Work, call: Call, answers: Sequence[Answer]) -> list[Answer]:
     text, words = call.body["messages"][0]["content"], call.body["max_tokens"]
     system.questions += [Question(model, text, words, answer) for answer in answers]
     return list(answers)
 
 
-def ask(system: BudStack, model: Work, calls: Sequence[Call] = (), at_once: int = 1) -> list[Answer]:
+def ask(system: Platform, model: Work, calls: Sequence[Call] = (), at_once: int = 1) -> list[Answer]:
     """These questions, or any one; the scenario remembers them."""
     asked = calls or [question(model)]
     answers = system.service(GATEWAY).send_all(asked, at_once, ANSWER_S)
     return [noted for call, one in zip(asked, answers, strict=True) for noted in _note(system, model, call, [one])]
 
 
-def everywhere(system: BudStack, model: Work, key: str | None = None) -> list[Answer]:
+def everywhere(system: Platform, model: Work, key: str | None = None) -> list[Answer]:
     """One question at each instance of the gateway."""
     call = question(model, key=key)
     return _note(system, model, call, system.everywhere(GATEWAY, [call]))
 
 
-def keep_asking(system: BudStack) -> None:
+def keep_asking(system: Platform) -> None:
     """Whenever somebody looks how the work goes on."""
     model = orders.the_model(system)
     system.meanwhile.append(lambda: ask(system, model))
 
 
-def ask_each_model(system: BudStack) -> None:
+def ask_each_model(system: Platform) -> None:
     """Another number of questions for each, so that no count can be taken for another."""
     orders.the_model(system)
     for place, model in enumerate(orders.running(system)):
         ask(system, model, [question(model) for _ in range(1 + 2 * place)])
 
 
-def ask_many(system: BudStack) -> None:
+def ask_many(system: Platform) -> None:
     """Of several lengths, every fourth one that the model fails on; and other customers ask their models."""
     model = orders.the_model(system)
     texts = [f"{FAILING if number % 4 == 0 else 'Tell'} me{' more' * number}" for number in range(20)]
@@ -97,7 +75,7 @@ def ask_many(system: BudStack) -> None:
     ask_each_model(system)
 
 
-def good_ones(system: BudStack) -> list[Question]:
+def good_ones(system: Platform) -> list[Question]:
     """Those that must have been answered; the latest is asked now, of every model that runs."""
     before = list(system.questions)
     for model in orders.running(system):
@@ -120,7 +98,7 @@ def are_answered() -> ComplaintMatcher[Sequence[Question]]:
     return without_complaints("the right model's answer to every question", complaints)
 
 
-def counted(system: BudStack, model: Work) -> dict[str, int]:
+def counted(system: Platform, model: Work) -> dict[str, int]:
     """How many questions of customers each of its instances has counted."""
     before = model.counted or {}
     return {name: total - before.get(name, 0) for name, total in progress.counts(system, model).items()}
@@ -134,7 +112,7 @@ class Capacity:
     by_instance: Mapping[str, int]
 
 
-def measure(system: BudStack) -> list[Capacity]:
+def measure(system: Platform) -> list[Capacity]:
     """Of each model that was ordered last, one after the other. Raises Unknown when a question is not answered."""
     found = []
     for model in progress.the_work(system):

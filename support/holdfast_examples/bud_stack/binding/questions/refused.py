@@ -18,14 +18,15 @@ from holdfast_examples.bud_stack.binding.platform import (
     ANSWER_S,
     GATEWAY,
     OF_APPLICATION,
-    BudStack,
+    Platform,
     bearing,
     platform_of,
 )
 from holdfast_examples.bud_stack.binding.questions import asking
 from holdfast_examples.bud_stack.binding.questions.asking import question
+from holdfast_examples.bud_stack.binding.records import FAILING, HANGING, Work
 from holdfast_examples.bud_stack.binding.work import orders
-from holdfast_examples.bud_stack.binding.work.forms import MODEL, Work
+from holdfast_examples.bud_stack.binding.work.forms import MODEL
 from holdfast_examples.common.binding.doors import demand_open
 
 _SIDE_DOOR = "POST /inference"
@@ -39,7 +40,7 @@ def invented_key() -> str:
     return f"bud_client_{secrets.token_urlsafe(32)}"  # bytes, as in a genuine one
 
 
-_KEYS: Mapping[str, Callable[[BudStack], str]] = {
+_KEYS: Mapping[str, Callable[[Platform], str]] = {
     "no key": lambda _: "",
     "an invented key": lambda _: invented_key(),
     "the session of the customer": lambda system: system.log_in(system.customer)["access_token"],
@@ -86,8 +87,8 @@ _MISTAKES: Mapping[str, tuple[Callable[[Work], Call], str]] = {
     "no model": (_other_than(model=None), "names no model"),
     "text that cannot be read": (_unreadable, "cannot be read"),
     "too much text": (lambda model: question(model, "a" * _LARGEST), "too_large"),
-    "a question that makes the model fail": (lambda model: question(model, asking.FAILING), "model_error"),
-    "a question that the model never answers": (lambda model: question(model, asking.HANGING), "model_timeout"),
+    "a question that makes the model fail": (lambda model: question(model, FAILING), "model_error"),
+    "a question that the model never answers": (lambda model: question(model, HANGING), "model_timeout"),
 }
 
 
@@ -104,7 +105,7 @@ def with_mistakes(world: World, table: Any) -> RefusalAttempt:
     return attempted(world, "A question that cannot be answered", tried, changes)
 
 
-def _withdraw(end: Callable[[BudStack, str], float], system: BudStack) -> None:
+def _withdraw(end: Callable[[Platform, str], float], system: Platform) -> None:
     """A second key of the model's project ends, after every instance of the gateway has let it in."""
     model = orders.the_model(system)
     key = system.new_key(model.customer)
@@ -114,13 +115,13 @@ def _withdraw(end: Callable[[BudStack, str], float], system: BudStack) -> None:
     checks.allow(system.world, checks.OTHER_KEY, lambda: not_accepted(asking.everywhere(system, model)))
 
 
-def _revoked(system: BudStack, key: str) -> float:
+def _revoked(system: Platform, key: str) -> float:
     begun = SYSTEM_CLOCK.now()
     system.do(system.customer, f"DELETE /credentials/{key}")
     return begun
 
 
-def _expired(system: BudStack, key: str) -> float:
+def _expired(system: Platform, key: str) -> float:
     ending = "UPDATE credential SET expires_at = now() + make_interval(secs => %s) WHERE id = %s"
     system.meddler(OF_APPLICATION).ask(system.database.leader_address, ending, [_EXPIRING_S, key])
     checks.await_moment(system.world, end := SYSTEM_CLOCK.now() + _EXPIRING_S)

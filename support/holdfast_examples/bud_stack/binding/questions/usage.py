@@ -16,11 +16,11 @@ from holdfast.scenario.judging.comparison import differences
 from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.checks import not_accepted
-from holdfast_examples.bud_stack.binding.platform import BudStack, Person, platform_of
+from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.questions import asking
-from holdfast_examples.bud_stack.binding.questions.asking import Question
+from holdfast_examples.bud_stack.binding.records import Person, Question, Work
 from holdfast_examples.bud_stack.binding.work import orders
-from holdfast_examples.bud_stack.binding.work.forms import MODEL, Work
+from holdfast_examples.bud_stack.binding.work.forms import MODEL
 
 Record = Mapping[str, Any]
 ASKING = ("questions", "long-answers", "slow-questions")  # the probes of customers whose questions a model answers
@@ -30,13 +30,13 @@ _SLACK_S = 5.0  # seconds by which the clocks of the cluster may differ
 _SUMS = {"total_tokens": "total_tokens", "total_input_tokens": "input_tokens", "total_output_tokens": "output_tokens"}
 
 
-def looking(system: BudStack, who: Person, asked: str = LISTING, **more: Any) -> Call:
+def looking(system: Platform, who: Person, asked: str = LISTING, **more: Any) -> Call:
     """At what was used since the scenario began."""
     since = system.cluster.now() - timedelta(seconds=SYSTEM_CLOCK.now() - system.begun + _SLACK_S)
     return system.by(who, asked, {"from_date": since.isoformat(), "limit": _PAGE, **more})
 
 
-def records(system: BudStack, who: Person) -> list[Record]:
+def records(system: Platform, who: Person) -> list[Record]:
     """All that a customer is shown. Raises Unknown when they are not shown."""
     first, found = looking(system, who), list[Record]()
     while True:
@@ -63,7 +63,7 @@ class Usage:
         return f"{len(self.questions) + self.answered} questions, {len(self.records)} records, {self.counted} counted"
 
 
-def read(system: BudStack) -> list[Usage]:
+def read(system: Platform) -> list[Usage]:
     """Of every model of the scenario that has run."""
     first, traffic, found = orders.the_model(system), system.world.find_traffic(), []
     for model in (one for one in system.ordered if one.kind == MODEL and one.counted is not None):
@@ -135,7 +135,7 @@ def demand_recorded(world: World, limit: float) -> None:
     world.eventually(look, is_complete(), limit, f"The usage does not show every question once within {limit:g} s")
 
 
-def wrong_totals(system: BudStack) -> list[str]:
+def wrong_totals(system: Platform) -> list[str]:
     """Which totals of the customer are not the sums of the single records."""
     single = records(system, system.customer)
     if not single:
@@ -147,7 +147,7 @@ def wrong_totals(system: BudStack) -> list[str]:
     return differences(sums, {name: round(one["value"], 2) for name, one in told.items()}, list(sums))
 
 
-def look_at(system: BudStack) -> None:
+def look_at(system: Platform) -> None:
     """The customer asks for the list, and for a total."""
     calls = [looking(system, system.customer), looking(system, system.customer, SUMMING, metrics=["total_requests"])]
     tried = [Tried("the usage", one, "usage was shown that nobody could know") for one in system.ask_all(calls)]

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from typing import Any
 
 from hamcrest import has_length
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.http import Answer, Call
-from holdfast_examples.bud_stack.binding.platform import BudStack, Person
+from holdfast_examples.bud_stack.binding.platform import Platform
+from holdfast_examples.bud_stack.binding.records import Person, Work
 from holdfast_examples.bud_stack.binding.work.targets import Target
 from holdfast_examples.common.binding.doors import demand_open
 
@@ -24,84 +25,7 @@ _STEPS = {CLOUD: 6, CLUSTER: 3, MODEL: 6}  # of each form
 _OFFERED_S = 15.0  # seconds until the catalogue has what the model service offers: three comparisons
 
 
-@dataclass(frozen=True, slots=True)
-class Sight:
-    """What the platform has shown of a workflow at one moment."""
-
-    at: float  # on the suite's clock
-    status: str
-    reason: str = ""
-    eta: int | None = None  # minutes to go
-    steps: Mapping[str, str] = field(default_factory=dict)  # those that have begun -> how each stands
-    said: Mapping[str, str] = field(default_factory=dict)  # -> its message
-
-    @classmethod
-    def of(cls, answer: Answer) -> Sight:
-        """From any answer that tells of one."""
-        told = answer.told("workflow_steps") or {}
-        events: Any = next((one for name, one in told.items() if name.endswith("_events")), {})
-        begun = {one["id"]: one["payload"]["content"] for one in events.get("steps", ()) if one["payload"]}
-        steps, said = ({name: str(one[key]) for name, one in begun.items()} for key in ("status", "message"))
-        return cls(
-            SYSTEM_CLOCK.now(), answer.told("status"), answer.told("reason") or "", events.get("eta"), steps, said
-        )
-
-    def __str__(self) -> str:
-        latest = [f"{name} {status}" for name, status in self.steps.items()][-1:]
-        return ", ".join(filter(None, [self.status, *latest, self.reason]))
-
-
-@dataclass(eq=False)
-class Work:
-    """Something that was ordered, and everything that was seen of it."""
-
-    kind: str
-    name: str
-    id: str = ""  # of its workflow
-    button: Call = Call("", "")  # noqa: RUF009 (it is frozen)
-    place: Target | None = None
-    owner: Person | None = None  # for whom a model is deployed
-    entered: dict[str, Any] = field(default_factory=dict)  # what its form says
-    pressed: Sequence[Answer] = ()
-    changed: float = 0.0  # when it was started, or cancelled, on the suite's clock
-    sights: list[Sight] = field(default_factory=list)
-    early: bool | None = None  # whether it was offered before its last step; None: nobody has looked
-    made: Mapping[str, Any] = field(default_factory=dict)  # what its workflow has told last
-    key: Mapping[str, Any] = field(default_factory=dict, repr=False)  # that opens a model
-    counted: Mapping[str, int] | None = None  # questions by instance, before anybody but the platform has asked one
-    cancelled: bool = False  # whether the platform has accepted that
-    removed: bool = False
-
-    @property
-    def target(self) -> Target:
-        """The cluster that it is about."""
-        assert self.place is not None
-        return self.place
-
-    @property
-    def customer(self) -> Person:
-        """For whom the model is deployed."""
-        assert self.owner is not None
-        return self.owner
-
-    @property
-    def now(self) -> Sight:
-        """How it was seen last."""
-        return self.sights[-1] if self.sights else Sight(self.changed, "in_progress")
-
-    @property
-    def endpoint(self) -> str:
-        """The id of the deployment."""
-        return str(self.made["endpoint"]["id"])
-
-    def see(self, answer: Answer) -> None:
-        """Notes what an answer tells of it, if anything."""
-        if answer.status == 200:
-            self.sights.append(Sight.of(answer))
-            self.made = answer.told("workflow_steps")
-
-
-def cluster_step(system: BudStack, who: Person, fields: Mapping[str, Any], file: tuple[str, str] | None = None) -> Call:
+def cluster_step(system: Platform, who: Person, fields: Mapping[str, Any], file: tuple[str, str] | None = None) -> Call:
     """One step of the form for a cluster; `file` is name and text of an access file."""
     boundary = secrets.token_hex(16)  # bytes: in no file by chance
     parts = [f'name="{name}"\r\n\r\n{value}' for name, value in fields.items()]
@@ -123,7 +47,7 @@ def step(work: Work, number: int, **fields: Any) -> dict[str, Any]:
     return {"workflow_id": work.id, "step_number": number, **fields}
 
 
-def begin_cluster(system: BudStack) -> Work:
+def begin_cluster(system: Platform) -> Work:
     """Only the first step, which names it."""
     demand_open(system.profile, "platform_tables")
     work = Work(CLUSTER, system.unique())
@@ -132,13 +56,13 @@ def begin_cluster(system: BudStack) -> Work:
     return work
 
 
-def giving_access(system: BudStack, work: Work, text: str, name: str = "cluster.yaml") -> Call:
+def giving_access(system: Platform, work: Work, text: str, name: str = "cluster.yaml") -> Call:
     """The second step."""
     fields = step(work, 2, name=work.name, icon="cluster", ingress_url="https://cluster.example.com")
     return cluster_step(system, system.operator, fields, (name, text))
 
 
-def for_cluster(system: BudStack, target: Target, file: str = "") -> Work:
+def for_cluster(system: Platform, target: Target, file: str = "") -> Work:
     """With its own access file, or with another one."""
     work = begin_cluster(system)
     system.surely(giving_access(system, work, file or target.access_file()))
@@ -147,7 +71,7 @@ def for_cluster(system: BudStack, target: Target, file: str = "") -> Work:
     return work
 
 
-def for_cloud_model(system: BudStack, maker: str = "ref", name: str = "") -> Work:
+def for_cloud_model(system: Platform, maker: str = "ref", name: str = "") -> Work:
     """Of the only maker who is known, unless another one is named."""
     demand_open(system.profile, "platform_tables", "example_models")
     work, operator = Work(CLOUD, name or system.unique()), system.operator
@@ -161,7 +85,7 @@ def for_cloud_model(system: BudStack, maker: str = "ref", name: str = "") -> Wor
     return work
 
 
-def model_id(system: BudStack, uri: str) -> str:
+def model_id(system: Platform, uri: str) -> str:
     """Of a model of the catalogue. Raises Broken when it is not there."""
     demand_open(system.profile, "platform_tables", "example_models")
 
@@ -172,7 +96,7 @@ def model_id(system: BudStack, uri: str) -> str:
     return str(found[0]["model"]["id"])
 
 
-def begin_model(system: BudStack, owner: Person, uri: str = ORDINARY, by: Person | None = None) -> Work:
+def begin_model(system: Platform, owner: Person, uri: str = ORDINARY, by: Person | None = None) -> Work:
     """Only the first step, which says what is deployed for whom; by the operator, unless somebody else is named."""
     chosen = {"model_id": model_id(system, uri), "project_id": system.project_of(owner)}
     work = Work(MODEL, system.unique(), owner=owner, entered={"uri": uri, **chosen})
@@ -180,25 +104,25 @@ def begin_model(system: BudStack, owner: Person, uri: str = ORDINARY, by: Person
     return work
 
 
-def wishing(system: BudStack, work: Work, users: int = 1, name: str | None = None, **wishes: Any) -> Call:
+def wishing(system: Platform, work: Work, users: int = 1, name: str | None = None, **wishes: Any) -> Call:
     """The third step: its name, and for how many users it is."""
     settings = {"concurrent_requests": users, "avg_sequence_length": 16, "avg_context_length": 16}  # tokens: short ones
     told = step(work, 3, endpoint_name=work.name if name is None else name, deploy_config=settings | wishes)
     return system.by(system.operator, DEPLOYING, told)
 
 
-def choosing(system: BudStack, work: Work, cluster: str) -> Call:
+def choosing(system: Platform, work: Work, cluster: str) -> Call:
     """The fifth step, with what the cluster service calls the cluster."""
     return system.by(system.operator, DEPLOYING, step(work, 5, cluster_id=cluster))
 
 
-def shown_cluster(system: BudStack, added: Work) -> Mapping[str, Any]:
+def shown_cluster(system: Platform, added: Work) -> Mapping[str, Any]:
     """What the platform shows of a cluster that was added."""
     return dict(system.do(system.operator, f"GET /clusters/{added.made['cluster_id']}").told("cluster"))
 
 
 def for_model(
-    system: BudStack, owner: Person, added: Work, uri: str = ORDINARY, users: int = 1, name: str = ""
+    system: Platform, owner: Person, added: Work, uri: str = ORDINARY, users: int = 1, name: str = ""
 ) -> Work:
     """In a cluster that was added; its customer has a key for it."""
     work, cluster = begin_model(system, owner, uri), shown_cluster(system, added)["cluster_id"]
@@ -211,13 +135,13 @@ def for_model(
     return work
 
 
-def for_removal(system: BudStack, deployed: Work) -> Work:
+def for_removal(system: Platform, deployed: Work) -> Work:
     """It has no form but the button."""
     button = system.by(system.operator, f"POST /endpoints/{deployed.endpoint}/delete-workflow")
     return Work(REMOVAL, deployed.name, button=button, place=deployed.target, owner=deployed.owner)
 
 
-def press(system: BudStack, works: Sequence[Work], times: int = 1) -> list[Answer]:
+def press(system: Platform, works: Sequence[Work], times: int = 1) -> list[Answer]:
     """All buttons at the same moment, each so many times. They are "the work" from now on."""
     begun = SYSTEM_CLOCK.now()
     answers = system.ask_all([work.button for work in works for _ in range(times)])

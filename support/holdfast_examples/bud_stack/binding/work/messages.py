@@ -13,9 +13,9 @@ from holdfast.scenario.judging.refusals import RefusalAttempt
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding import stored
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
-from holdfast_examples.bud_stack.binding.platform import BudStack, platform_of
+from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
+from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import progress, troubles
-from holdfast_examples.bud_stack.binding.work.forms import Work
 from holdfast_examples.common.binding.doors import demand_open
 
 PROGRESS, USAGE, MAILS, SET_ASIDE = "budAppMessages", "budMetricsInferences", "budNotifyMessages", "poisonMessages"
@@ -24,14 +24,14 @@ _HANDLED_S = 15.0  # seconds until a message is handled, also if it has to come 
 _ARRIVED = "SELECT event_id, event, status FROM workflow_event WHERE workflow_id = %s"
 
 
-def latest(system: BudStack, topic: str) -> list[str]:
+def latest(system: Platform, topic: str) -> list[str]:
     """The messages of a topic, the newest first."""
     demand_open(system.profile, "redis_streams")
     entries = system.in_cache(["XREVRANGE", topic, "+", "-", "COUNT", _LATEST])[0]
     return [dict(zip(fields[::2], fields[1::2], strict=True)).get("data", "") for _, fields in entries]
 
 
-def _send(system: BudStack, texts: Iterable[str]) -> None:
+def _send(system: Platform, texts: Iterable[str]) -> None:
     demand_open(system.profile, "redis_streams")
     system.in_cache(*(["XADD", PROGRESS, "*", "data", text] for text in texts))
 
@@ -55,7 +55,7 @@ def ending(workflow: str, status: str) -> dict[str, Any]:
     return told(workflow, "results", status, steps={}, cpu_count=1, total_nodes=1, available_nodes=1, **made)
 
 
-def _earlier(system: BudStack, work: Work) -> list[dict[str, Any]]:
+def _earlier(system: Platform, work: Work) -> list[dict[str, Any]]:
     """The newest first; each with its old id, and with a new one, which only the order of the states can stop."""
     found = [json.loads(text) for text in latest(system, PROGRESS) if work.id in text]
     if not found:
@@ -63,8 +63,8 @@ def _earlier(system: BudStack, work: Work) -> list[dict[str, Any]]:
     return [one | {"id": name} for one in found for name in (one["id"], str(uuid.uuid4()))]
 
 
-def _deliver(make: Callable[[BudStack, Work], list[dict[str, Any]]]) -> Callable[[BudStack], None]:
-    def deliver(system: BudStack) -> None:
+def _deliver(make: Callable[[Platform, Work], list[dict[str, Any]]]) -> Callable[[Platform], None]:
+    def deliver(system: Platform) -> None:
         (work,) = progress.the_work(system)
         sent, watched = make(system, work), stored.watch(system)
         _send(system, [json.dumps(one) for one in sent])
@@ -91,7 +91,7 @@ class Unreadable:
     mark: str
 
 
-def _unreadable(system: BudStack) -> None:
+def _unreadable(system: Platform) -> None:
     """It speaks of the work, so that it could do harm."""
     (work,) = progress.the_work(system)
     mark, changes = system.unique(), stored.watch(system)
@@ -100,7 +100,7 @@ def _unreadable(system: BudStack) -> None:
     system.world.things.put(RefusalAttempt("An unreadable message", (), changes))
 
 
-MESSAGES: Mapping[str, Callable[[BudStack], None]] = {
+MESSAGES: Mapping[str, Callable[[Platform], None]] = {
     "all earlier progress messages again, the newest first": _deliver(_earlier),
     "a late message that the work has succeeded": _deliver(lambda _, work: [ending(work.id, progress.COMPLETED)]),
     "all earlier progress messages again, and then a message that the work has failed": _deliver(
@@ -110,7 +110,7 @@ MESSAGES: Mapping[str, Callable[[BudStack], None]] = {
 }
 
 
-def not_set_aside(system: BudStack, sent: Unreadable) -> list[str]:
+def not_set_aside(system: Platform, sent: Unreadable) -> list[str]:
     """Unless both are where somebody can look at them."""
     aside = sum(sent.mark in text for text in latest(system, SET_ASIDE))
     return [] if aside >= 2 else [f"{aside} of the two are among those that were set aside"]
@@ -123,7 +123,7 @@ def demand_set_aside(world: World, limit: float) -> None:
     world.eventually(lambda _: not_set_aside(system, sent), nothing_wrong("both set aside"), limit, reason)
 
 
-def missing(system: BudStack) -> list[str]:
+def missing(system: Platform) -> list[str]:
     """The messages of the work that the application has not stored, and work that it does not show as completed."""
     (work,) = progress.the_work(system)
     there = {(row["event"], row["status"]) for row in system.rows(_ARRIVED, work.id)}

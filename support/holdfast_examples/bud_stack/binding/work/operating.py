@@ -10,33 +10,33 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
-from holdfast_examples.bud_stack.binding.platform import BudStack, Person
+from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.questions import asking
+from holdfast_examples.bud_stack.binding.records import Person, Work
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress, witnesses
-from holdfast_examples.bud_stack.binding.work.forms import Work
 
-Deed = Callable[[BudStack], object]
+Deed = Callable[[Platform], object]
 SWALLOWED = "a failure never reached the workflow: the order was accepted"
 SAME_NAME = "two requests at the same moment both got the same name"
 
 
-def _start(order: orders.Order, system: BudStack) -> None:
+def _start(order: orders.Order, system: Platform) -> None:
     forms.press(system, order(system))
 
 
-def _press(times: int, system: BudStack) -> None:
+def _press(times: int, system: Platform) -> None:
     answers = forms.press(system, progress.the_work(system), times)
     system.world.things.put(Asked("Starting the work", answers))
     system.world.things.put(RefusalAttempt("Starting the work", [Tried("it", one, SWALLOWED) for one in answers]))
 
 
-def _choose_again(system: BudStack) -> None:
+def _choose_again(system: Platform) -> None:
     (work,) = progress.the_work(system)
     changes, answer = stored.watch(system), system.ask(forms.choosing(system, work, work.entered["cluster_id"]))
     attempted(system.world, "Choosing the cluster", [Tried("the choice", answer, SWALLOWED)], changes)
 
 
-def cancel(system: BudStack, who: Person | None = None) -> None:
+def cancel(system: Platform, who: Person | None = None) -> None:
     """The work is cancelled by the operator, or by somebody else."""
     (work,) = progress.the_work(system)
     call = system.by(who or system.operator, forms.CANCELLING[work.kind], {"workflow_id": work.id})
@@ -48,7 +48,7 @@ def cancel(system: BudStack, who: Person | None = None) -> None:
         work.changed, work.cancelled = begun, True
 
 
-def _remove(system: BudStack) -> None:
+def _remove(system: Platform) -> None:
     """Every instance of the gateway has served it before, and so has it in mind."""
     deployed = orders.the_model(system)
     ask = partial(asking.everywhere, system, deployed)
@@ -58,13 +58,13 @@ def _remove(system: BudStack) -> None:
     system.world.things.put(Withdrawn("A question to the removed model", ask, removal.changed, still))
 
 
-def _remove_again(system: BudStack) -> None:
+def _remove_again(system: Platform) -> None:
     progress.complete(system, progress.the_work(system))
     changes, answer = stored.watch(system), system.ask(progress.the_work(system)[0].button)
     attempted(system.world, "A second removal", [Tried("a second removal", answer)], changes)
 
 
-def _remove_used(system: BudStack) -> None:
+def _remove_used(system: Platform) -> None:
     deployed, operator = orders.the_model(system), system.operator
     cluster, model = orders.the_cluster(system).made["cluster_id"], deployed.entered["model_id"]
     removals = {
@@ -94,7 +94,7 @@ def _remove_used(system: BudStack) -> None:
     checks.allow(system.world, checks.UNUSED, afterwards)
 
 
-def _race(fill: Callable[[BudStack, str], Work], system: BudStack) -> None:
+def _race(fill: Callable[[Platform, str], Work], system: Platform) -> None:
     """Two forms with one name, started at the same moment; whoever wins is the work."""
     name = system.unique()
     answers = forms.press(system, both := [fill(system, name), fill(system, name)])
@@ -102,7 +102,7 @@ def _race(fill: Callable[[BudStack, str], Work], system: BudStack) -> None:
     system.world.things.put(Race(answers, system.reason(reasons.TAKEN.text), SAME_NAME))
 
 
-def _named_model(system: BudStack, name: str) -> Work:
+def _named_model(system: Platform, name: str) -> Work:
     return forms.for_model(system, system.customer, orders.the_cluster(system), name=name)
 
 

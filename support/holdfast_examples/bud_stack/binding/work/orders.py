@@ -6,37 +6,38 @@ import secrets
 from collections.abc import Callable, Mapping, Sequence
 
 from holdfast.base.waiting import Unknown
-from holdfast_examples.bud_stack.binding.platform import BudStack
+from holdfast_examples.bud_stack.binding.platform import Platform
+from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, progress, targets
-from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, MODEL, ORDINARY, Work
+from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, MODEL, ORDINARY
 
-Order = Callable[[BudStack], Sequence[Work]]  # fills in the forms
+Order = Callable[[Platform], Sequence[Work]]  # fills in the forms
 
 _NOWHERE = "https://127.0.0.1:1"  # whoever asks there is refused at once
 _SPARE = "bud/echo-spare"  # of one scenario alone, which removes it from the catalogue
 SLOW = "bud/echo-slow"  # answers one question at a time
 
 
-def set_up(system: BudStack, works: Sequence[Work]) -> Sequence[Work]:
+def set_up(system: Platform, works: Sequence[Work]) -> Sequence[Work]:
     """Starts what the scenario builds on, and waits for it. Raises Broken when it is not completed."""
     forms.press(system, works)
     progress.complete(system, works)
     return works
 
 
-def add_cluster(system: BudStack) -> Work:
+def add_cluster(system: Platform) -> Work:
     """One more."""
     return set_up(system, [forms.for_cluster(system, targets.make(system))])[0]
 
 
-def the_cluster(system: BudStack) -> Work:
+def the_cluster(system: Platform) -> Work:
     """The first that was ordered, as soon as it is available; a new one when there is none."""
     added = next((work for work in system.ordered if work.kind == CLUSTER), None) or add_cluster(system)
     progress.complete(system, [added])
     return added
 
 
-def the_model(system: BudStack) -> Work:
+def the_model(system: Platform) -> Work:
     """The first that was ordered, as soon as it runs. Raises Unknown when there is none."""
     deployed = next((work for work in system.ordered if work.kind == MODEL), None)
     if deployed is None:
@@ -45,12 +46,12 @@ def the_model(system: BudStack) -> Work:
     return deployed
 
 
-def running(system: BudStack) -> list[Work]:
+def running(system: Platform) -> list[Work]:
     """Every model of the scenario that was completed, and not removed since."""
     return [one for one in system.ordered if one.kind == MODEL and one.now.status == progress.DONE and not one.removed]
 
 
-def add_neighbour(system: BudStack) -> None:
+def add_neighbour(system: Platform) -> None:
     """Another model, of another customer, on a cluster of its own."""
     first = the_model(system)
     set_up(system, [forms.for_model(system, system.new_customer(), add_cluster(system), "bud/echo-other")])
@@ -62,7 +63,7 @@ def _models(uri: str = ORDINARY, users: Sequence[int] = (1,)) -> Order:
     return lambda system: [forms.for_model(system, system.customer, the_cluster(system), uri, one) for one in users]
 
 
-def _unused_model(system: BudStack) -> Sequence[Work]:
+def _unused_model(system: Platform) -> Sequence[Work]:
     """Raises Unknown when somebody does use it."""
     using = "SELECT e.name FROM endpoint e JOIN model ON model.id = model_id WHERE uri = %s AND e.status <> 'deleted'"
     if others := system.rows(using, _SPARE):
@@ -74,7 +75,7 @@ def _cluster(file: Callable[[targets.Target], str] = targets.Target.access_file)
     return lambda system: [forms.for_cluster(system, target := targets.make(system), file(target))]
 
 
-def _without_a_right(system: BudStack) -> Sequence[Work]:
+def _without_a_right(system: Platform) -> Sequence[Work]:
     return [forms.for_cluster(system, targets.make(system, verbs=["get", "list", "create", "patch"]))]
 
 

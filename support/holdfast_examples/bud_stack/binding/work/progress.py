@@ -12,8 +12,9 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.checks import left, not_accepted, nothing_wrong, often
-from holdfast_examples.bud_stack.binding.platform import GATEWAY, BudStack, bearing, platform_of
-from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, MODEL, Sight, Work
+from holdfast_examples.bud_stack.binding.platform import GATEWAY, Platform, bearing, platform_of
+from holdfast_examples.bud_stack.binding.records import Sight, Work
+from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, MODEL
 
 STEPS = {
     CLUSTER: (
@@ -68,14 +69,14 @@ CAUSES = {
 }
 
 
-def the_work(system: BudStack) -> Sequence[Work]:
+def the_work(system: Platform) -> Sequence[Work]:
     """What was ordered last. Raises Unknown when nothing was."""
     if not system.current:
         raise Unknown("no step has ordered anything yet")
     return system.current
 
 
-def _is_offered(system: BudStack, work: Work) -> bool:
+def _is_offered(system: Platform, work: Work) -> bool:
     """Whether people could choose the cluster, or the gateway knows the model."""
     if work.kind == CLUSTER:
         return any(
@@ -87,7 +88,7 @@ def _is_offered(system: BudStack, work: Work) -> bool:
     return work.name in answer.text
 
 
-def look_at(system: BudStack, works: Sequence[Work], *, closely: bool = False) -> None:
+def look_at(system: Platform, works: Sequence[Work], *, closely: bool = False) -> None:
     """Once at each that goes on. `closely`: also whether it is offered too early. Raises Unknown without an answer."""
     going = [work for work in works if work.now.status == GOING]
     offered = {work: _is_offered(system, work) for work in going if closely and work.kind in STEPS}
@@ -103,7 +104,7 @@ def look_at(system: BudStack, works: Sequence[Work], *, closely: bool = False) -
 
 
 def follow(
-    system: BudStack,
+    system: Platform,
     works: Sequence[Work],
     within: float,
     reason: str,
@@ -136,7 +137,7 @@ def await_milestone(world: World, reached: Callable[[Sight], bool]) -> None:
         raise Unknown(f"the work was over before anything could happen to it: {over[0].now}")
 
 
-def counts(system: BudStack, work: Work) -> dict[str, int]:
+def counts(system: Platform, work: Work) -> dict[str, int]:
     """How many questions each instance of a model says that it was asked. Raises Unknown when one does not say."""
     pods = work.target.instances(work.name)
     told = {pod.name: system.observer.ask_http(f"http://{pod.ip}:{ENGINE_PORT}/calls") for pod in pods}
@@ -145,7 +146,7 @@ def counts(system: BudStack, work: Work) -> dict[str, int]:
     return {name: int(answer.json()["total"]) for name, answer in told.items()}
 
 
-def complete(system: BudStack, works: Sequence[Work], limit: float = USUAL_S, *, closely: bool = False) -> None:
+def complete(system: Platform, works: Sequence[Work], limit: float = USUAL_S, *, closely: bool = False) -> None:
     """Raises Broken unless each is completed so many seconds after it was started."""
     _demand_started(works)
     reason = f"The work was not completed within {limit:g} s"

@@ -13,7 +13,7 @@ from holdfast.clients.http import Answer
 from holdfast.scenario.judging.refusals import Tried
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import not_accepted
-from holdfast_examples.bud_stack.binding.platform import BudStack
+from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.work import forms, orders, targets, witnesses
 from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, ORDINARY
 
@@ -49,13 +49,13 @@ class Suggested:
     why_none: str  # what the reason says when nothing fits
 
 
-def add_two_clusters(system: BudStack) -> None:
+def add_two_clusters(system: Platform) -> None:
     """The cheap one has less room, so that neither can stand for the other."""
     both = [targets.make(system, pods=_SMALL_PODS), targets.make(system, price=_DEAR)]
     orders.set_up(system, [forms.for_cluster(system, target) for target in both])
 
 
-def ask_for(system: BudStack, wish: Wish) -> Suggested:
+def ask_for(system: Platform, wish: Wish) -> Suggested:
     """The form is filled in as far as that."""
     model, added = witnesses.in_catalogue(system, wish.uri), [work for work in system.ordered if work.kind == CLUSTER]
     users = wish.users(added[0].target.room_for(model) * model["capacity"])
@@ -93,7 +93,7 @@ def are_right(limit: float) -> ComplaintMatcher[Suggested]:
     return without_complaints(f"the clusters with enough room, the cheapest first, within {limit:g} s", complaints)
 
 
-def overfill(system: BudStack) -> None:
+def overfill(system: Platform) -> None:
     """The operator chooses the cluster for one user more than it has room for."""
     added, model = orders.the_cluster(system), witnesses.in_catalogue(system, ORDINARY)
     most, work = added.target.room_for(model) * model["capacity"], forms.begin_model(system, system.customer)

@@ -6,7 +6,7 @@ import base64
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
-from typing import Any
+from typing import Any, Protocol
 
 import yaml
 
@@ -15,8 +15,9 @@ from holdfast.checks.quota.usage import quantity
 from holdfast.kube import Cluster, Json
 from holdfast.observer.probe_pods import ProbePods, remove_left
 from holdfast.scenario.platform.workloads import Pod, read_pod
+from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
-from holdfast_examples.bud_stack.binding.platform import BudStack
+from holdfast_examples.bud_stack.binding.settings import Own
 from holdfast_examples.common.binding.doors import demand_open
 
 MARK, MODEL = "bud-cluster-config", "bud.dev/endpoint"  # the ConfigMap of the platform, and the label with a name
@@ -104,20 +105,35 @@ def access_file(server: str, namespace: str, authority: str, token: str) -> str:
     )
 
 
-def make(system: BudStack, pods: int = USUAL_PODS, price: float = 1.0, verbs: Sequence[str] = _MANAGING) -> Target:
+class _Owner(Protocol):
+    """The part of `Platform` that `make` needs."""
+
+    world: World
+    targets: list[Target]
+
+    @property
+    def own(self) -> Own: ...
+
+    def unique(self) -> str: ...
+
+
+def make(system: _Owner, pods: int = USUAL_PODS, price: float = 1.0, verbs: Sequence[str] = _MANAGING) -> Target:
     """A new one. It is a home of strangers, so whoever looks for what killed runs have left finds it.
 
     Raises Unknown where the profile does not allow it.
     """
-    demand_open(system.profile, "clusters", "platform_tables")
+    installation = system.world.installation
+    demand_open(installation.profile, "clusters", "platform_tables")
     if not system.own.clusters:
         raise Unknown("the profile allows no `clusters`; write @needs.own.clusters above the scenario")
-    cluster, undo = system.cluster, list[Callable[[], None]]()
+    cluster, undo = installation.cluster, list[Callable[[], None]]()
     if system.world.suite.once.first("remove the clusters of killed runs"):
         remove_left(cluster)
-    authority = cluster.get("configmaps", "kube-root-ca.crt", system.namespace)["data"]["ca.crt"]
+    authority = cluster.get("configmaps", "kube-root-ca.crt", installation.namespace)["data"]["ca.crt"]
     name = system.unique()  # first: from here on the scenario's clusters are removed at its end
-    home = ProbePods(cluster, system.run, lambda _, action: undo.append(action), system.profile.observer).namespace()
+    home = ProbePods(
+        cluster, installation.run, lambda _, action: undo.append(action), installation.profile.observer
+    ).namespace()
     system.targets.append(target := Target(cluster, home, price, authority, undo=undo))
     priced = {"name": _NAME, "annotations": {"bud.dev/price-per-core-hour": str(price)}}
     cluster.create("resourcequotas", {"metadata": priced, "spec": {"hard": {**_ROOM, "pods": str(pods)}}}, home)

@@ -15,10 +15,11 @@ from holdfast.scenario.injection.injector import after_a_loss, injector, warm_up
 from holdfast.scenario.traffic.guard import guard_of
 from holdfast.scenario.world import World
 from holdfast_examples.bud_stack.binding.checks import await_moment, left, not_accepted, nothing_wrong, often
-from holdfast_examples.bud_stack.binding.platform import ANSWER_S, CLUSTER_SERVICE, GATEWAY, BudStack, platform_of
+from holdfast_examples.bud_stack.binding.platform import ANSWER_S, CLUSTER_SERVICE, GATEWAY, Platform, platform_of
 from holdfast_examples.bud_stack.binding.questions import asking
+from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress
-from holdfast_examples.bud_stack.binding.work.forms import CLOUD, Work
+from holdfast_examples.bud_stack.binding.work.forms import CLOUD
 from holdfast_examples.common.binding.doors import demand_open
 
 _UNANSWERED = {502: "model_error", 504: "model_timeout"}  # how the gateway says that a model has not answered
@@ -86,8 +87,8 @@ def let_in(world: World) -> None:
     target.let_in()
 
 
-def _cluster_is(status: str) -> Callable[[BudStack], list[str]]:
-    def complaints(system: BudStack) -> list[str]:
+def _cluster_is(status: str) -> Callable[[Platform], list[str]]:
+    def complaints(system: Platform) -> list[str]:
         first, *others = (forms.shown_cluster(system, one) for one in system.ordered if one.kind == forms.CLUSTER)
         found = [f"another cluster is {one['status']}" for one in others if one["status"] != "available"]
         return found + ([] if first["status"] == status else [f"it is {first['status']}"])
@@ -95,7 +96,7 @@ def _cluster_is(status: str) -> Callable[[BudStack], list[str]]:
     return complaints
 
 
-def _model_has_failed(system: BudStack) -> list[str]:
+def _model_has_failed(system: Platform) -> list[str]:
     deployed = orders.the_model(system)
     shown = system.do(deployed.customer, f"GET /endpoints/{deployed.endpoint}/model-cluster-detail").told("result")
     found = [] if shown["status"] == "failure" and shown["reason"] else [f"it is {shown['status']}: {shown['reason']}"]
@@ -103,21 +104,21 @@ def _model_has_failed(system: BudStack) -> list[str]:
 
 
 # What the platform may show, in the words of the features -> what speaks against it.
-STATES: Mapping[str, Callable[[BudStack], list[str]]] = {
+STATES: Mapping[str, Callable[[Platform], list[str]]] = {
     "the model is shown as failed": _model_has_failed,
     "the cluster is shown as not available": _cluster_is("not_available"),
     "the cluster is shown as available": _cluster_is("available"),
 }
 
 
-def demand_shown(world: World, complaints: Callable[[BudStack], list[str]], limit: float) -> None:
+def demand_shown(world: World, complaints: Callable[[Platform], list[str]], limit: float) -> None:
     """Raises Broken unless the platform shows it so many seconds after it has happened."""
     system, within = platform_of(world), left(limit, world.things.get(Hit).at)
     reason = f"The platform does not show within {limit:g} s what has happened in the cluster"
     world.eventually(lambda _: complaints(system), nothing_wrong("what is so in the cluster"), within, reason)
 
 
-def still_down(system: BudStack, killed: str) -> list[str]:
+def still_down(system: Platform, killed: str) -> list[str]:
     """Why the model has not answered from another instance. Raises Broken when a customer is not told clearly."""
     demand_open(system.profile, "refusal_codes")
     deployed = orders.the_model(system)
@@ -137,7 +138,7 @@ def demand_back(world: World, limit: float) -> None:
     world.eventually(lambda _: still_down(system, hit.instance), back, left(limit, hit.at), reason, pause=often)
 
 
-def steps_since(system: BudStack, lost: Deletion) -> list[tuple[str, str]]:
+def steps_since(system: Platform, lost: Deletion) -> list[tuple[str, str]]:
     """Workflow and name of each step that the successor of a lost cluster service has begun, by its log."""
     pods = [pod for pod in system.parts.ready_pods(CLUSTER_SERVICE) if pod.uid not in lost.others]
     container = system.profile.entry(CLUSTER_SERVICE).container
@@ -182,7 +183,7 @@ def demand_resumed(world: World, limit: float) -> None:
     expect(found, nothing_wrong("no finished step again"), "Work was done twice after the crash")
 
 
-def lost_place(system: BudStack) -> list[str]:
+def lost_place(system: Platform) -> list[str]:
     """Unless the form is where it was, or has failed with the reason."""
     (work,) = progress.the_work(system)
     progress.look_at(system, [work])
@@ -192,7 +193,7 @@ def lost_place(system: BudStack) -> list[str]:
     return [f"it is {work.now}, although nobody works on it"] if started else []
 
 
-def going_on(system: BudStack) -> list[str]:
+def going_on(system: Platform) -> list[str]:
     """What the operator is told who tries again: with the same form, or with a new one where that has failed."""
     (work,) = progress.the_work(system)
     progress.look_at(system, [work])

@@ -23,11 +23,12 @@ from holdfast_examples.bud_stack.binding.platform import (
     CLUSTER_SERVICE,
     MODEL_SERVICE,
     OF_CLUSTERS,
-    BudStack,
+    Platform,
     platform_of,
 )
+from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, progress, targets
-from holdfast_examples.bud_stack.binding.work.forms import CLOUD, CLUSTER, MODEL, Work
+from holdfast_examples.bud_stack.binding.work.forms import CLOUD, CLUSTER, MODEL
 
 UNKNOWN_THERE = "it is shown as available or running, and the cluster knows nothing of it"
 _ANSWERED_S = 30.0  # seconds until an order whose answer was lost has been sent again, several times over
@@ -36,7 +37,7 @@ _JOBS = """SELECT job.id, function_name AS step FROM job JOIN dbos.workflow_stat
   LEFT JOIN dbos.operation_outputs USING (workflow_uuid) WHERE workflow_id = %s"""
 
 
-def in_catalogue(system: BudStack, uri: str) -> Mapping[str, Any]:
+def in_catalogue(system: Platform, uri: str) -> Mapping[str, Any]:
     """What the model service says that a model needs and can do."""
     answer = system.inside(MODEL_SERVICE).ask(system.as_service(Call("GET", "/model-info/catalogue")))
     expect(answer, answered(200), "The model service does not tell what it offers")
@@ -50,7 +51,7 @@ def _once(place: str, rows: list[Any], wanted: Mapping[str, Any]) -> list[str]:
     return twice + [f"in {place} {text}" for text in differences(wanted, rows[0], list(wanted))]
 
 
-def _cloud_model(system: BudStack, work: Work) -> Iterator[str]:
+def _cloud_model(system: Platform, work: Work) -> Iterator[str]:
     shown = system.listed(system.operator, f"/models/?table_source=model&name={work.name}&", "models")
     rows = system.rows("SELECT * FROM model WHERE name = %s AND status = 'active'", work.name)
     for place, found in (("the list", [one["model"] for one in shown]), ("the database", rows)):
@@ -64,7 +65,7 @@ def _size(node: Json) -> tuple[str, int, int]:
     return node["metadata"]["name"], int(quantity(has["cpu"]) * 1000), int(quantity(has["memory"]) / quantity("1Mi"))
 
 
-def _cluster(system: BudStack, work: Work) -> Iterator[str]:
+def _cluster(system: Platform, work: Work) -> Iterator[str]:
     shown, nodes = forms.shown_cluster(system, work), system.cluster.list("nodes")
     if work.target.marked_as() != shown["cluster_id"]:
         yield f"{UNKNOWN_THERE}: the platform has left no mark in it"
@@ -80,7 +81,7 @@ def _cluster(system: BudStack, work: Work) -> Iterator[str]:
         yield f"its machines are shown with these millicores and MiB: {plainly(known)}, and have {plainly(sizes)}"
 
 
-def _model(system: BudStack, work: Work) -> Iterator[str]:
+def _model(system: Platform, work: Work) -> Iterator[str]:
     ready, entered = len(work.target.instances(work.name)), work.entered
     wanted = ceil(entered["users"] / in_catalogue(system, entered["uri"])["capacity"])
     workloads = {target: len(target.listed("deployments", work.name)) for target in system.targets}
@@ -106,19 +107,19 @@ def _model(system: BudStack, work: Work) -> Iterator[str]:
     )
 
 
-_WITNESSES: Mapping[str, Callable[[BudStack, Work], Iterator[str]]] = {
+_WITNESSES: Mapping[str, Callable[[Platform, Work], Iterator[str]]] = {
     CLOUD: _cloud_model,
     CLUSTER: _cluster,
     MODEL: _model,
 }
 
 
-def untrue(system: BudStack) -> list[str]:
+def untrue(system: Platform) -> list[str]:
     """What is otherwise than the platform shows of the work, or than it was entered; at one look."""
     return [text for work in progress.the_work(system) for text in _WITNESSES[work.kind](system, work)]
 
 
-def _routes(system: BudStack) -> list[str]:
+def _routes(system: Platform) -> list[str]:
     """The names of the scenario's models that the gateway can reach."""
     names = [
         json.loads(text)["providers"]["vllm"]["model_name"] for text in system.of_gateway("model_table:*").values()
@@ -126,7 +127,7 @@ def _routes(system: BudStack) -> list[str]:
     return [name for name in names if system.mark in name]
 
 
-def remains(system: BudStack, work: Work) -> list[str]:
+def remains(system: Platform, work: Work) -> list[str]:
     """What is still there of work that has failed, or of a model that was removed."""
     if work.kind == CLOUD:
         return ["it is in the catalogue"] * len(system.rows("SELECT 1 FROM model WHERE name = %s", work.name))
@@ -154,7 +155,7 @@ def demand_nothing_left(world: World, limit: float) -> None:
         world.eventually(look, nothing_wrong("no row, object, route or name"), left(limit, work.changed), reason)
 
 
-def disagreements(system: BudStack) -> list[str]:
+def disagreements(system: Platform) -> list[str]:
     """Of each model of the scenario that one witness knows: who knows it not, or twice."""
     projects = {work.entered["project_id"] for work in system.ordered if work.kind == MODEL}
     shown = [
@@ -177,7 +178,7 @@ def disagreements(system: BudStack) -> list[str]:
     ]
 
 
-def _demand_sight(system: BudStack) -> None:
+def _demand_sight(system: Platform) -> None:
     """A workload that nobody has ordered must be found, or agreement means nothing. It has no instances."""
     target, labels = system.targets[0], {targets.MODEL: _BY_HAND}
     template = {"metadata": {"labels": labels}, "spec": {"containers": [{"name": "none", "image": "none"}]}}
@@ -202,7 +203,7 @@ def demand_agreement(world: World, limit: float) -> None:
     _demand_sight(system)
 
 
-def repetitions(system: BudStack, work: Work) -> list[str]:
+def repetitions(system: Platform, work: Work) -> list[str]:
     """What speaks against one order, one workflow and each step once."""
     if not system.rows("SELECT 1 FROM workflow WHERE id = %s AND accepted_at IS NOT NULL", work.id):
         return ["the order is still unanswered"]

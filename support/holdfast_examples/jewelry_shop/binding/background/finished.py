@@ -23,7 +23,7 @@ from holdfast_examples.jewelry_shop.binding.background.valuations import (
     value_each_kind_once,
     worth,
 )
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
 _ACKS_LATE = "CELERY_ACKS_LATE"
 _WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows
@@ -134,7 +134,7 @@ def _demand_told(world: World, valuation: Valuation, worker: str) -> None:
     world.eventually(look, tells_of_it(), _WRITTEN_S, reason)
 
 
-def _log(system: JewelryShop, pod: str) -> str:
+def _log(system: Shop, pod: str) -> str:
     try:
         return system.cluster.logs(system.namespace, pod, system.profile.entry(WORKER).container, since_s=_RECENT_S)
     except ApiError as error:

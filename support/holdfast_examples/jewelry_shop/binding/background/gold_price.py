@@ -13,7 +13,7 @@ from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.answers import cause_of
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.sales.receipts import missing_hands
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 _WATCHED_S = 40.0  # seconds: long enough for _NEEDED whole periods
@@ -44,7 +44,7 @@ class Watched:
     since: datetime
 
 
-def ask(system: JewelryShop, store: Store, limit: float) -> Price:
+def ask(system: Shop, store: Store, limit: float) -> Price:
     """One question of the owner; what is missing is looked for when the price is older than `limit` s."""
     answer = store.owner.gold_price()
     if answer.status == 404:  # no price yet
@@ -107,7 +107,7 @@ class Periods:
         return f"{len(self.stored)} stored, {len(self.due)} due, {len(self.missing)} missing"
 
 
-def periods(system: JewelryShop, since: datetime, seconds: float = _PERIOD_S) -> Periods:
+def periods(system: Shop, since: datetime, seconds: float = _PERIOD_S) -> Periods:
     """What is stored of the window from `since` until now, in periods of so many seconds."""
     rows = [row for row in system.truth.ask(_ROWS) if _moment(row["period_start"]) >= since]
     stored = {_moment(row["period_start"]): int(row["run_count"]) for row in rows}
@@ -151,7 +151,7 @@ def periods_around_loss(world: World) -> Periods:
     return periods(shop_of(world), _moment(world.things.get(Deletion).latest_work))
 
 
-def _now(system: JewelryShop) -> datetime:
+def _now(system: Shop) -> datetime:
     return _moment(system.truth.ask(_NOW)[0]["now"])
 
 

@@ -21,7 +21,7 @@ from holdfast_examples.jewelry_shop.binding.background.valuations import (
     progress,
     worker_named,
 )
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
 _INSPECT = ["python3", "-m", "celery", "--app", "shop.jobs.app", "inspect", "active", "--json", "--timeout", "2"]
 _INSPECT_S = 15.0  # seconds; the command starts the application first
@@ -46,7 +46,7 @@ def lose(world: World, what: str) -> Valuation:
     return replace(valuation, lost=LostWorker(what, pod, at, before))
 
 
-def _active(system: JewelryShop, pod: Pod) -> Mapping[str, Any]:
+def _active(system: Shop, pod: Pod) -> Mapping[str, Any]:
     container = system.profile.entry(WORKER).container
     told = system.cluster.exec(system.namespace, pod.name, _INSPECT, container=container, within=_INSPECT_S)
     try:

@@ -17,7 +17,7 @@ from holdfast_examples.jewelry_shop.binding.background import stored_jobs
 from holdfast_examples.jewelry_shop.binding.background.jobs import AcceptedJobs, is_finished_once
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER
 from holdfast_examples.jewelry_shop.binding.customers import JOBS, order_valuations, store_of
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.sign_in.web_session import cache_causes
 
 _FINISHED_BEFORE = 5  # jobs that must be finished before the fault: the background works at all
@@ -83,7 +83,7 @@ def demand_other_master(story: MasterFailover, view: CacheView) -> None:
         raise Unknown(f"the cache did not change its master while work was accepted: {view}")
 
 
-def _bar(system: JewelryShop) -> recovery_budget.RecoveryBudget:
+def _bar(system: Shop) -> recovery_budget.RecoveryBudget:
     """What the live settings allow."""
     settings = system.cluster.get("configmaps", system.own.settings, system.namespace).get("data", {})
     after, every = float(settings.get("JOB_RESEND_AFTER_S", 10)), float(settings.get("JOB_RESEND_EVERY_S", 5))
@@ -92,5 +92,5 @@ def _bar(system: JewelryShop) -> recovery_budget.RecoveryBudget:
     return recovery_budget.budget("queue after cache failover", takeover, *resend, ("backlog", 15))
 
 
-def _read(system: JewelryShop, traffic: Traffic, moment: str) -> AcceptedJobs:
+def _read(system: Shop, traffic: Traffic, moment: str) -> AcceptedJobs:
     return AcceptedJobs(traffic.run.attempts(JOBS), stored_jobs.read(system, store_of(traffic), moment), 0.0)

@@ -6,7 +6,7 @@ from datetime import datetime
 
 from holdfast.clients.sql import Row
 from holdfast_examples.jewelry_shop.binding.background.jobs import StoredJob
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
+from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 ALWAYS = "-infinity"  # a moment before every job
@@ -20,12 +20,12 @@ FROM jobs j LEFT JOIN job_lines l ON l.job_id = j.id WHERE j.tenant_id = %s GROU
 """
 
 
-def now(system: JewelryShop) -> str:
+def now(system: Shop) -> str:
     """The present moment on the database's clock."""
     return str(system.truth.ask(_NOW)[0]["now"])
 
 
-def read(system: JewelryShop, store: Store, fault: str = ALWAYS) -> list[StoredJob]:
+def read(system: Shop, store: Store, fault: str = ALWAYS) -> list[StoredJob]:
     """Every job of a shop. `fault`: from when on its time counts, on the database's clock."""
     return [_job(row) for row in system.truth.ask(_JOBS, [fault, store.shop.tenant_id])]
 

@@ -15,7 +15,7 @@ from holdfast.clients.answers import answered
 from holdfast.clients.http import Answer
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
+from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 WORKER = "background worker"  # as the profile calls it
@@ -141,7 +141,7 @@ class ValuationLines:
         return f"{len(self.stored)} lines for {len(self.wanted)} kinds"
 
 
-def stored_lines(system: JewelryShop, valuation: Valuation) -> ValuationLines:
+def stored_lines(system: Shop, valuation: Valuation) -> ValuationLines:
     """The lines of a valuation as they are stored."""
     rows = system.truth.ask(_LINES, [valuation.id])
     wanted = {piece.id: Decimal(piece.sent["cost_price"]) * piece.opening for piece in valuation.store.pieces}
@@ -165,7 +165,7 @@ def value_each_kind_once() -> ComplaintMatcher[ValuationLines]:
     return without_complaints("exactly one line with the right worth for each kind", complaints)
 
 
-def worker_named(system: JewelryShop, seen: Progress) -> Pod:
+def worker_named(system: Shop, seen: Progress) -> Pod:
     """The living instance that the shop names as at work. Raises Unknown when there is none of that name."""
     for pod in system.parts.ready_pods(WORKER):
         if pod.name == seen.worker:

@@ -13,7 +13,7 @@ from holdfast.clients.http import Answer
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.sales import ConcurrentSales
 from holdfast_examples.jewelry_shop.binding.sales.books import Books
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 
 _LEFT_IN_WORDS = re.compile(r"Available: \d+, Requested: 1\b")
@@ -104,7 +104,7 @@ class AllBooks:
     books: Sequence[Books]
 
 
-def read_all_books(system: JewelryShop) -> AllBooks:
+def read_all_books(system: Shop) -> AllBooks:
     """The books of the scenario's shops; shops of earlier scenarios were checked before they were removed."""
     return AllBooks([system.books(shop) for shop in system.shops.opened])
 

@@ -17,7 +17,7 @@ from holdfast.observer.observer import ObserverError
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.customers import store_of
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 _PACE_S = 8  # seconds that one long request takes: as long as an entrance lets it
@@ -33,7 +33,7 @@ _NEVER_SENT = (
 class LongRequests:
     """One after the other at each of these instances, until the instance leaves or everything is stopped."""
 
-    system: JewelryShop
+    system: Shop
     store: Store
     pods: Sequence[Pod]
     answers: dict[str, list[Answer]] = field(default_factory=dict)  # by instance, in their order

@@ -14,7 +14,7 @@ from holdfast.clients.http import Answer
 from holdfast.scenario.judging.comparison import Compared, differences
 from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
 
@@ -70,7 +70,7 @@ def add_own(store: Store) -> Adding:
     return Adding(store, sent, store.owner.add_item(sent))
 
 
-def add_mistaken(system: JewelryShop, store: Store, mistake: str) -> RefusalAttempt:
+def add_mistaken(system: Shop, store: Store, mistake: str) -> RefusalAttempt:
     """The owner takes a ring into stock that must be refused."""
     sent = store.description("RING", "750.00", 1)
     sent |= {"sku": store.pieces[0].sku} if mistake == "duplicate" else {"cost_price": "750.01"}
@@ -125,7 +125,7 @@ def _piece_differences(sent: Mapping[str, Any], item: str, answer: Answer) -> li
     return differences(sent, matching[0], [name for name in _VALUES if not (at_till and name == "cost_price")])
 
 
-def stored_piece(system: JewelryShop, adding: Adding) -> Compared:
+def stored_piece(system: Shop, adding: Adding) -> Compared:
     """The row of a new piece has the values that were sent."""
     rows = system.truth.item(adding.store.id_of(adding.sent, adding.answer))
     found = differences(adding.sent, rows[0], _VALUES) if len(rows) == 1 else [f"{len(rows)} rows"]

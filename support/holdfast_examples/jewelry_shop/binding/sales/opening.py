@@ -14,7 +14,7 @@ from holdfast.scenario.judging.comparison import Compared, differences
 from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import OpenShop
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
 _MIGRATIONS = "SELECT app || '.' || name AS name FROM django_migrations"
 
@@ -44,7 +44,7 @@ def create(world: World, company: str) -> None:
     world.things.put(Opening(*shop_of(world).request_shop(company)))
 
 
-def open_second(system: JewelryShop, company: str, first: OpenShop) -> RefusalAttempt:
+def open_second(system: Shop, company: str, first: OpenShop) -> RefusalAttempt:
     """One attempt to open a shop under the short name of the first."""
     answer, _ = system.shops.request(company, first.slug)
     tried = Tried("a second shop under the same short name", answer)
@@ -53,7 +53,7 @@ def open_second(system: JewelryShop, company: str, first: OpenShop) -> RefusalAt
     )
 
 
-def stored_shop(system: JewelryShop, shop: OpenShop) -> Compared:
+def stored_shop(system: Shop, shop: OpenShop) -> Compared:
     """The ids that were confirmed are the stored ones, and there are no others."""
     rows = system.truth.shops(shop.slug)
     if len(rows) != 1:
@@ -66,7 +66,7 @@ def stored_shop(system: JewelryShop, shop: OpenShop) -> Compared:
     return Compared("the shop", found)
 
 
-def seen_by_owner(system: JewelryShop, shop: OpenShop) -> Compared:
+def seen_by_owner(system: Shop, shop: OpenShop) -> Compared:
     """The owner of a new shop lists exactly its one branch and its one till."""
     session = system.shops.session(shop.owner)
     found = []
@@ -76,7 +76,7 @@ def seen_by_owner(system: JewelryShop, shop: OpenShop) -> Compared:
     return Compared("what the owner sees", found)
 
 
-def left_of_second_shop(system: JewelryShop, first: OpenShop) -> list[str]:
+def left_of_second_shop(system: Shop, first: OpenShop) -> list[str]:
     """What a refused second shop has left beside the first with its branch, its till and its two people."""
     found = [] if len(system.truth.shops(first.slug)) == 1 else ["a second shop is stored under the short name"]
     kept = system.truth.belongings(first.tenant_id)
@@ -88,7 +88,7 @@ def left_of_second_shop(system: JewelryShop, first: OpenShop) -> list[str]:
     return found + ([] if people == wanted["users"] else [f"{people} people are stored instead of {wanted['users']}"])
 
 
-def readiness(system: JewelryShop) -> Compared:
+def readiness(system: Shop) -> Compared:
     """Every instance of the application says that it is ready, and its database has the layout that it needs."""
     pods = system.parts.ready_pods("application")
     found = [] if pods else ["no instance of the application is ready"]
@@ -99,7 +99,7 @@ def readiness(system: JewelryShop) -> Compared:
     return Compared("the application", found or migrations(system))
 
 
-def migrations(system: JewelryShop) -> list[str]:
+def migrations(system: Shop) -> list[str]:
     """Differences between the layout changes that the running application ships and those applied in the database.
 
     Only looks: nothing is applied. Raises Unknown when no instance can tell what it ships.

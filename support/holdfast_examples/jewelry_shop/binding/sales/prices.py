@@ -16,7 +16,7 @@ from holdfast.clients.sql import Row
 from holdfast.scenario.judging.comparison import differences
 from holdfast_examples.common.binding.sales import PricedSale
 from holdfast_examples.jewelry_shop.binding.api import order, spelt_alike
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
+from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 GOODS = r"\d+ x \d+\.\d\d(?: less \d+\.\d\d)?(?:, \d+ x \d+\.\d\d(?: less \d+\.\d\d)?)*"
@@ -107,9 +107,7 @@ class Priced(PricedSale):
         return found or [*_lines("confirmed", self, self.confirmation.told("items")), *_in_the_books(self)]
 
 
-def price_and_sell(
-    system: JewelryShop, store: Store, goods: Sequence[Line], reduction: Reduction, rate: Decimal
-) -> Priced:
+def price_and_sell(system: Shop, store: Store, goods: Sequence[Line], reduction: Reduction, rate: Decimal) -> Priced:
     """Asks what the sale would cost, sells, and reads what is stored of it."""
     pieces = [store.stock(f"RING{number}", str(line.price), _ENOUGH) for number, line in enumerate(goods)]
     items = [

@@ -15,7 +15,7 @@ from holdfast.clients.answers import answered, cause_of
 from holdfast.clients.sql import QuestionFailed
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.sales.opening import migrations
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 _RATES = ("10.00", "8.25", "0.00", "19.00")  # percent, used in turn: every sum is another
@@ -70,7 +70,7 @@ class Slips:
         return f"{with_one} of {len(self.sales)} sales with one receipt; the report tells {plainly(self.days)}"
 
 
-def read(system: JewelryShop, sold: Round) -> Slips:
+def read(system: Shop, sold: Round) -> Slips:
     """Sales and receipts from the database, the days' figures from the shop."""
     shop = sold.store.shop.tenant_id
     try:
@@ -155,7 +155,7 @@ def _demand(world: World, matcher: ComplaintMatcher[Slips], limit: float, reason
     world.eventually(look, named, max(0.0, limit - (SYSTEM_CLOCK.now() - sold.at)), reason)
 
 
-def missing_hands(system: JewelryShop) -> list[str]:
+def missing_hands(system: Shop) -> list[str]:
     """What is wrong with those who do the periodic work."""
     return [text for part in ("scheduler", "background worker") for text in system.parts.state(part).complaints()]
 

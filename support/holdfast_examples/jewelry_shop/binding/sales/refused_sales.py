@@ -10,7 +10,7 @@ from typing import Any
 from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import Body, order
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
 
@@ -63,7 +63,7 @@ def enter_mistakes(world: World, table: Any) -> RefusalAttempt:
     return try_impossible_sales(shop_of(world), world.things.get(Store), mistakes_of(table, _MISTAKES))
 
 
-def try_impossible_sales(system: JewelryShop, store: Store, names: Sequence[str]) -> RefusalAttempt:
+def try_impossible_sales(system: Shop, store: Store, names: Sequence[str]) -> RefusalAttempt:
     """Tries each sale once, through the public entrance, in a shop with two kinds of goods.
 
     What is stored is looked at after each of them, so that a trace is known by its mistake, and once more later.

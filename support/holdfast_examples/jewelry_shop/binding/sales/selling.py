@@ -22,7 +22,7 @@ from holdfast_examples.jewelry_shop.binding.answers import answered_within, tell
 from holdfast_examples.jewelry_shop.binding.api import spelt_alike
 from holdfast_examples.jewelry_shop.binding.sales import visibility
 from holdfast_examples.jewelry_shop.binding.sales.visibility import ReplicaVisibility
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 
 _VALUES_OF_A_SALE = ("sale_number", "subtotal", "total", "status", "payment_method")
@@ -59,7 +59,7 @@ def demand_completed(selling: Selling, limit: float, table: Any) -> None:
     expect(selling.answer, tells(status="COMPLETED", **sums), "The sums of the sale are wrong")
 
 
-def number_of(system: JewelryShop, selling: Selling) -> Compared:
+def number_of(system: Shop, selling: Selling) -> Compared:
     """The sale's number has the agreed form, with the day, and occurs once in the shop."""
     number = str(selling.answer.told("sale_number"))
     shop = selling.store.shop.tenant_id
@@ -78,7 +78,7 @@ def copies_of(system: Installation, selling: Selling) -> ReplicaVisibility:
     return visibility.copies_of(system, "SELECT id FROM sales WHERE id = %s", selling.answer.told("id"))
 
 
-def remaining(system: JewelryShop, store: Store, piece: Piece) -> Remaining:
+def remaining(system: Shop, store: Store, piece: Piece) -> Remaining:
     """Asks the shop, and the database."""
     shown = store.till.item(piece.id)
     expect(shown, answered(200), "The shop does not show its goods")
@@ -90,7 +90,7 @@ def rings_left(world: World) -> Remaining:
     return remaining(shop_of(world), world.things.get(Store), world.things.get(Piece))
 
 
-def stored_sale(system: JewelryShop, selling: Selling) -> Compared:
+def stored_sale(system: Shop, selling: Selling) -> Compared:
     """Sale and lines are stored exactly once and equal what the customer was told, field by field."""
     told = spelt_alike(selling.answer.body, discount_amount="discount")
     rows, lines = system.truth.sale(told["id"]), system.truth.lines(told["id"])
@@ -105,7 +105,7 @@ def stored_sale(system: JewelryShop, selling: Selling) -> Compared:
     return Compared("the sale", found)
 
 
-def same_everywhere(system: JewelryShop, selling: Selling) -> Compared:
+def same_everywhere(system: Shop, selling: Selling) -> Compared:
     """The database has the sale as it was confirmed, and every instance of the application shows it so.
 
     Where instances may not be asked one by one, the public entrance is.
@@ -136,7 +136,7 @@ class WorkingDay:
         return f"{self.seconds:.1f} s, {self.remaining}"
 
 
-def go_through_working_day(system: JewelryShop, company: str, clock: Callable[[], float] | None = None) -> WorkingDay:
+def go_through_working_day(system: Shop, company: str, clock: Callable[[], float] | None = None) -> WorkingDay:
     """Opens a shop, signs in, takes goods into stock, sells one and reads it back, all under the public name.
 
     Raises Broken with the shop's own cause at the first thing that is refused.

@@ -17,7 +17,7 @@ from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor, order
 from holdfast_examples.jewelry_shop.binding.reasons import SALE, SIGN_IN
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
 
@@ -48,7 +48,7 @@ class SignInsEverywhere:
         return f"{len(self.uses)} uses at {self.instances} instances"
 
 
-def sign_in_everywhere(system: JewelryShop, person: Person) -> SignInsEverywhere:
+def sign_in_everywhere(system: Shop, person: Person) -> SignInsEverywhere:
     """Somebody signs in at each instance and uses each sign-in at each of them.
 
     Raises Unknown when an instance does not let the person in at all, or there is only one.
@@ -61,7 +61,7 @@ def sign_in_everywhere(system: JewelryShop, person: Person) -> SignInsEverywhere
     return SignInsEverywhere(uses, len(pods), _missing_key(system))
 
 
-def _use(system: JewelryShop, person: Person, made_at: str, session: Session, pod: Pod) -> Honoured:
+def _use(system: Shop, person: Person, made_at: str, session: Session, pod: Pod) -> Honoured:
     answer = system.at_instance(session, pod).profile()
     served_by = answer.headers.get("x-served-by", pod.name)
     if system.own.served_by_header and served_by != pod.name:
@@ -70,7 +70,7 @@ def _use(system: JewelryShop, person: Person, made_at: str, session: Session, po
     return Honoured(made_at, pod.name, answer, known)
 
 
-def _missing_key(system: JewelryShop) -> str:
+def _missing_key(system: Shop) -> str:
     place = system.own.signing_key
     try:
         return "" if system.secret(place) else place.partition("/")[2]
@@ -121,7 +121,7 @@ def pretend(world: World, what: str) -> RefusalAttempt:
     return (sign_in_with if what in _CREDENTIALS else come_with)(shop_of(world), world.things.get(Store), what)
 
 
-def sign_in_with(system: JewelryShop, store: Store, what: str) -> RefusalAttempt:
+def sign_in_with(system: Shop, store: Store, what: str) -> RefusalAttempt:
     """One attempt to sign in as the owner, with something wrong."""
     if "colleague" in what and store.shop.employee.password == store.shop.owner.password:
         raise Skipped("needs a salesperson with another password than the owner's (profile key own.shops)")
@@ -130,7 +130,7 @@ def sign_in_with(system: JewelryShop, store: Store, what: str) -> RefusalAttempt
     return RefusalAttempt(f"Signing in with {what}", [Tried(f"sign-in with {what}", answer)], changes)
 
 
-def come_with(system: JewelryShop, store: Store, what: str) -> RefusalAttempt:
+def come_with(system: Shop, store: Store, what: str) -> RefusalAttempt:
     """Looks, sells and takes goods into stock with a forged sign-in.
 
     Raises Unknown when a sign-in that the suite has made by the same means is refused, too: then nothing is proved.

@@ -9,7 +9,7 @@ from holdfast.base.expect import expect
 from holdfast.base.waiting import Unknown
 from holdfast.clients.answers import answered, cause_of
 from holdfast.stores.redis.durability import Value
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
+from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.sign_in.web_session import COOKIE, sign_in
 from holdfast_examples.jewelry_shop.binding.store import Store
 
@@ -28,7 +28,7 @@ class Keepsakes:
     basket: Value
 
 
-def leave(system: JewelryShop, store: Store | None) -> Keepsakes:
+def leave(system: Shop, store: Store | None) -> Keepsakes:
     """Signs in with the form and parks a basket. Raises Broken with the shop's cause when either is refused."""
     if store is None:
         raise Unknown("there is no shop whose people could leave something")
@@ -66,7 +66,7 @@ class LostFromCache:
         return "; ".join(self.missing.values()) or "everything is there"
 
 
-def look(system: JewelryShop, kept: Keepsakes) -> LostFromCache:
+def look(system: Shop, kept: Keepsakes) -> LostFromCache:
     """Asks for both as their owners would."""
     page = system.way.send("GET", _PAGE, headers={"Cookie": f"{COOKIE}={kept.cookie}"})
     basket = kept.store.till.send("GET", f"/api/pos/drafts/{kept.basket.name}/")

@@ -14,7 +14,7 @@ from holdfast.scenario.judging.comparison import Compared, differences, has_no_d
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.answers import answered_within
 from holdfast_examples.jewelry_shop.binding.api import Person, Visitor, spelt_alike
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 ADMINISTRATOR = "administrator"
@@ -54,7 +54,7 @@ def sign_in(world: World, role: str) -> SignIn:
     return SignIn(shop, person, noted, Visitor(system.way).sign_in(person.username, person.password))
 
 
-def last_sign_in(system: JewelryShop, person: Person) -> str:
+def last_sign_in(system: Shop, person: Person) -> str:
     """When a person was last noted to have signed in; empty: never."""
     rows = system.truth.person(person.username)
     return str(rows[0]["last_login"] or "") if rows else ""
@@ -72,7 +72,7 @@ def demand_recognised(world: World, role: str, limit: float) -> None:
     expect(recognised(shop_of(world), sign_in), has_no_differences(), "Somebody is taken for somebody else")
 
 
-def recognised(system: JewelryShop, sign_in: SignIn) -> Compared:
+def recognised(system: Shop, sign_in: SignIn) -> Compared:
     """The answer to the sign-in and the profile page name the person, the role and the shop."""
     user = sign_in.answer.told("user") or {}
     wanted = sign_in.expected()
@@ -86,7 +86,7 @@ def recognised(system: JewelryShop, sign_in: SignIn) -> Compared:
     return Compared("who was recognised", found)
 
 
-def stored_person(system: JewelryShop, sign_in: SignIn) -> Compared:
+def stored_person(system: Shop, sign_in: SignIn) -> Compared:
     """Name, role, shop and branch are stored as they were told, and the time of this sign-in is noted."""
     rows = system.truth.person(sign_in.person.username)
     if len(rows) != 1:

@@ -23,7 +23,7 @@ from holdfast.stores.redis.view import CacheView
 from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.jewelry_shop.binding.api import Person, Visitor
 from holdfast_examples.jewelry_shop.binding.customers import open_dashboards
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.sign_in import people
 
 _SIGN_IN = "/accounts/login/"
@@ -82,7 +82,7 @@ def is_welcome() -> ComplaintMatcher[Welcome]:
     return without_complaints("every instance knows who is signed in", complaints)
 
 
-def _key_causes(system: JewelryShop) -> list[str]:
+def _key_causes(system: Shop) -> list[str]:
     """A key that is not there explains sign-ins that only one instance accepts."""
     name, _, key = system.own.signing_key.partition("/")
     try:
@@ -109,7 +109,7 @@ def arrive(world: World, company: str) -> SignedIn:
     return SignedIn(store.shop.owner.username, cookie, key, content)
 
 
-def sign_in(system: JewelryShop, person: Person) -> str:
+def sign_in(system: Shop, person: Person) -> str:
     """The cookie that the shop gives to whoever fills in its form. Raises Broken with the cause when it gives none."""
     entrance = system.profile.site
     way = IngressClient(entrance.scheme, system.entrance_addresses[0], entrance.host, system.run)
@@ -159,7 +159,7 @@ def _set(answer: Answer) -> str:
     return answer.headers.get("set-cookie", "")
 
 
-def _opened(system: JewelryShop, pod: Pod, cookie: str, username: str) -> str:
+def _opened(system: Shop, pod: Pod, cookie: str, username: str) -> str:
     headers = {"Cookie": f"{COOKIE}={cookie}", "Accept": "application/json"}
     answer = system.instance(pod).send("GET", _DASHBOARD, headers=headers, within=_ANSWER_S)
     if answer.status == 200 and answer.told("user") == username:
@@ -167,7 +167,7 @@ def _opened(system: JewelryShop, pod: Pod, cookie: str, username: str) -> str:
     return "it leads to the sign-in page" if answer.status == _SIGNED_OUT else cause_of(answer)
 
 
-def _stored(system: JewelryShop, cookie: str) -> tuple[str, str]:
+def _stored(system: Shop, cookie: str) -> tuple[str, str]:
     """Key and content of the stored sign-in on the master. Raises Unknown when it cannot be found."""
     view = system.cache.view()
     if view.master is None:
@@ -180,7 +180,7 @@ def _stored(system: JewelryShop, cookie: str) -> tuple[str, str]:
     return (keys[0], str(values[0])) if len(keys) == 1 else ("", f"{len(keys)} stored sign-ins")
 
 
-def cache_causes(system: JewelryShop) -> list[str]:
+def cache_causes(system: Shop) -> list[str]:
     """Whether instances of the application are not connected to the master that the watchers name."""
     view: CacheView = system.cache.view()
     if view.master is None:

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from holdfast.clients.sql import Row
 from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
+from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
 
@@ -15,7 +15,7 @@ _CONCERNED = ("inventory_items", "stock_adjustments", "inventory_categories", "b
 _ITEM = "SELECT tenant_id, branch_id, category_id FROM inventory_items WHERE sku = %s"
 
 
-def attach(system: JewelryShop, intruder: Store, victim: Store, what: str, owner: Store) -> RefusalAttempt:
+def attach(system: Shop, intruder: Store, victim: Store, what: str, owner: Store) -> RefusalAttempt:
     """The intruder takes a piece into stock with the victim's branch, category or both, in the name of `owner`."""
     parts = {"branch": victim.shop.branch_id, "category": victim.category()}
     foreign = parts if what == "both" else {what: parts[what]}

@@ -13,7 +13,7 @@ from holdfast.clients.answers import answered
 from holdfast.clients.sql import Row
 from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store, unique
 
 # Both shops use the same words, so that a search without a fence finds the other's goods, too.
@@ -42,7 +42,7 @@ WHERE n.nspname = 'public' AND c.relkind IN ('r', 'p') AND (c.relname = 'tenants
 _ROLE = "SELECT rolsuper AS superuser, rolbypassrls AS bypasses FROM pg_roles WHERE rolname = %s"
 
 
-def busy_store(system: JewelryShop, company_name: str) -> Store:
+def busy_store(system: Shop, company_name: str) -> Store:
     """A shop with two branches, two pieces of jewellery and a sale."""
     store = system.open_store(company_name)
     expect(store.owner.add_branch(unique("Station")), answered(201), "A shop cannot open a second branch")
@@ -80,12 +80,12 @@ class Sights:
         return f"{len(self.looks)} lists and searches"
 
 
-def look_through_everything(system: JewelryShop, stores: Sequence[Store]) -> Sights:
+def look_through_everything(system: Shop, stores: Sequence[Store]) -> Sights:
     """Every list and search of every shop. Raises Unknown when one cannot be read."""
     return Sights([_look(system, store, path, table) for store in stores for path, table in _LOOKS.items()])
 
 
-def _look(system: JewelryShop, store: Store, pattern: str, table: str) -> Look:
+def _look(system: Shop, store: Store, pattern: str, table: str) -> Look:
     """Of an existing shop a search must find the scenario's goods, and a list must begin with rows of its own."""
     path, existing = pattern.format(word=system.word), store.shop.existing
     rows = islice(store.owner.each_row(path), _SAMPLE) if existing else store.owner.rows(path)
@@ -143,7 +143,7 @@ def protect_every_table() -> ComplaintMatcher[RowSecurity]:
     return without_complaints("row security forced on every table, the application's role bound by it", complaints)
 
 
-def intrude(system: JewelryShop, intruder: Store, victim: Store, attempt: str) -> RefusalAttempt:
+def intrude(system: Shop, intruder: Store, victim: Store, attempt: str) -> RefusalAttempt:
     """Tries to read, sell or adjust the first piece of another shop, whose number is known."""
     piece = victim.pieces[0].id
     before = stored_about(system, victim)
@@ -159,7 +159,7 @@ def intrude(system: JewelryShop, intruder: Store, victim: Store, attempt: str) -
     return RefusalAttempt(what, [tried], lambda: changed(before, stored_about(system, victim)))
 
 
-def stored_about(system: JewelryShop, victim: Store) -> Mapping[str, Any]:
+def stored_about(system: Shop, victim: Store) -> Mapping[str, Any]:
     """The piece's row, its adjustments and the lines that sold it, whoever stored them."""
     piece = victim.pieces[0].id
     adjustments = "SELECT * FROM stock_adjustments WHERE item_id = %s ORDER BY id"

@@ -12,7 +12,7 @@ from holdfast.clients.http import Answer
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import Body, order
 from holdfast_examples.jewelry_shop.binding.settings import Own
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
+from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 from holdfast_examples.jewelry_shop.binding.tenants import isolation
 from holdfast_examples.jewelry_shop.binding.tenants.answers import (
@@ -39,7 +39,7 @@ Call = tuple[str, str, Body | None]
 
 
 def work_side_by_side(
-    system: JewelryShop, stores: Sequence[Store], seconds: float = _LASTS_S, clock: Clock = SYSTEM_CLOCK
+    system: Shop, stores: Sequence[Store], seconds: float = _LASTS_S, clock: Clock = SYSTEM_CLOCK
 ) -> SideBySide:
     """Both shops make the same mixture of calls at the same time, round after round."""
     baskets = {store.shop.slug: f"basket of {store.shop.slug} {secrets.token_hex(4)}" for store in stores}
@@ -82,7 +82,7 @@ def _sale(store: Store, piece: Piece) -> Call:
     return "POST", "/api/pos/sales/create/", body
 
 
-def _belongings(system: JewelryShop, store: Store, basket: str) -> Belongings:
+def _belongings(system: Shop, store: Store, basket: str) -> Belongings:
     trace: RowSnapshot = read_snapshot(system.truth, store.shop.tenant_id)
     people = trace.tables.get("users", {})
     if not people:

@@ -15,7 +15,7 @@ from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.api import Body, Session, order
 from holdfast_examples.jewelry_shop.binding.reasons import SALE
 from holdfast_examples.jewelry_shop.binding.settings import Own
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop, shop_of
+from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 _LOOKS = ("/api/user/profile/", "/api/branches/", "/api/inventory/items/", "/api/sales/")
@@ -44,7 +44,7 @@ class CallsEverywhere:
         return f"{len(self.told)} calls of {self.company}"
 
 
-def work_everywhere(system: JewelryShop, stores: Sequence[Store]) -> None:
+def work_everywhere(system: Shop, stores: Sequence[Store]) -> None:
     """The people of both shops look around at every instance, so that each of them knows both shops.
 
     Raises Unknown when one of them is not served: what comes later would prove nothing.
@@ -63,7 +63,7 @@ def decide(word: str, world: World, company: str) -> None:
     expect(answer, answered(200), f'The platform administrator cannot {word} "{company}"')
 
 
-def try_everything(system: JewelryShop, store: Store) -> RefusalAttempt:
+def try_everything(system: Shop, store: Store) -> RefusalAttempt:
     """Every call that the people of a suspended shop can make, at every instance and through the entrance."""
     company = store.shop.company_name
     told = _everywhere(system, store.owner, [_sale_of(store), *_calls(store, system.own)])
@@ -77,14 +77,14 @@ def tried(company: str, one: PlacedAnswer) -> Tried:
     return Tried(f"{one.answer.method} {one.answer.path} at {one.place}", one.answer, consequence)
 
 
-def work(system: JewelryShop, store: Store) -> CallsEverywhere:
+def work(system: Shop, store: Store) -> CallsEverywhere:
     """Looks of everybody in a shop, with the sign-ins that they had, and a sale: at every instance and the entrance."""
     looks: list[Call] = [("GET", path, None) for path in _LOOKS]
     told = [*_everywhere(system, store.owner, looks), *_everywhere(system, store.till, [_sale_of(store), *looks])]
     return CallsEverywhere(store.shop.company_name, told)
 
 
-def _everywhere(system: JewelryShop, session: Session, calls: Sequence[Call]) -> list[PlacedAnswer]:
+def _everywhere(system: Shop, session: Session, calls: Sequence[Call]) -> list[PlacedAnswer]:
     def ask(way: Session) -> list[Answer]:
         return [way.send(*call) for call in calls]
 

@@ -19,7 +19,7 @@ from holdfast.scenario.judging.refusals import RefusalAttempt
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
-from holdfast_examples.persys_cloud.binding.cloud import Order, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER
 from holdfast_examples.persys_cloud.binding.settings import GATEWAY, SCHEDULER
 from holdfast_examples.persys_cloud.binding.tls_requests import Way
@@ -31,7 +31,7 @@ _STRANGER, _SOMEBODY_ELSE = "nobody.invalid", "somebody-else"
 _REAL_NAME = Check("the name in the customer's certificate", "A customer can order under the name of somebody else")
 
 
-def made_up(cloud: PersysCloud, name: str, authority: str = "") -> dict[str, str]:
+def made_up(cloud: Cloud, name: str, authority: str = "") -> dict[str, str]:
     """A certificate and its key that the platform's authority has never seen: signed by another one, or by itself."""
     key, now = ec.generate_private_key(ec.SECP256R1()), cloud.cluster.now()
     subject, issuer = (x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, one)]) for one in (name, authority or name))
@@ -46,7 +46,7 @@ def made_up(cloud: PersysCloud, name: str, authority: str = "") -> dict[str, str
 
 
 # What somebody shows, and the reason for which it is refused. Made-up ones claim the name of the gateway.
-CREDENTIALS: Mapping[str, tuple[Callable[[PersysCloud], dict[str, str]], str]] = {
+CREDENTIALS: Mapping[str, tuple[Callable[[Cloud], dict[str, str]], str]] = {
     "no certificate": (lambda _: {}, "no_certificate"),
     "a self-signed certificate": (lambda cloud: made_up(cloud, cloud.own.gateway_name), "self_signed"),
     "a certificate of another authority": (
@@ -74,7 +74,7 @@ def _order(world: World, what: str, way: Way, refuser: Refuser | None) -> Refusa
     return attempt(world, what, requests, [body["id"]], beside=beside, refuser=refuser, also_changed=passed_on)
 
 
-def _showing(cloud: PersysCloud, way: Way, credentials: str) -> Way:
+def _showing(cloud: Cloud, way: Way, credentials: str) -> Way:
     if credentials == UNENCRYPTED:
         return Way(way.base.replace("https:", "http:"))
     return Way(way.base, cloud.demanding(way.tls["name"]) | CREDENTIALS[credentials][0](cloud))

@@ -11,7 +11,7 @@ from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.access.certificates import made_up
 from holdfast_examples.persys_cloud.binding.checks import Check
-from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.announced import entries_of
 from holdfast_examples.persys_cloud.binding.settings import GATEWAY, SCHEDULER
 from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S
@@ -52,12 +52,12 @@ def look(world: World) -> Heard:
     return Heard(told["greetings"], told["requests"])
 
 
-def of_another_authority(cloud: PersysCloud) -> Mapping[str, str]:
+def of_another_authority(cloud: Cloud) -> Mapping[str, str]:
     """A certificate with the right name."""
     return made_up(cloud, cloud.own.scheduler_name, "another authority")
 
 
-def for_another_name(cloud: PersysCloud) -> Mapping[str, str]:
+def for_another_name(cloud: Cloud) -> Mapping[str, str]:
     """A certificate of the right authority."""
     return cloud.certificate(cloud.own.server_certificate)
 
@@ -79,7 +79,7 @@ def announce(world: World, tls: Mapping[str, str]) -> None:
         raise Unknown(str(broken)) from broken  # then nothing is known of what they would have sent
 
 
-def _withdraw(cloud: PersysCloud, key: str) -> None:
+def _withdraw(cloud: Cloud, key: str) -> None:
     cloud.records.delete(key)
 
 

@@ -25,7 +25,7 @@ from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import reworded
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
-from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.settings import GATEWAY, GITHUB, SCHEDULER
 from holdfast_examples.persys_cloud.binding.tls_requests import Request
 
@@ -58,7 +58,7 @@ class SignedIn(Requests):
         return [f"the whole sign-in took {took:.2f} s"] if took > limit else []
 
 
-def _to_github(cloud: PersysCloud, number: str = "") -> tuple[dict[str, str], list[Answer]]:
+def _to_github(cloud: Cloud, number: str = "") -> tuple[dict[str, str], list[Answer]]:
     """A person follows the link and agrees; the code and state with which GitHub sends the person back."""
     demand_open(cloud.profile, "github_standin")
     numbered = {"X-Request-ID": number or request_id(cloud.run)}
@@ -70,13 +70,13 @@ def _to_github(cloud: PersysCloud, number: str = "") -> tuple[dict[str, str], li
     return dict(parse_qsl(urlsplit(agreed.headers["location"]).query)), [link, agreed]
 
 
-def _back(cloud: PersysCloud, query: Mapping[str, str], number: str = "") -> Request:
+def _back(cloud: Cloud, query: Mapping[str, str], number: str = "") -> Request:
     return cloud.plain(GATEWAY).to(
         "GET", f"/auth/?{urlencode(query)}", headers={"X-Request-ID": number} if number else {}
     )
 
 
-def sign_in(cloud: PersysCloud) -> SignedIn:
+def sign_in(cloud: Cloud) -> SignedIn:
     """Raises Broken when the person gets no token."""
     query, answers = _to_github(cloud, number := request_id(cloud.run))
     back = cloud.ask(_back(cloud, query, number))
@@ -86,7 +86,7 @@ def sign_in(cloud: PersysCloud) -> SignedIn:
     return SignedIn([*answers, back])
 
 
-def _list(cloud: PersysCloud, token: str) -> Request:
+def _list(cloud: Cloud, token: str) -> Request:
     return cloud.gateway.to("GET", REPOSITORIES, headers={"Authorization": f"Bearer {token}" if token else ""})
 
 
@@ -118,7 +118,7 @@ def demand_asked_once(world: World) -> None:
     _ASKED.now([] if calls == _STEPS else [f"it was asked for {', '.join(calls) or 'nothing'}"])
 
 
-def secrets_of(cloud: PersysCloud) -> Mapping[str, str]:
+def secrets_of(cloud: Cloud) -> Mapping[str, str]:
     """Everything that nobody outside may learn -> what it is."""
     return all_secrets(cloud, dict.fromkeys(cloud.records.texts(_GITHUB_TOKENS).values(), "token of GitHub"))
 
@@ -155,7 +155,7 @@ def demand_no_secret(world: World) -> None:
     _NO_SECRET.now(look_at_answers(world).complaints())
 
 
-def _used(cloud: PersysCloud, good: Mapping[str, str]) -> Mapping[str, str]:
+def _used(cloud: Cloud, good: Mapping[str, str]) -> Mapping[str, str]:
     """A new code, with a state that has signed somebody in before."""
     used, _ = _to_github(cloud)
     cloud.ask(_back(cloud, used))

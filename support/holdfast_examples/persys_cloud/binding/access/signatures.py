@@ -24,7 +24,7 @@ from holdfast_examples.common.binding.former_cells import reworded
 from holdfast_examples.persys_cloud.binding.access import decoys
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, TurnedDown, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
-from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, Order, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.settings import AGENT, SCHEDULER
 from holdfast_examples.persys_cloud.binding.tls_requests import Request, Way
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
@@ -67,46 +67,46 @@ class Message:
         return self.way.to("POST", self.path, self.body, dict(zip(names, told, strict=True)))
 
 
-def _key(cloud: PersysCloud) -> bytes:
+def _key(cloud: Cloud) -> bytes:
     demand_open(cloud.profile, "signed_messages")
     return base64.b64decode(cloud.secret(cloud.own.agent_secret))
 
 
-def _agent(cloud: PersysCloud) -> Pod:
+def _agent(cloud: Cloud) -> Pod:
     """That of this server, or the one that has been ready longest."""
     return min(cloud.parts.ready_pods(AGENT), key=lambda pod: (pod.name != cloud.server, pod.ready_since))
 
 
-def _command(cloud: PersysCloud) -> Message:
+def _command(cloud: Cloud) -> Message:
     pod, name = _agent(cloud), cloud.new_id()
     body = json.dumps({"workloadId": name, "image": cloud.own.web_image})
     return Message(cloud.plain(AGENT, pod), RUN, pod.name, _SENDER, body, name, cloud.now(), _key(cloud))
 
 
-def _of_a_server(cloud: PersysCloud, path: str, name: str, fields: Mapping[str, Any]) -> Message:
+def _of_a_server(cloud: Cloud, path: str, name: str, fields: Mapping[str, Any]) -> Message:
     told = {"nodeId": name, "timestamp": datetime.fromtimestamp(cloud.now(), UTC).isoformat(), **fields}
     body = json.dumps({key: value for key, value in told.items() if value is not None})
     return Message(cloud.plain(SCHEDULER), path, cloud.own.scheduler_name, name, body, name, cloud.now(), _key(cloud))
 
 
-def _registration(cloud: PersysCloud, place: tuple[str, int] = _NOWHERE, **otherwise: Any) -> Message:
+def _registration(cloud: Cloud, place: tuple[str, int] = _NOWHERE, **otherwise: Any) -> Message:
     name = STAND_IN + cloud.new_id()
     fields = {"ipAddress": place[0], "agentPort": place[1], "hostname": name, "labels": kinds.only_on(name)}
     sizes = {"totalCpu": _TINY["cpu_usage"], "totalMemory": _TINY["memory_usage"]}
     return _of_a_server(cloud, REGISTER, name, fields | sizes | otherwise)
 
 
-def _register(cloud: PersysCloud, place: tuple[str, int] = _NOWHERE) -> str:
+def _register(cloud: Cloud, place: tuple[str, int] = _NOWHERE) -> str:
     message = _registration(cloud, place)
     expect(cloud.ask(message.signed()), answered(200), "A server with the shared key cannot register")
     return message.about
 
 
-def _heartbeat(cloud: PersysCloud) -> Message:
+def _heartbeat(cloud: Cloud) -> Message:
     return _of_a_server(cloud, HEARTBEAT, _register(cloud), {})
 
 
-def _carried_out(cloud: PersysCloud, messages: Sequence[Message]) -> Callable[[], Sequence[str]]:
+def _carried_out(cloud: Cloud, messages: Sequence[Message]) -> Callable[[], Sequence[str]]:
     """Each command is to start one container, once."""
 
     def undone() -> list[str]:
@@ -136,7 +136,7 @@ _FORMERLY = {
 }
 
 
-def _forge(what: str, part: str, make: Callable[[PersysCloud], Message]) -> Callable[[World, Any], RefusalAttempt]:
+def _forge(what: str, part: str, make: Callable[[Cloud], Message]) -> Callable[[World, Any], RefusalAttempt]:
     def send(world: World, table: Any) -> RefusalAttempt:
         cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMERLY), _FORGERIES)
         right, *wrong = (make(cloud) for _ in range(len(names) + 1))
@@ -233,7 +233,7 @@ def command_from_before(world: World) -> RefusalAttempt:
     return made
 
 
-def started_at(cloud: PersysCloud, server: str) -> float:
+def started_at(cloud: Cloud, server: str) -> float:
     """When the agent of a server was last started, to a second. Raises Unknown while it does not run."""
     statuses = cloud.cluster.get("pods", server, cloud.namespace).get("status", {}).get("containerStatuses", ())
     states = [one["state"] for one in statuses if one["name"] == cloud.profile.entry(AGENT).container]

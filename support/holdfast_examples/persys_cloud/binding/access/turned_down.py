@@ -14,7 +14,7 @@ from holdfast.scenario.judging.inspection_results import Requests
 from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
-from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating import counts
 from holdfast_examples.persys_cloud.binding.records import NODES, WORKLOADS
 from holdfast_examples.persys_cloud.binding.tls_requests import Request
@@ -95,7 +95,7 @@ def attempt(
     return made
 
 
-def _stored(cloud: PersysCloud, names: Sequence[str]) -> dict[str, object]:
+def _stored(cloud: Cloud, names: Sequence[str]) -> dict[str, object]:
     if not names:
         return {}
     records = cloud.records.read(WORKLOADS + cloud.prefix) | cloud.records.read(NODES + STAND_IN + cloud.prefix)
@@ -108,7 +108,7 @@ def _stored(cloud: PersysCloud, names: Sequence[str]) -> dict[str, object]:
     }
 
 
-def _counted(cloud: PersysCloud, part: str) -> dict[str, float]:
+def _counted(cloud: Cloud, part: str) -> dict[str, float]:
     figures = counts.read(cloud, [part])
     return {word: figures.total(part, name, word) for name in _FIGURES for word in figures.labels(part, name)}
 

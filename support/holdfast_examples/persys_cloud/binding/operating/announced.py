@@ -16,7 +16,7 @@ from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
-from holdfast_examples.persys_cloud.binding.cloud import GONE_ASTRAY, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import GONE_ASTRAY, Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER
 from holdfast_examples.persys_cloud.binding.settings import DNS, GATEWAY, SCHEDULER
 from holdfast_examples.persys_cloud.binding.workloads import kinds
@@ -38,12 +38,12 @@ class Silent(Unknown):
     """The DNS server does not answer. Where it is promised to, that is a broken promise."""
 
 
-def entries_of(cloud: PersysCloud) -> str:
+def entries_of(cloud: Cloud) -> str:
     """Where the schedulers announce themselves in the database."""
     return "/".join(["/skydns", *reversed(cloud.own.domain.split(".")), "_prow-scheduler/_tcp/"])
 
 
-def ask(cloud: PersysCloud, name: str, kind: int) -> dns.Names:
+def ask(cloud: Cloud, name: str, kind: int) -> dns.Names:
     """What the DNS server says of a name in the domain. Raises Silent."""
     message = base64.b64encode(dns.question(f"{name}.{cloud.own.domain}", kind)).decode()
     place = {"host": urlsplit(cloud.plain(DNS).base).hostname, "port": cloud.own.dns_port}
@@ -53,7 +53,7 @@ def ask(cloud: PersysCloud, name: str, kind: int) -> dns.Names:
     return dns.read(base64.b64decode(told["message"]))
 
 
-def named(cloud: PersysCloud) -> dict[str, str]:
+def named(cloud: Cloud) -> dict[str, str]:
     """Scheduler -> address and port, as the DNS server has them."""
     found = ask(cloud, "_prow-scheduler", dns.SERVICE)
     return {name.partition(".")[0]: f"{found.addresses.get(name)}:{port}" for name, port in found.services}

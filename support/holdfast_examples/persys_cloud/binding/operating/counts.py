@@ -11,7 +11,7 @@ from holdfast.checks.web.metrics import Reading, labels_of, read_series
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
-from holdfast_examples.persys_cloud.binding.cloud import RUNNING, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import RUNNING, Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, DNS, GATEWAY, PROGRAMS, SCHEDULER
@@ -49,7 +49,7 @@ class Figures:
         return {word for labels, _ in self.series(part, name) for word in labels.values()}
 
 
-def read(cloud: PersysCloud, parts: Sequence[str]) -> Figures:
+def read(cloud: Cloud, parts: Sequence[str]) -> Figures:
     """Of every ready instance. Raises Unknown when one does not tell them."""
     demand_open(cloud.profile, "cloud_telemetry")
     pods = [(part, pod) for part in parts for pod in cloud.parts.ready_pods(part)]

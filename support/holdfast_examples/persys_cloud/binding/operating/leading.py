@@ -11,7 +11,7 @@ from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
-from holdfast_examples.persys_cloud.binding.cloud import PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.announced import Out
 from holdfast_examples.persys_cloud.binding.records import LEADER, beginning_with, texts_of
 from holdfast_examples.persys_cloud.binding.settings import DATABASE, SCHEDULER
@@ -35,7 +35,7 @@ class Leaders:
             yield f"{', '.join(self.claiming) or 'nobody'} leads, the database names {self.named or 'nobody'}"
 
 
-def _read(cloud: PersysCloud, pods: Sequence[Pod], looks: int) -> list[Leaders]:
+def _read(cloud: Cloud, pods: Sequence[Pod], looks: int) -> list[Leaders]:
     demand_open(cloud.profile, "leader")
     one = [cloud.plain(DATABASE).to("POST", "/v3/kv/range", beginning_with(LEADER))]
     one += [cloud.plain(SCHEDULER, pod).to("GET", "/health") for pod in pods]
@@ -55,7 +55,7 @@ def look(world: World, looks: int) -> list[Leaders]:
     return _read(cloud, [pod for pod in cloud.parts.ready_pods(SCHEDULER) if Out(pod.name) != out], looks)
 
 
-def leader(cloud: PersysCloud) -> Pod:
+def leader(cloud: Cloud) -> Pod:
     """One that says that it leads. Raises Unknown when none does."""
     pods = cloud.parts.ready_pods(SCHEDULER)
     (seen,) = _read(cloud, pods, 1)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
 
 from holdfast.base.expect import expect
 from holdfast.clients.answers import answered
@@ -13,10 +12,8 @@ from holdfast.scenario.traffic import LONGEST_S, Traffic
 from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
+from holdfast_examples.persys_cloud.binding.cloud import Cloud
 from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S
-
-if TYPE_CHECKING:  # the cloud knows its customers
-    from holdfast_examples.persys_cloud.binding.cloud import PersysCloud
 
 ORDER = "/workloads/schedule"
 # Every order becomes a container, and a machine starts only a few in a second. So each is sent again and again:
@@ -46,11 +43,11 @@ class Orders(Traffic):
         return found
 
 
-def _body(cloud: PersysCloud, name: str) -> dict[str, str]:
+def _body(cloud: Cloud, name: str) -> dict[str, str]:
     return {"id": name, "name": "acceptance test", "type": "docker-container", "image": cloud.own.web_image}
 
 
-def _first(cloud: PersysCloud) -> dict[str, str]:
+def _first(cloud: Cloud) -> dict[str, str]:
     """An order that was accepted. Raises Broken, with the cause, where none is."""
     demand_open(cloud.profile, "answer_fields")
     answer = cloud.ask(cloud.gateway.to("POST", ORDER, body := _body(cloud, cloud.new_id())))
@@ -60,7 +57,7 @@ def _first(cloud: PersysCloud) -> dict[str, str]:
     return body
 
 
-def _order(cloud: PersysCloud) -> Traffic:
+def _order(cloud: Cloud) -> Traffic:
     _first(cloud)
     ids, way = [name for _ in range(_NEW) for name in [cloud.new_id()] * _TIMES], cloud.gateway
     probe = WriteProbe(
@@ -82,7 +79,7 @@ def _order(cloud: PersysCloud) -> Traffic:
     )
 
 
-def _use(cloud: PersysCloud) -> Traffic:
+def _use(cloud: Cloud) -> Traffic:
     demand_open(cloud.profile, "workload_routes")
     body, way = _first(cloud), cloud.gateway
     page, shown = [f"{way.base}/workloads/{body['id']}"], {"id": body["id"]}
@@ -95,7 +92,7 @@ def _use(cloud: PersysCloud) -> Traffic:
     return Traffic(run, "", probes[0].name, titles=_TITLES, needed=_NEEDED, needed_in_release=_IN_RELEASE)
 
 
-DOING: Mapping[str, Callable[[PersysCloud], Traffic]] = {
+DOING: Mapping[str, Callable[[Cloud], Traffic]] = {
     "ordering workloads": _order,
     "reading and ordering workloads, some over long-lived or slow connections": _use,
 }

@@ -14,7 +14,7 @@ from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
-from holdfast_examples.persys_cloud.binding.cloud import Order, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.settings import SCHEDULER
@@ -47,7 +47,7 @@ class Lacking:
             yield "nothing was refused"
 
 
-def _active(cloud: PersysCloud) -> dict[str, Record]:
+def _active(cloud: Cloud) -> dict[str, Record]:
     return {name: one for name, one in sorted(cloud.servers().items()) if one["status"] == "active"}
 
 

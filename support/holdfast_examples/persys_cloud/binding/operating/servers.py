@@ -16,7 +16,7 @@ from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import started_at
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
-from holdfast_examples.persys_cloud.binding.cloud import RUNNING, STAND_IN, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import RUNNING, STAND_IN, Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating import announced
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.settings import AGENT, SCHEDULER
@@ -70,7 +70,7 @@ class Servers(Agreement):
         return "\n".join(f"{name}: {plainly(told)}" for name, told in self.told.items())
 
 
-def _told(cloud: PersysCloud, name: str, address: str) -> Record:
+def _told(cloud: Cloud, name: str, address: str) -> Record:
     ran = cloud.cluster.exec(
         cloud.namespace, name, ["printenv", *_SETTINGS], container=cloud.profile.entry(AGENT).container
     )

@@ -17,7 +17,7 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt
 from holdfast_examples.persys_cloud.binding.access import github
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
-from holdfast_examples.persys_cloud.binding.cloud import RUNNING, Order, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import RUNNING, Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER
 from holdfast_examples.persys_cloud.binding.settings import GATEWAY
 from holdfast_examples.persys_cloud.binding.tls_requests import Request
@@ -60,7 +60,7 @@ def order_steadily(world: World, each_minute: int, seconds: float) -> Stream:
     return stream
 
 
-def _make_room(cloud: PersysCloud, stream: Stream) -> None:
+def _make_room(cloud: Cloud, stream: Stream) -> None:
     """What runs is counted and removed. All at once in the end, that would hold up the scenarios beside this one."""
     with contextlib.suppress(Unknown):  # then they are counted later
         sent = [one for one in cloud.orders if one.id not in stream.ran]
@@ -131,7 +131,7 @@ class Pages:
                 yield f"{len(bad)} of {len(attempts)} answers failed or took longer than {limit:g} s: {took}"
 
 
-def _every_page(world: World, cloud: PersysCloud) -> Mapping[str, tuple[Request, int]]:
+def _every_page(world: World, cloud: Cloud) -> Mapping[str, tuple[Request, int]]:
     """A request for each page of the gateway that changes nothing, and the status of its answer."""
     ordering.have(world, [order := Order(kinds.plain(cloud))])
     way, own = cloud.gateway, f"/workloads/{order.id}"

@@ -10,7 +10,7 @@ from holdfast.base.english import plainly
 from holdfast.clients.http import Answer
 from holdfast.scenario.world import World
 from holdfast_examples.persys_cloud.binding.checks import Check
-from holdfast_examples.persys_cloud.binding.cloud import Order, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.settings import AGENT
 from holdfast_examples.persys_cloud.binding.tls_requests import Way
@@ -72,7 +72,7 @@ class Details:
             yield "its server lacks the ordered labels"
 
 
-def page_of(cloud: PersysCloud, order: Order, path: str) -> Answer:
+def page_of(cloud: Cloud, order: Order, path: str) -> Answer:
     """A page of a web server, wherever it runs."""
     server = container_of(cloud, order).server
     (address,) = (pod.ip for pod in cloud.parts.pods(AGENT) if pod.name == server)

@@ -9,7 +9,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
-from holdfast_examples.persys_cloud.binding.cloud import Order, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS
 from holdfast_examples.persys_cloud.binding.settings import AGENT, GITHUB, PROGRAMS
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
@@ -42,11 +42,11 @@ class Hidden:
     control: Order
 
 
-def _file(cloud: PersysCloud) -> str:
+def _file(cloud: Cloud) -> str:
     return f"${{TMPDIR:-/tmp}}/{cloud.prefix}"
 
 
-def _search(cloud: PersysCloud) -> str:
+def _search(cloud: Cloud) -> str:
     return f"ls -d {_file(cloud)} /tmp/{cloud.prefix} 2>/dev/null"
 
 

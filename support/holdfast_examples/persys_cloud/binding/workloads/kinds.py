@@ -9,9 +9,9 @@ from functools import partial
 from typing import Any
 
 from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, Order, PersysCloud
+from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, Cloud, Order
 
-Kind = Callable[[PersysCloud], Order]
+Kind = Callable[[Cloud], Order]
 CONTAINER, COMPOSE, REPOSITORY = "docker-container", "docker-compose", "git-compose"
 VARIABLES, VOLUME = "/cgi-bin/env", "/cgi-bin/volume"  # pages of the web server
 _PAGES = {"main": "persys-web 1", "blue": "persys-web 2"}  # what the service of each branch says
@@ -21,7 +21,7 @@ _MUCH = 5_000_000  # bytes of output
 _MOST = 0.6  # of the memory of a server: two such workloads do not fit
 
 
-def plain(cloud: PersysCloud, **more: Any) -> dict[str, Any]:
+def plain(cloud: Cloud, **more: Any) -> dict[str, Any]:
     """An order of a web server that publishes no port; a field that is None is left out."""
     body = {"id": cloud.new_id(), "name": "acceptance test", "type": CONTAINER, "image": cloud.own.web_image, **more}
     return {name: value for name, value in body.items() if value is not None}
@@ -32,13 +32,13 @@ def only_on(server: str) -> dict[str, str]:
     return {"node": server}
 
 
-def web_server(cloud: PersysCloud, port: int = 0, **more: Any) -> Order:
+def web_server(cloud: Cloud, port: int = 0, **more: Any) -> Order:
     """It serves its first page on a port of its server."""
     port = port or cloud.new_port()
     return Order(plain(cloud, ports=[f"{port}:80"], **more), pages=[(port, "/", _PAGES["main"])])
 
 
-def with_every_setting(cloud: PersysCloud) -> Order:
+def with_every_setting(cloud: Cloud) -> Order:
     """One of its variables is a secret of the customer."""
     server, planted = cloud.engines.servers()[0], f"planted-{secrets.token_hex(12)}"
     order = web_server(
@@ -53,14 +53,14 @@ def with_every_setting(cloud: PersysCloud) -> Order:
     return order
 
 
-def job(cloud: PersysCloud, code: int = 0, **variables: int) -> Order:
+def job(cloud: Cloud, code: int = 0, **variables: int) -> Order:
     """It prints and waits as the variables say, and ends with this code."""
     told = {name: str(value) for name, value in (variables | {"EXIT_CODE": code}).items()}
     body = plain(cloud, image=cloud.own.job_image, envVars=told, restartPolicy="no")
     return Order(body, FAILED if code else COMPLETED, exit_code=code, cause=f"exit code {code}" if code else "")
 
 
-def compose_folder(cloud: PersysCloud) -> Order:
+def compose_folder(cloud: Cloud) -> Order:
     """Two services, each of which shows two variables."""
     ports = {"WEB_PORT": cloud.new_port(), "WORKER_PORT": cloud.new_port()}
     shown = {"DB_HOST": "db.example.org", "API_KEY": secrets.token_hex(8)}
@@ -70,7 +70,7 @@ def compose_folder(cloud: PersysCloud) -> Order:
     return Order(body, services=len(ports), pages=pages)
 
 
-def repository(cloud: PersysCloud, branch: str = "main", seconds: int = 0) -> Order:
+def repository(cloud: Cloud, branch: str = "main", seconds: int = 0) -> Order:
     """The service of a branch; cloning takes so many seconds. A branch that is not there fails."""
     demand_open(cloud.profile, "repositories")
     port, body = cloud.new_port(), plain(cloud, type=REPOSITORY, image=None, branch=branch)
@@ -81,13 +81,13 @@ def repository(cloud: PersysCloud, branch: str = "main", seconds: int = 0) -> Or
     return Order(body, pages=[(port, "/", _PAGES[branch])], fetched_by=way, slow=seconds > 0)
 
 
-def _greedy(cloud: PersysCloud) -> Order:
+def _greedy(cloud: Cloud) -> Order:
     order = job(cloud, _KILLED)
     order.body["command"] = ["tail", "/dev/zero"]  # it keeps a line that never ends
     return order
 
 
-def _large(cloud: PersysCloud) -> Order:
+def _large(cloud: Cloud) -> Order:
     name, server = min(cloud.servers().items())
     return web_server(
         cloud,
@@ -97,19 +97,19 @@ def _large(cloud: PersysCloud) -> Order:
     )
 
 
-def _half_broken(cloud: PersysCloud) -> Order:
+def _half_broken(cloud: Cloud) -> Order:
     services = {"first": {"image": cloud.own.web_image}, "second": {"image": cloud.own.missing_image}}
     body = plain(cloud, type=COMPOSE, image=None, compose=json.dumps({"services": services}))
     return Order(body, FAILED, services=len(services), cause=cloud.own.missing_image)
 
 
-def _ending_at_once(cloud: PersysCloud) -> Order:
+def _ending_at_once(cloud: Cloud) -> Order:
     order = job(cloud, _BAD_END)
     order.body["restartPolicy"] = "always"
     return order
 
 
-def _unknown_image(cloud: PersysCloud) -> Order:
+def _unknown_image(cloud: Cloud) -> Order:
     return Order(plain(cloud, image=cloud.own.missing_image), FAILED, cause=cloud.own.missing_image)
 
 

@@ -16,7 +16,7 @@ from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, newest_row
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now, count_from_the_end
-from holdfast_examples.persys_cloud.binding.cloud import Order, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.engines import Container, Engines
 from holdfast_examples.persys_cloud.binding.operating import counts
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
@@ -151,7 +151,7 @@ class Statistics:
     seconds: Mapping[str, float]  # that the repairs of each kind took together
 
 
-def _statistics(cloud: PersysCloud) -> Statistics:
+def _statistics(cloud: Cloud) -> Statistics:
     stats, figures = cloud.shown("/reconciliation/stats", "stats"), counts.read(cloud, [SCHEDULER])
     seconds = {
         kind: figures.total(SCHEDULER, "prow_scheduler_repair_seconds_sum", kind) for _, kind in MISHAPS.values()

@@ -18,7 +18,7 @@ from holdfast.scenario.world import World
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
-from holdfast_examples.persys_cloud.binding.cloud import GONE, RUNNING, STOPPED, Order, PersysCloud, cloud_of
+from holdfast_examples.persys_cloud.binding.cloud import GONE, RUNNING, STOPPED, Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.engines import Container
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER
 from holdfast_examples.persys_cloud.binding.settings import SCHEDULER
@@ -48,9 +48,7 @@ class Served(Requests):
         return found if self.answers else ["nobody asked"]
 
 
-def send(
-    cloud: PersysCloud, orders: Sequence[Order], requests: Sequence[Request] = (), at_once: int = 0
-) -> list[Order]:
+def send(cloud: Cloud, orders: Sequence[Order], requests: Sequence[Request] = (), at_once: int = 0) -> list[Order]:
     """Sends orders, through the gateway unless a request is given for each; those that were accepted."""
     demand_open(cloud.profile, "answer_fields")
     asked = requests or [cloud.gateway.to("POST", ORDER, one.body) for one in orders]
@@ -180,7 +178,7 @@ def _unknown_workload(world: World) -> RefusalAttempt:
     return attempt(world, "A request for a workload that is not there", requests, names)
 
 
-def container_of(cloud: PersysCloud, order: Order) -> Container:
+def container_of(cloud: Cloud, order: Order) -> Container:
     """The one in which a workload runs. Raises Unknown when there is none."""
     found = [one for one in cloud.engines.containers(order.id) if one.workload == order.id and one.running]
     if not found:

@@ -15,8 +15,8 @@ from holdfast_examples.persys_cloud.binding.cloud import (
     GONE,
     RUNNING,
     STOPPED,
+    Cloud,
     Order,
-    PersysCloud,
     cloud_of,
 )
 from holdfast_examples.persys_cloud.binding.engines import Container
@@ -50,7 +50,7 @@ class Sight:
         return sum(one.running for one in self.containers)
 
 
-def read(cloud: PersysCloud, orders: Sequence[Order]) -> list[Sight]:
+def read(cloud: Cloud, orders: Sequence[Order]) -> list[Sight]:
     """These workloads now. Raises Unknown when a witness does not answer."""
     shown = {one["id"]: one["status"] for one in cloud.shown("/workloads", "workloads")}
     records, containers = cloud.records.read(WORKLOADS + cloud.prefix), cloud.engines.containers(cloud.prefix)
@@ -74,7 +74,7 @@ def read(cloud: PersysCloud, orders: Sequence[Order]) -> list[Sight]:
     ]
 
 
-def wrong_pages(cloud: PersysCloud, placed: Iterable[tuple[Order, str]]) -> dict[str, list[str]]:
+def wrong_pages(cloud: Cloud, placed: Iterable[tuple[Order, str]]) -> dict[str, list[str]]:
     """Workload -> what is wrong with its pages on that server."""
     addresses = {pod.name: pod.ip for pod in cloud.parts.pods(AGENT)}
     pages = [

@@ -1,0 +1,23 @@
+"""The `Installation` that holdfast makes for each scenario of bud-stack."""
+
+from __future__ import annotations
+
+from holdfast.observer.leftovers import Leftover
+from holdfast.scenario.traffic import Traffic
+from holdfast_examples.bud_stack.binding import customers, leftovers
+from holdfast_examples.bud_stack.binding.platform import Platform
+
+
+class BudStack(Platform):
+    """Adds the hooks whose modules themselves use `Platform`, so that imports run one way."""
+
+    def customers(self, doing: str) -> Traffic:
+        """Start the traffic of the step "customers are <doing>"."""
+        return customers.DOING[doing](self)
+
+    def register_removal(self, mark: str) -> None:
+        """Remove everything with this mark in its name when the scenario ends."""
+        remedy = "Delete them as an operator; a later run that may read the tables does once they are ten minutes old."
+        leftover = Leftover("the platform", leftovers.WHAT, mark, remedy)
+        title = "remove what the scenario has made on the platform"
+        self.left_data.removed_by(title, lambda: leftovers.remove(self), leftover)

@@ -1,0 +1,20 @@
+"""The `Installation` that holdfast makes for each scenario of hello-dd."""
+
+from __future__ import annotations
+
+from holdfast.observer.load import LoadPlan
+from holdfast.scenario.traffic import Traffic
+from holdfast_examples.hello_dd.binding import customers
+from holdfast_examples.hello_dd.binding.store import OnlineStore
+
+
+class HelloDD(OnlineStore):
+    """Adds the hooks whose modules themselves use `OnlineStore`, so that imports run one way."""
+
+    def customers(self, doing: str) -> Traffic:
+        """Start the traffic of the step "customers are <doing>"."""
+        return customers.come(self, doing)
+
+    def crowd(self, number: int) -> LoadPlan:
+        """Return the plan for a load that ramps up to this many customers."""
+        return customers.crowd(self, number)

@@ -1,0 +1,15 @@
+"""The `Installation` that holdfast makes for each scenario of jewelry-shop."""
+
+from __future__ import annotations
+
+from holdfast.scenario.traffic import Traffic
+from holdfast_examples.jewelry_shop.binding import customers
+from holdfast_examples.jewelry_shop.binding.shop import Shop
+
+
+class JewelryShop(Shop):
+    """Adds the hooks whose modules themselves use `Shop`, so that imports run one way."""
+
+    def customers(self, doing: str) -> Traffic:
+        """Start the traffic of the step "customers are <doing>"."""
+        return customers.come(self, doing)
