@@ -4,74 +4,70 @@ from __future__ import annotations
 
 from decimal import Decimal
 
-from holdfast.base.expect import expect
-from holdfast.runner.grammar import given, then, when
-from holdfast.runner.vocabulary import Duration
-from holdfast.scenario import incident
-from holdfast.scenario.judging import refusals
-from holdfast.scenario.world import BehaveContext
+from holdfast import Context, Duration, ScenarioFaults, expect, given, then, when
 from holdfast_examples.common.binding import sales
+from holdfast_examples.common.binding.responses import are_rejected
 from holdfast_examples.hello_dd.binding import busy_day, health, orders, pages, reasons, reports, request_numbers
 from holdfast_examples.hello_dd.binding.store import Product, store_of
 
 
 @given("{pieces:Pieces} of a product are in stock at {price:Money}")
-def product_is_in_stock(context: BehaveContext, pieces: int, price: Decimal) -> None:
+def product_is_in_stock(context: Context, pieces: int, price: Decimal) -> None:
     """A new product that nobody else buys."""
     context.world.things.put(store_of(context.world).take_in(pieces, price))
 
 
 @given("a product is in stock")
-def any_product_is_in_stock(context: BehaveContext) -> None:
+def any_product_is_in_stock(context: Context) -> None:
     """At least ten pieces that nobody else buys: of a new product, or of one that the profile names."""
     context.world.things.put(store_of(context.world).in_stock())
 
 
 @when("the stock changes to {pieces:Pieces} and the price to {price:Money}")
-def stock_and_price_change(context: BehaveContext, pieces: int, price: Decimal) -> None:
+def stock_and_price_change(context: Context, pieces: int, price: Decimal) -> None:
     """Both services are told."""
     things = context.world.things
     things.put(store_of(context.world).change(things.get(Product), pieces, price))
 
 
 @when("a customer opens the page of {known:Opened}")
-def customer_opens_page(context: BehaveContext, known: bool) -> None:
+def customer_opens_page(context: Context, known: bool) -> None:
     """Whichever instance of the gateway answers."""
     context.world.things.put(pages.open_page(context.world, known=known))
 
 
 @when("{number:Count} customers open the page of {known:Opened} {at_once:Timing}")
-def customers_open_page(context: BehaveContext, number: int, known: bool, at_once: int) -> None:
+def customers_open_page(context: Context, number: int, known: bool, at_once: int) -> None:
     """Each of them gets an answer of his own."""
     context.world.things.put(pages.open_page(context.world, number, at_once, known=known))
 
 
 @when("{number:Count} customers open the page of the product at each instance of the {part:Part}")
-def customers_open_page_everywhere(context: BehaveContext, number: int, part: str) -> None:
+def customers_open_page_everywhere(context: Context, number: int, part: str) -> None:
     """One after the other, so that each instance serves as many."""
     context.world.things.put(pages.open_everywhere(context.world, part, number))
 
 
 @when("a customer opens the page of the product with {number:Unusable}")
-def customer_brings_number(context: BehaveContext, number: str) -> None:
+def customer_brings_number(context: Context, number: str) -> None:
     """By which nobody could find the request in the logs."""
     context.world.things.put(pages.open_numbered(context.world, number))
 
 
 @when("a customer checks {number:Count} products at once")
-def customer_checks_products(context: BehaveContext, number: int) -> None:
+def customer_checks_products(context: Context, number: int) -> None:
     """In one request; each of them has a stock and a price of its own."""
     context.world.things.put(pages.check_products(context.world, number))
 
 
 @when("a customer checks {number:Count} products and an unknown one at once")
-def customer_checks_unknown_product(context: BehaveContext, number: int) -> None:
+def customer_checks_unknown_product(context: Context, number: int) -> None:
     """The unknown one stands between the others."""
     context.world.things.put(pages.check_products(context.world, number, with_unknown=True))
 
 
 @then("the right stock and price are shown")
-def stock_and_price_are_shown(context: BehaveContext) -> None:
+def stock_and_price_are_shown(context: Context) -> None:
     """On every page, and as they are stored."""
     expect(
         pages.beside_stored(context.world), pages.show(pages.PARTS), "A page does not show the right stock and price"
@@ -82,126 +78,126 @@ def stock_and_price_are_shown(context: BehaveContext) -> None:
     "the right {part:Shown} is shown, and the other figure is marked as missing",
     formerly="the right {part:Shown} is shown, and the rest is said to be missing",
 )
-def only_one_part_is_shown(context: BehaveContext, part: str) -> None:
+def only_one_part_is_shown(context: Context, part: str) -> None:
     """The other one is said to be missing, and nobody has invented a figure."""
     expect(pages.beside_stored(context.world), pages.show([part]), f"A page does not show the right {part} alone")
 
 
 @when("a customer buys {pieces:Pieces}")
-def customer_buys(context: BehaveContext, pieces: int) -> None:
+def customer_buys(context: Context, pieces: int) -> None:
     """One order for the scenario's product."""
     context.world.things.put(orders.buy(context.world, pieces))
 
 
 @when("{number:Count} customers buy {pieces:Pieces} each {at_once:Timing}")
-def customers_buy(context: BehaveContext, number: int, pieces: int, at_once: int) -> None:
+def customers_buy(context: Context, number: int, pieces: int, at_once: int) -> None:
     """All of them want the same product."""
     context.world.things.put(orders.buy(context.world, pieces, number, at_once))
 
 
 @when("a customer buys one piece more than is in stock")
-def customer_buys_too_much(context: BehaveContext) -> None:
+def customer_buys_too_much(context: Context) -> None:
     """Of the scenario's product."""
     context.world.things.put(orders.buy_too_much(context.world))
 
 
 @when("{number:Count} customers buy one piece more than is in stock, {at_once:Timing}")
-def customers_buy_too_much(context: BehaveContext, number: int, at_once: int) -> None:
+def customers_buy_too_much(context: Context, number: int, at_once: int) -> None:
     """Each of them does."""
     context.world.things.put(orders.buy_too_much(context.world, number, at_once))
 
 
 @then("the sale costs {number:Count} times the price of the product")
-def sale_costs_its_pieces(context: BehaveContext, number: int) -> None:
+def sale_costs_its_pieces(context: Context, number: int) -> None:
     """Every sum on the receipt is right to the cent."""
     sale = context.world.things.get(orders.Orders)
     expect(sale, sales.costs(number * sale.product.price), "A sale was not confirmed, or not with the right sums")
 
 
 @then("the stock has gone down by {pieces:Pieces}")
-def stock_has_gone_down(context: BehaveContext, pieces: int) -> None:
+def stock_has_gone_down(context: Context, pieces: int) -> None:
     """Since the scenario began."""
     orders.demand_sold(context.world, pieces)
 
 
 @then("the stock is as before")
-def stock_is_as_before(context: BehaveContext) -> None:
+def stock_is_as_before(context: Context) -> None:
     """As many pieces can be ordered as when the scenario began."""
     orders.demand_sold(context.world, 0)
 
 
 @then("the stock is as before within {limit:Duration} after the failure has ended")
-def stock_is_as_before_again(context: BehaveContext, limit: Duration) -> None:
+def stock_is_as_before_again(context: Context, limit: Duration) -> None:
     """What was set aside for an order that failed can be sold again."""
     sales.demand_back(context.world, orders.pieces_left, context.world.things.get(Product).left, limit)
 
 
 @then("it is refused, and the customer is told how many pieces are left")
-def it_is_refused_with_what_is_left(context: BehaveContext) -> None:
+def it_is_refused_with_what_is_left(context: Context) -> None:
     """As many as there were when the scenario began."""
     asked = context.world.things.get(orders.Orders)
-    matcher = refusals.is_refused_because(reasons.only_left(asked.product.left))
+    matcher = are_rejected(reasons.only_left(asked.product.left))
     expect(asked, matcher, "An order for too much was not refused as promised")
 
 
 @then("support finds that number in the logs of the gateway and of both services")
-def number_is_in_the_logs(context: BehaveContext) -> None:
+def number_is_in_the_logs(context: Context) -> None:
     """Anywhere in a line, whatever format the logs have."""
     request_numbers.demand_found(context.world)
 
 
 @when("a customer sends one order for {pieces:Pieces} twice, {at_once:Timing}")
-def customer_sends_order_twice(context: BehaveContext, pieces: int, at_once: int) -> None:
+def customer_sends_order_twice(context: Context, pieces: int, at_once: int) -> None:
     """As it happens when an answer is late, or a button is pressed twice."""
     context.world.things.put(orders.buy_twice(context.world, pieces, at_once))
 
 
 @then("the customer gets the same receipt twice")
-def customer_gets_same_receipt(context: BehaveContext) -> None:
+def customer_gets_same_receipt(context: Context) -> None:
     """Both times it is the receipt of the same order."""
     expect(context.world.things.get(orders.Orders), orders.have_one_receipt(), "One order was carried out twice")
 
 
 @then("it is refused because only {pieces:Pieces} are left")
-def it_is_refused_because_few_are_left(context: BehaveContext, pieces: int) -> None:
+def it_is_refused_because_few_are_left(context: Context, pieces: int) -> None:
     """The customer is told how many there are."""
-    matcher = refusals.is_refused_because(reasons.only_left(pieces))
+    matcher = are_rejected(reasons.only_left(pieces))
     expect(context.world.things.get(orders.Orders), matcher, "An order for too much was not refused as promised")
 
 
 @given("the report worker is busy with a stock report", hits=[reports.HELD_UP])
-def worker_is_busy(context: BehaveContext) -> None:
+def worker_is_busy(context: Context) -> None:
     """It has begun, and waits for the figures of the stock service."""
     context.world.things.put(reports.keep_busy(context.world))
 
 
 @when("the manager orders a stock report")
-def manager_orders_report(context: BehaveContext) -> None:
+def manager_orders_report(context: Context) -> None:
     """It is made in the background."""
     context.world.things.put(reports.order(context.world))
 
 
 @when("the manager orders a stock report after the failure has ended")
-def manager_orders_report_after_failure(context: BehaveContext) -> None:
+def manager_orders_report_after_failure(context: Context) -> None:
     """As soon as nothing is broken any more."""
-    incident.end_failures(context.world)
+    ScenarioFaults(context.world).wait_for_end()
     context.world.things.put(reports.order(context.world))
 
 
 @when("the manager orders a stock report with {mistake:MistakenReport}")
-def manager_orders_mistaken_report(context: BehaveContext, mistake: tuple[int, str]) -> None:
+def manager_orders_mistaken_report(context: Context, mistake: tuple[int, str]) -> None:
     """Everything else about it is right."""
     context.world.things.put(reports.order(context.world, *mistake))
 
 
 @then("the report is finished with the right figures within {limit:Duration}")
-def report_is_finished(context: BehaveContext, limit: Duration) -> None:
+def report_is_finished(context: Context, limit: Duration) -> None:
     """It says of the scenario's product what is stored, has no line twice, and its totals add up."""
     reports.demand_finished(context.world, limit)
 
 
 @then("the report is marked as failed within {limit:Duration} because of the {service:Part}")
-def report_has_failed(context: BehaveContext, limit: Duration, service: str) -> None:
+def report_has_failed(context: Context, limit: Duration, service: str) -> None:
     """Nobody waits for it in vain, and the reason names the service."""
     reports.demand_failed(context.world, limit, service)
 
@@ -210,13 +206,13 @@ def report_has_failed(context: BehaveContext, limit: Duration, service: str) -> 
     "a caller {staff:Staff} the right token simulates a failure of the stock service",
     formerly="somebody {staff:Staff} the right token simulates a failure of the stock service",
 )
-def caller_simulates_failure(context: BehaveContext, staff: bool) -> None:
+def caller_simulates_failure(context: Context, staff: bool) -> None:
     """Only staff have the token."""
     context.world.things.put(health.simulate(context.world, staff=staff))
 
 
 @then("the health check says that every service works", formerly="it says that every service works")
-def every_service_works(context: BehaveContext) -> None:
+def every_service_works(context: Context) -> None:
     """Each service behind the gateway is named."""
     expect(context.world.things.get(health.HealthCheck), health.names_as_broken([]), "Not every service is healthy")
 
@@ -225,7 +221,7 @@ def every_service_works(context: BehaveContext) -> None:
     "the health check says that only the {service:Part} does not work",
     formerly="it says that only the {service:Part} does not work",
 )
-def only_one_service_is_broken(context: BehaveContext, service: str) -> None:
+def only_one_service_is_broken(context: Context, service: str) -> None:
     """So the operator on call knows where to look."""
     matcher = health.names_as_broken([service])
     expect(context.world.things.get(health.HealthCheck), matcher, f"The health check does not name the {service} alone")
@@ -235,7 +231,7 @@ def only_one_service_is_broken(context: BehaveContext, service: str) -> None:
     "customers open known and unknown products, and send good, faulty and too large orders",
     formerly="customers look at goods, mistype, and buy what is there and what is not",
 )
-def customers_live_a_day(context: BehaveContext) -> None:
+def customers_live_a_day(context: Context) -> None:
     """Each of these as often as the product has pieces; the counters of the gateway are read all the while."""
     counted, logged = busy_day.live(context.world)
     context.world.things.put(counted)

@@ -10,6 +10,7 @@
 
 A step that raises `Broken` (as `expect` does) breaks its promise; one that raises `Unknown` could not be judged.
 `inject(world, PodDeleted(namespace, pod.name), [pod])` injects a fault; declare its step `disruptive=True`.
+`ScenarioFaults(world)` ends faults. `attach_text` and `attach_table` add to the report; `mask_secrets` hides values.
 Each name in `__all__` has a docstring, such as `help(holdfast.World)`; extending.md in the manual has a table.
 """
 
@@ -20,13 +21,29 @@ from typing import TYPE_CHECKING
 from holdfast import old_names
 
 if TYPE_CHECKING:
+    from holdfast.base.english import plainly as format_value
+    from holdfast.base.errors import Broken, Skipped, Unknown
     from holdfast.base.expect import expect
-    from holdfast.base.matchers.base import without_complaints
-    from holdfast.base.waiting import Broken, Unknown
+    from holdfast.base.explanation import Explanation
+    from holdfast.base.matchers.base import ComplaintMatcher, without_complaints
+    from holdfast.base.waiting import Deadline, eventually, throughout
+    from holdfast.clients.http import Answer as HttpResponse
+    from holdfast.clients.http import Call as HttpRequest
+    from holdfast.clients.sql import QuestionFailed as SqlError
+    from holdfast.clients.sql import SqlClient
     from holdfast.faults.pods import PodDeleted
+    from holdfast.kube.client import Cluster
+    from holdfast.kube.errors import ApiError, NotFound
+    from holdfast.observer.run import ObserverError
+    from holdfast.report.attach import attach_table, attach_text
+    from holdfast.report.redaction import register as mask_secrets
     from holdfast.runner.grammar import given, then, when
     from holdfast.runner.vocabulary import Duration
+    from holdfast.scenario.fault_control import ScenarioFaults
     from holdfast.scenario.incident import let_happen as inject
+    from holdfast.scenario.platform.installation import InClusterClient as HttpClient
+    from holdfast.scenario.platform.installation import Installation
+    from holdfast.scenario.platform.workloads import Pod, Workload
     from holdfast.scenario.world import BehaveContext as Context
     from holdfast.scenario.world import World
 
@@ -39,36 +56,86 @@ except ImportError:
 old_names.install(__name__)
 
 __all__ = [
+    "ApiError",
     "Broken",
+    "Cluster",
+    "ComplaintMatcher",
     "Context",
+    "Deadline",
     "Duration",
+    "Explanation",
+    "HttpClient",
+    "HttpRequest",
+    "HttpResponse",
+    "Installation",
+    "NotFound",
+    "ObserverError",
+    "Pod",
     "PodDeleted",
+    "ScenarioFaults",
+    "Skipped",
+    "SqlClient",
+    "SqlError",
     "Unknown",
+    "Workload",
     "World",
+    "attach_table",
+    "attach_text",
+    "eventually",
     "expect",
+    "format_value",
     "given",
     "inject",
+    "mask_secrets",
     "then",
+    "throughout",
     "when",
     "without_complaints",
 ]
 
-# Imported on first use, which takes seconds that `holdfast --help` must not wait for.
-_MODULES = {
-    "base.expect": ["expect"],
-    "base.matchers.base": ["without_complaints"],
-    "base.waiting": ["Broken", "Unknown"],
-    "faults.pods": ["PodDeleted"],
-    "runner.grammar": ["given", "when", "then"],
-    "runner.vocabulary": ["Duration"],
-    "scenario.incident": ["inject"],
-    "scenario.world": ["Context", "World"],
+# Where each name is defined. It is imported on first use, which takes seconds that `holdfast --help` must not wait for.
+_DEFINITIONS = {
+    "ApiError": "kube.errors:ApiError",
+    "Broken": "base.errors:Broken",
+    "Cluster": "kube.client:Cluster",
+    "ComplaintMatcher": "base.matchers.base:ComplaintMatcher",
+    "Context": "scenario.world:BehaveContext",
+    "Deadline": "base.waiting:Deadline",
+    "Duration": "runner.vocabulary:Duration",
+    "Explanation": "base.explanation:Explanation",
+    "HttpClient": "scenario.platform.installation:InClusterClient",
+    "HttpRequest": "clients.http:Call",
+    "HttpResponse": "clients.http:Answer",
+    "Installation": "scenario.platform.installation:Installation",
+    "NotFound": "kube.errors:NotFound",
+    "ObserverError": "observer.run:ObserverError",
+    "Pod": "scenario.platform.workloads:Pod",
+    "PodDeleted": "faults.pods:PodDeleted",
+    "ScenarioFaults": "scenario.fault_control:ScenarioFaults",
+    "Skipped": "base.errors:Skipped",
+    "SqlClient": "clients.sql:SqlClient",
+    "SqlError": "clients.sql:QuestionFailed",
+    "Unknown": "base.errors:Unknown",
+    "Workload": "scenario.platform.workloads:Workload",
+    "World": "scenario.world:World",
+    "attach_table": "report.attach:attach_table",
+    "attach_text": "report.attach:attach_text",
+    "eventually": "base.waiting:eventually",
+    "expect": "base.expect:expect",
+    "format_value": "base.english:plainly",
+    "given": "runner.grammar:given",
+    "inject": "scenario.incident:let_happen",
+    "mask_secrets": "report.redaction:register",
+    "then": "runner.grammar:then",
+    "throughout": "base.waiting:throughout",
+    "when": "runner.grammar:when",
+    "without_complaints": "base.matchers.base:without_complaints",
 }
-_INSIDE = {"Context": "BehaveContext", "inject": "let_happen"}
 
 if not TYPE_CHECKING:  # a type checker would accept any name
 
     def __getattr__(name: str) -> object:
-        for module in (module for module, names in _MODULES.items() if name in names):
-            return getattr(import_module(f"holdfast.{module}"), _INSIDE.get(name, name))
-        raise AttributeError(f"module 'holdfast' has no attribute {name!r}")
+        if name not in _DEFINITIONS:
+            raise AttributeError(f"module 'holdfast' has no attribute {name!r}")
+        module, internal_name = _DEFINITIONS[name].split(":")
+        return getattr(import_module(f"holdfast.{module}"), internal_name)

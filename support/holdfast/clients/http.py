@@ -21,17 +21,31 @@ _CODINGS = ("br", "zstd", "compress", "x-compress", "x-gzip", "dcb", "dcz")  # b
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """A request to be sent."""
+    """An HTTP request to be sent."""
 
     method: str
     path: str
     body: Any = None  # sent as JSON; from inside the cluster a text goes as it is where a header names its type
     headers: Mapping[str, str] = field(default_factory=dict, repr=False)  # a token may be in here
 
+    def with_ids(self, run: str) -> Call:
+        """Return a copy with the ID and trace headers that holdfast's clients add, for a client of your own."""
+        return numbered(self, run)
+
+    @staticmethod
+    def new_id(run: str) -> str:
+        """Return a new value for the header X-Request-ID. `run` is `installation.run`."""
+        return request_id(run)
+
+    @staticmethod
+    def trace_id_for(request: str) -> str:
+        """Return the W3C trace ID that is sent along with this request ID."""
+        return trace_id(request)
+
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """What came back. Status 0 means that nothing did; `error` then says why."""
+    """An HTTP response. Status 0 means that none came; `error` then says why."""
 
     method: str
     path: str
@@ -41,7 +55,7 @@ class Answer:
     seconds: float = 0.0
     error: str = ""
     sent_id: str = ""  # the request ID that was sent; the response may carry another
-    failure: str = ""  # a `NetworkFailure`, if the observer has asked
+    failure: str = ""  # from the observer: unresolved, dropped, refused, untrusted, cut, unanswered or unreadable
 
     @property
     def body(self) -> Any:
@@ -62,6 +76,18 @@ class Answer:
     def request_id(self) -> str:
         """The id under which the exchange can be found in the logs."""
         return self.headers.get("x-request-id", self.sent_id)
+
+    def describe_error(self) -> str:
+        """Return why the request failed: the network error, the error fields of the JSON, or the body's beginning."""
+        if self.error:
+            return f"no answer came ({self.error}, after {self.seconds:.1f} s)"
+        if self.told("error.code"):
+            return f'{self.told("error.code")} (customers read "{self.told("error.message")}")'
+        code = str(self.told("error") or "")
+        if not code:
+            return f"the answer says {self.text[:200]!r}"
+        reason = self.told("reason")
+        return f'{code} (the answer says "{reason}")' if reason else code
 
     def __str__(self) -> str:
         if self.error:

@@ -1,7 +1,7 @@
 """What each control puts in the place of the shop: once as promised, once with exactly that promise broken.
 
 `where` names what is replaced: a recorded thing ("thing"), a part of the system ("installation.cache.view"), or the
-function of a module that looks at the system ("basket_place.find_on_master"). The step, its matcher and its words
+function of a module that looks at the system ("baskets.find_on_master"). The step, its matcher and its words
 are the real ones.
 """
 
@@ -54,7 +54,7 @@ CONTROLS: dict[str, Control] = {
     **table_queues.CONTROLS,
     **persys_cloud.CONTROLS,
     **table_svetu.CONTROLS,
-    "parked basket": case("basket", "basket_place.find_on_master", index=1),
+    "parked basket": case("basket", "baskets.find_on_master", index=1),
     "copies of a sale": case("copies", "selling.copies_of"),
     "followers": case("read-only followers", "replication_at_rest.try_to_write_to_followers"),
     "instances that follow": case("following", "following.read"),

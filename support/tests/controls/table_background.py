@@ -125,8 +125,8 @@ def jobs(*finished: float, last: str = "DONE") -> list[dict[str, Any]]:
 def ordered(well: list[dict[str, Any]], broken: list[dict[str, Any]]) -> Control:
     """A control of the valuations that were ordered meanwhile."""
     hung = hang()
-    clock = fake(now=lambda: hung.at + 50)  # stands still: a slow start of the tests is no gap in the work
-    seen = {"stored_jobs.now": at(50), "hung_worker.SYSTEM_CLOCK": clock}
+    clock = fake(monotonic=lambda: hung.at + 50)  # stands still: a slow start of the tests is no gap in the work
+    seen = {"stored_jobs.now": at(50), "hung_worker.time": clock}
     return Control(
         "installation.truth.ask", lambda: well, lambda: broken, (hung, customers(ORDERED, store=STORE)), seen
     )

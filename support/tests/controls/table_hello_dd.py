@@ -56,7 +56,11 @@ CONTROLS: dict[str, Control] = {
     "stock after a sale": looked_at("orders.pieces_left", Remaining(10, 8, 8), Remaining(10, 10, 10)),
     "untouched stock": looked_at("orders.pieces_left", Remaining(10, 10, 10), Remaining(10, 8, 8)),
     "stock that comes back": looked_at(
-        "orders.pieces_left", Remaining(10, 10, 10), Remaining(10, 8, 8), PRODUCT, **{"sales.end_failures": None}
+        "orders.pieces_left",
+        Remaining(10, 10, 10),
+        Remaining(10, 8, 8),
+        PRODUCT,
+        **{"fault_control.end_failures": None},
     ),
     "number in logs of any format": looked_at("request_numbers._not_logged", [], ["not in the log of the gateway"]),
     "sentence in a refusal": thing(Asked("An order", [_TOLD]), Asked("An order", [answer(502)])),

@@ -40,7 +40,7 @@ CONTROLS: dict[str, Control] = {
     "listing that was meant": thing(RIGHT, OTHERS),
     "log of each request": looked_at("routing_logs.read", logged(), logged(reason="rollout_percent")),
     "sign-in on its way": looked_at(
-        "signed_in.proxy_of",
+        "shared_faults.proxy_of",
         fake(calls=lambda _: [_SEEN]),
         fake(calls=lambda _: [_SEEN | {"token": "-"}]),
         RIGHT,
@@ -48,7 +48,7 @@ CONTROLS: dict[str, Control] = {
     ),
     "two stores": looked_at("consistency.look", SAME, APART, **_MARKET),
     "two stores after a failure": looked_at(
-        "consistency.look", SAME, APART, **_MARKET, **{"consistency.end_failures": None}
+        "consistency.look", SAME, APART, **_MARKET, **{"fault_control.end_failures": None}
     ),
     "roll-out that is off": looked_at("consistency.market_of", _MARKET["consistency.market_of"], _HAS_LEFT),
     "changes that move nobody": thing(NOBODY, GROWING),

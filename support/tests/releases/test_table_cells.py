@@ -14,7 +14,7 @@ import pytest
 from holdfast.base.feature_files import read
 from holdfast.base.waiting import Unknown
 from holdfast.runner import vocabulary
-from holdfast.scenario.judging.refusals import mistakes_of
+from holdfast_examples.common.binding.former_cells import mistakes_of
 from support.tests.releases.frozen import CHECKOUT
 
 SYSTEMS = ("svetu", "persys-cloud", "bud-stack", "hello-dd")

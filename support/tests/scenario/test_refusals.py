@@ -17,8 +17,8 @@ from holdfast.scenario.judging.refusals import (
     demand_unchanged,
     is_explained,
     is_refused_because,
-    mistakes_of,
 )
+from holdfast_examples.common.binding.former_cells import mistakes_of
 
 TAKEN = Reason("the name is taken", 409, {"error": "taken"}, {"/sale": 400})
 

@@ -80,6 +80,11 @@ class CountedTraffic:
     served: Sequence[ExpectedRise]
     readings: Mapping[str, Sequence[Reading]]  # by pod, in order
 
+    @staticmethod
+    def scrape_during(system: Installation, workload: str, work: Iterable[object]) -> Mapping[str, Sequence[Reading]]:
+        """Return the `readings`: the scrapes of each pod before, between and after the items of `work`."""
+        return read_while(system, workload, work)
+
     def risen(self, one: ExpectedRise) -> float:
         """By how much its counter has risen over all pods."""
         return sum(_sum(all_[-1], one) - _sum(all_[0], one) for all_ in self.readings.values())

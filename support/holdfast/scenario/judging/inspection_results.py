@@ -10,22 +10,22 @@ from holdfast.clients.http import Answer
 
 
 class Answers:
-    """Responses received in this scenario: a page, a connection, a protocol greeting."""
+    """Base class for responses whose time a step judges, such as pages, connections or protocol greetings."""
 
-    unserved: ClassVar[str] = "Not everybody was answered in time"  # for the owner, when one is missing or late
+    unserved: ClassVar[str] = "Not everybody was answered in time"  # the headline if a response is missing or late
 
     @property
     def ids(self) -> frozenset[str]:
-        """The request IDs by which they are found in logs; empty where none was sent."""
+        """The request IDs to search for in logs; empty if the requests had none."""
         return frozenset()
 
     def trouble(self, limit: float) -> Sequence[str]:
-        """The responses that failed or took longer than `limit` seconds."""
+        """Describe each response that failed or took longer than `limit` seconds."""
         raise NotImplementedError
 
 
 class Requests(Answers):
-    """Answers to requests that were made one by one, each under a number of its own."""
+    """Base class for HTTP responses, each to a request with its own ID."""
 
     answers: Sequence[Answer]
 
@@ -35,18 +35,20 @@ class Requests(Answers):
 
 
 class Agreement:
-    """Something that was agreed, beside what is there."""
+    """Base class for an observation of the platform that is compared with its profile."""
 
-    broken: ClassVar[str] = "Something is not as agreed"  # for the owner
+    broken: ClassVar[str] = "Something is not as agreed"  # the headline if there are differences
 
     def differences(self) -> Sequence[str]:
-        """What is missing, different or too much; empty when all is as agreed."""
+        """Describe everything that is missing, different or unexpected."""
         raise NotImplementedError
 
 
 def come_within(limit: float) -> ComplaintMatcher[Sequence[str]]:
+    """Match an empty result of `Answers.trouble`."""
     return without_complaints(f"every answer within {limit:g} s", lambda trouble: trouble)
 
 
 def is_as_agreed() -> ComplaintMatcher[Agreement]:
-    return without_complaints("exactly what was agreed", lambda seen: seen.differences())
+    """Match an inspection that found no difference."""
+    return without_complaints("exactly what was agreed", lambda inspection: inspection.differences())

@@ -1,87 +1,89 @@
-"""Requests that must be refused: how they were refused, and whether they changed anything stored."""
+"""Judges requests that a system must reject: the response, and whether they changed any stored data."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, ClassVar
+from typing import ClassVar
 
 from holdfast.base.english import plainly
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Unknown, throughout
-from holdfast.clients.answers import cause_of
 from holdfast.clients.http import Answer
 from holdfast.scenario.judging.inspection_results import Requests
 
-_EVERY_S = 1.0  # seconds between two polls at what must not change
-_SENTENCE = re.compile(r"[A-Z]\w*( \S+){2,}\.")  # of three words at least
+_POLL_S = 1.0  # between two checks that nothing has changed
+_SENTENCE = re.compile(r"[A-Z]\w*( \S+){2,}\.")  # at least three words
 # Addresses, names of classes and functions, and pieces of code.
 _TECHNICAL = re.compile(r"\S*(?:://|\d\.\d|:\d|\w[_(.]\w|[a-z][A-Z]|Error|Exception|[\[\]{}<>=])\S*")
 
 
 @dataclass(frozen=True, slots=True)
 class Reason:
-    """How a system refuses something for one reason."""
+    """The response by which a system rejects a request for one reason."""
 
-    text: str  # as the features say it
+    text: str  # the words after "it is refused because"
     status: int
-    told: Mapping[str, object] = field(default_factory=dict)  # what the answer must say beside it
-    elsewhere: Mapping[str, int] = field(default_factory=dict)  # path -> its own status for the same reason
+    told: Mapping[str, object] = field(default_factory=dict)  # required JSON fields, by a path such as "error.code"
+    elsewhere: Mapping[str, int] = field(default_factory=dict)  # URL path -> the status that it uses instead
     also: Sequence[Reason] = ()  # other responses with the same meaning
 
     def fits(self, answer: Answer) -> bool:
-        status = self.elsewhere.get(answer.path, self.status)
-        told = answer.status == status and all(answer.told(name) == value for name, value in self.told.items())
-        return told or any(one.fits(answer) for one in self.also)
+        """Return whether a response is a rejection for this reason."""
+        expected_status = self.elsewhere.get(answer.path, self.status)
+        if answer.status == expected_status and all(answer.told(name) == value for name, value in self.told.items()):
+            return True
+        return any(alternative.fits(answer) for alternative in self.also)
 
 
 TOO_MUCH = Reason("it needs too much", 403)
-OF_THE_PLATFORM = {TOO_MUCH.text: TOO_MUCH}  # why it refuses something whatever runs on it
+OF_THE_PLATFORM = {TOO_MUCH.text: TOO_MUCH}  # the reasons of Kubernetes itself, which every system has
 
 
 @dataclass(frozen=True, slots=True)
 class Tried:
-    """One thing that was tried, and how it was answered."""
+    """One request that must be rejected, with its response."""
 
-    what: str
+    what: str  # describes the request, as the subject of a sentence
     answer: Answer
-    consequence: str = ""  # what it means that it was done all the same
+    consequence: str = ""  # the complaint if the request was accepted
 
     def complaints(self, reason: Reason) -> list[str]:
-        if reason.fits(self.answer):
+        """Describe the response, unless it is a rejection for this reason."""
+        response = self.answer
+        if reason.fits(response):
             return []
-        call = f"{self.answer.method} {self.answer.path}"
-        if 200 <= self.answer.status < 300:  # the statuses that mean "done"
-            return [self.consequence or f"{self.what} was accepted: {call}"]
-        told = f"{self.what} was answered {self.answer.status or 'not at all'}"
-        return [f"{told}, which is no refusal because {reason.text}: {cause_of(self.answer)}"]
+        if 200 <= response.status < 300:
+            return [self.consequence or f"{self.what} was accepted: {response.method} {response.path}"]
+        outcome = f"{self.what} was answered {response.status or 'not at all'}"
+        return [f"{outcome}, which is no refusal because {reason.text}: {response.describe_error()}"]
 
 
 class Forbidden:
-    """Something that was tried in this scenario and must be refused."""
+    """Base class for what the step "it is refused because ..." judges."""
 
     def title(self) -> str:
-        """What was tried, as the subject of a sentence."""
+        """Return what was attempted, as the subject of a sentence."""
         raise NotImplementedError
 
     def complaints(self, reason: Reason) -> Sequence[str]:
-        """Why it was not refused for this reason; empty when it was."""
+        """Describe each outcome that is not a rejection for this reason."""
         raise NotImplementedError
 
 
-def _nobody_looked() -> Sequence[str]:
+def _no_snapshot() -> Sequence[str]:
     raise Unknown("no step has noted what was stored before")
 
 
 @dataclass(frozen=True, slots=True)
 class RefusalAttempt(Forbidden):
-    """All requests of one attempt to get something from a service."""
+    """Requests that must all be rejected, and must leave the stored data unchanged."""
 
     what: str  # as the subject of a sentence, such as "Signing in with a wrong password"
     tried: Sequence[Tried]
-    changes: Callable[[], Sequence[str]] = _nobody_looked  # what is stored otherwise than before, in words
-    settles_s: float = 0.0  # seconds in which work in the background could still change something
+    changes: Callable[[], Sequence[str]] = _no_snapshot  # describes how the data differs from before the requests
+    settles_s: float = 0.0  # for how long background work could still change the data
 
     def __str__(self) -> str:
         return f"{self.what}, {len(self.tried)} times"
@@ -90,52 +92,63 @@ class RefusalAttempt(Forbidden):
         return self.what
 
     def complaints(self, reason: Reason) -> Sequence[str]:
-        """Of each thing that was tried; nothing tried proves nothing."""
-        found = [text for one in self.tried for text in one.complaints(reason)]
-        return found if self.tried else [f"not attempted: {self.what}"]
+        if not self.tried:  # which would prove nothing
+            return [f"not attempted: {self.what}"]
+        complaints = []
+        for request in self.tried:
+            complaints.extend(request.complaints(reason))
+        return complaints
 
 
 @dataclass(frozen=True, slots=True)
 class Asked(Requests, Forbidden):
-    """One kind of request, sent once or often. A refusal counts as a response here."""
+    """The responses to one kind of request. When response times are judged, a rejection counts as a response."""
 
     unserved: ClassVar[str] = "Not everybody had an answer in time"
     what: str  # as the subject of a sentence
     answers: Sequence[Answer]
 
     def __str__(self) -> str:
-        return f"{self.what}: {len(self.answers)} answers {plainly(sorted({answer.status for answer in self.answers}))}"
+        statuses = sorted({response.status for response in self.answers})
+        return f"{self.what}: {len(self.answers)} answers {plainly(statuses)}"
 
     def trouble(self, limit: float) -> Sequence[str]:
-        late = [one for one in self.answers if one.error or one.seconds > limit]
-        found = [f"{one.path}: {one.error or 'an answer'} after {one.seconds:.2f} s" for one in late]
-        return found if self.answers else ["no request was sent"]
+        if not self.answers:
+            return ["no request was sent"]
+        problems = []
+        for response in self.answers:
+            if response.error or response.seconds > limit:
+                problems.append(f"{response.path}: {response.error or 'an answer'} after {response.seconds:.2f} s")
+        return problems
 
     def title(self) -> str:
         return self.what
 
     def complaints(self, reason: Reason) -> Sequence[str]:
-        found = [text for answer in self.answers for text in Tried(self.what, answer).complaints(reason)]
-        return found if self.answers else ["no request was sent"]
-
-
-def mistakes_of(table: Any, known: Collection[str]) -> list[str]:
-    """The table's column `mistake`. Raises Unknown when the step has none, or it names an unknown mistake."""
-    names = [str(row["mistake"]) for row in table] if table is not None else []
-    if not names or set(names) - set(known):
-        raise Unknown(f"the sentence needs a table of mistakes; known are {', '.join(known)}")
-    return names
+        if not self.answers:
+            return ["no request was sent"]
+        complaints = []
+        for response in self.answers:
+            complaints.extend(Tried(self.what, response).complaints(reason))
+        return complaints
 
 
 def is_explained() -> ComplaintMatcher[Requests]:
-    def complaints(asked: Requests) -> list[str]:
-        found = [f"{answer.path} was answered {text}" for answer in asked.answers for text in _unclear(answer)]
-        return found if asked.answers else ["no request was sent"]
+    """Match error responses that each have a sentence for customers, an error code and the request ID."""
+
+    def complaints(requests: Requests) -> list[str]:
+        if not requests.answers:
+            return ["no request was sent"]
+        problems = []
+        for response in requests.answers:
+            for problem in _message_problems(response):
+                problems.append(f"{response.path} was answered {problem}")
+        return problems
 
     return without_complaints("a clear sentence, its code and the number of the request", complaints)
 
 
-def _unclear(answer: Answer) -> Iterator[str]:
+def _message_problems(answer: Answer) -> Iterator[str]:
     sentence = str(answer.told("error.message") or "")
     if not _SENTENCE.fullmatch(sentence):
         yield f"without a clear sentence: {sentence or answer.text!r}"
@@ -146,11 +159,12 @@ def _unclear(answer: Answer) -> Iterator[str]:
 
 
 def is_refused_because(reason: Reason) -> ComplaintMatcher[Forbidden]:
-    return without_complaints(f"a refusal because {reason.text}", lambda tried: tried.complaints(reason))
+    """Match an attempt that was rejected for this reason."""
+    return without_complaints(f"a refusal because {reason.text}", lambda attempt: attempt.complaints(reason))
 
 
 def demand_unchanged(attempt: RefusalAttempt) -> None:
-    """Raises Broken when something is stored otherwise than before the attempt, at once or a little later."""
-    unchanged: ComplaintMatcher[Sequence[str]] = without_complaints("everything stored as before", lambda seen: seen)
+    """Raise Broken if the stored data differs from before the attempt, now or within its `settles_s`."""
+    unchanged: ComplaintMatcher[Sequence[str]] = without_complaints("everything stored as before", list)
     reason = f"{attempt.what} has changed what is stored"
-    throughout(lambda _: attempt.changes(), unchanged, attempt.settles_s, reason, every=_EVERY_S)
+    throughout(lambda _: attempt.changes(), unchanged, attempt.settles_s, reason, every=_POLL_S)

@@ -3,25 +3,31 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.http import Call
-from holdfast.observer.agent.ledger_ids import read_note
-from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
-from holdfast.scenario.platform.installation import InClusterClient
-from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, Traffic, new_ledger
-from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import StoredRow, row_of_table
+from holdfast import ComplaintMatcher, HttpClient, HttpRequest, Unknown, without_complaints
+from holdfast.plugin.traffic import (
+    LONGEST_S,
+    Attempt,
+    HttpProbe,
+    ProbePlan,
+    ResponsePattern,
+    StoredRow,
+    Traffic,
+    TrafficSpec,
+    WriteProbe,
+    new_ledger,
+    read_note,
+    row_of_table,
+)
 from holdfast_examples.bud_stack.binding.accounts import sessions
 from holdfast_examples.bud_stack.binding.platform import GATEWAY, Platform, bearing
 from holdfast_examples.bud_stack.binding.questions import asking, refused, usage
 from holdfast_examples.bud_stack.binding.work import orders
 
 _RATE = 20.0  # requests a second of each kind, as promised
-_NEEDED: Mapping[str, Any] = {"needed": 60, "needed_writes": 60}  # served before and after a failure: three seconds
+_NEEDED = 60  # served before and after a failure: three seconds
 _IN_SHUTDOWN = 500  # requests from the first shutdown on: ten seconds of them, which is longer than an instance takes
 _BUSY_RATE = 30.0  # of each kind during a release, so that its 3000 requests are made while it goes on
 _QUESTIONS, _LONG, _SLOW = usage.ASKING
@@ -36,7 +42,7 @@ _CLOSED = {
     "revoked-key": "a revoked key opened a model",
     "unknown-key": "an unknown key opened a model",
 }
-_SURELY_NOT = (Sign(400, 499), Sign(503, 503, "error.code", "database_unavailable"))
+_SURELY_NOT = (ResponsePattern(400, 499), ResponsePattern(503, 503, "error.code", "database_unavailable"))
 _MEANINGS = {"cache_unavailable": "no answers while the cache is away", "no answer": "answers under way were cut off"}
 
 
@@ -58,7 +64,7 @@ class Customers(Traffic):
         return [meaning for words, meaning in _MEANINGS.items() if any(words in one for one in told)]
 
 
-def _probe(name: str, rate: float, way: InClusterClient, call: Call, **more: Any) -> HttpProbe:
+def _probe(name: str, rate: float, way: HttpClient, call: HttpRequest, **more: Any) -> HttpProbe:
     told = {"Host": way.host, "X-Correlation-ID": name, **call.headers}  # one for all: equal refusals read alike
     headers = {header: value for header, value in told.items() if value}
     return HttpProbe(name, rate, [way.base + call.path], headers, call.method, call.body, within=_ANSWER_S, **more)
@@ -79,11 +85,14 @@ def _profiles(system: Platform, rate: float = _RATE) -> HttpProbe:
     return _probe(_PROFILES, system.pace(rate), system.website, page, expect_words=system.customer.email)
 
 
-def _come(system: Platform, probes: Sequence[ProbeSpec], ledger: str = "", **more: Any) -> Customers:
+def _come(system: Platform, probes: Sequence[HttpProbe | WriteProbe], ledger: str = "", **more: Any) -> Customers:
     """The first of them leads; all count but those who are to be refused."""
     counted = {one.name: "all" for one in probes if one.name not in _CLOSED} if len(probes) > 1 else {}
     run = system.observer.start(ProbePlan(probes, LONGEST_S, unguarded=list(_CLOSED)))
-    return Customers(run, ledger, probes[0].name, titles=_TITLES, groups=counted, written="projects", **_NEEDED, **more)
+    spec = TrafficSpec(
+        titles=_TITLES, groups=counted, writes_noun="projects", min_successes=_NEEDED, min_writes=_NEEDED
+    )
+    return Customers(run, ledger, probes[0].name, spec=spec, **more)
 
 
 def _use(system: Platform, rate: float, needed: int) -> Customers:
@@ -93,7 +102,9 @@ def _use(system: Platform, rate: float, needed: int) -> Customers:
         _asking(system, _SLOW, _SLOW_RATE, sending_s=_SENDING_S),
         _probe("slow-changes", _SLOW_RATE, system.website, change, sending_s=_SENDING_S),
     ]
-    return _come(system, [_questions(system, rate), _profiles(system, rate), *slowly], needed_in_release=needed)
+    customers = _come(system, [_questions(system, rate), _profiles(system, rate), *slowly])
+    customers.spec = replace(customers.spec, min_requests_in_release=needed)
+    return customers
 
 
 def _come_and_go(system: Platform) -> Customers:
@@ -132,7 +143,7 @@ DOING: Mapping[str, Callable[[Platform], Customers]] = {
     "asking questions": lambda system: _come(system, [_questions(system)]),
     "opening their profiles": lambda system: _come(system, [_profiles(system)]),
     "asking questions and opening their profiles": lambda system: _use(system, _RATE, _IN_SHUTDOWN),
-    "busy with questions and profiles": lambda system: _use(system, _BUSY_RATE, IN_RELEASE),
+    "busy with questions and profiles": lambda system: _use(system, _BUSY_RATE, TrafficSpec().min_requests_in_release),
     "asking questions and logging in": _come_and_go,
     "creating projects": _create,
 }

@@ -6,10 +6,8 @@ import secrets
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.faults.base import NothingToRevert
-from holdfast.faults.proof import FaultFailed
-from holdfast.kube.client import Cluster
-from holdfast.kube.rbac import Permission
+from holdfast import Cluster
+from holdfast.plugin.faults import FaultFailed, NothingToRevert, Permission
 
 
 @dataclass(slots=True)

@@ -3,34 +3,38 @@
 from __future__ import annotations
 
 import secrets
+import time
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken
-from holdfast.clients.http import Answer, Call
-from holdfast.clients.sql import QuestionFailed
-from holdfast.observer.observer import ObserverError, RespError
-from holdfast.report.attach import attach_table
-from holdfast.scenario.world import World
-from holdfast.stores.postgres import tables
+from holdfast import (
+    Broken,
+    ComplaintMatcher,
+    HttpRequest,
+    HttpResponse,
+    SqlError,
+    World,
+    attach_table,
+    without_complaints,
+)
 from holdfast_examples.bud_stack.binding import platform
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform, bearing, platform_of
 from holdfast_examples.bud_stack.binding.work.forms import ORDINARY
+from holdfast_examples.common.binding import stores
 from holdfast_examples.common.binding.doors import demand_open
 
 Check = Callable[[Platform], Sequence[str]]
 
 
-def _tells(answer: Answer, place: str) -> Sequence[str]:
+def _tells(answer: HttpResponse, place: str) -> Sequence[str]:
     return not_accepted([answer]) or ([f"{answer.path} does not tell {place}"] if answer.told(place) is None else [])
 
 
 def _inside(part: str, asked: str, place: str, body: Any = None) -> Check:
     method, path = asked.split()
-    return lambda system: _tells(system.inside(part).ask(system.as_service(Call(method, path, body))), place)
+    return lambda system: _tells(system.inside(part).ask(system.as_service(HttpRequest(method, path, body))), place)
 
 
 def _gateway(system: Platform) -> Sequence[str]:
@@ -50,7 +54,7 @@ def _database(system: Platform) -> Sequence[str]:
         for name, has in found.items()
         if has != system.own.schemas[name]
     ]
-    return [*behind, *tables.differences(system.database)]
+    return [*behind, *stores.schema_problems(system.database)]
 
 
 def _cache(system: Platform) -> Sequence[str]:
@@ -91,18 +95,18 @@ class Health:
 def look_up(world: World) -> Health:
     """Every part, also after one that does not work."""
     demand_open(world.installation.profile, "internal_routes", "example_models")
-    system, wrong, begun = platform_of(world), dict[str, Sequence[str]](), SYSTEM_CLOCK.now()
+    system, wrong, begun = platform_of(world), dict[str, Sequence[str]](), time.monotonic()
     for part, check in CHECKS.items():
         try:
             wrong[part] = check(system)
-        except (Broken, ObserverError, QuestionFailed, RespError) as error:
+        except (Broken, SqlError, *stores.REDIS_ERRORS) as error:
             wrong[part] = [" ".join(str(error).split())]
     attach_table(
         "Does the platform work?",
         ["part", "result"],
         [(part, "; ".join(told) or "works") for part, told in wrong.items()],
     )
-    return Health(wrong, SYSTEM_CLOCK.now() - begun)
+    return Health(wrong, time.monotonic() - begun)
 
 
 def finds_all_working(limit: float) -> ComplaintMatcher[Health]:

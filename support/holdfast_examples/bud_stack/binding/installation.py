@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.observer.leftovers import Leftover
-from holdfast.scenario.traffic import Traffic
+from holdfast.plugin.traffic import Leftover, Traffic
 from holdfast_examples.bud_stack.binding import customers, leftovers
 from holdfast_examples.bud_stack.binding.platform import Platform
 

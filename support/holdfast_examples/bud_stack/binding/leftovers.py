@@ -5,18 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import ExitStack
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Broken, Deadline
-from holdfast.clients.answers import answered
-from holdfast.observer.probe_pods import LIFE_S
-from holdfast.report.attach import attach_text
+from holdfast import Broken, Deadline, attach_text, expect
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.work.forms import CANCELLING
+from holdfast_examples.common.binding.responses import answered
 
 WHAT = "accounts, projects, clusters and models"
 _AT_ONCE = 8  # requests at the same time where nobody waits for them
 _REMOVED_S = 45.0  # seconds: half as long again as a removal is promised to take
+_ABANDONED_S = 600  # no scenario needs half as long
 _MINE = "strpos(lower({}), %s) > 0"
 _PEOPLE = f"(SELECT id FROM account WHERE {_MINE.format('email')})"  # noqa: S608
 _PROJECTS = f"(SELECT id FROM project WHERE created_by IN {_PEOPLE})"  # noqa: S608
@@ -72,7 +70,7 @@ def _finding(place: str) -> str:
 
 def _remove_abandoned(system: Platform) -> None:
     """What is older than any scenario. Its clusters may be gone, so nothing is waited for in its order."""
-    marks = [one["mark"] for one in system.rows(_ABANDONED, LIFE_S)]
+    marks = [one["mark"] for one in system.rows(_ABANDONED, _ABANDONED_S)]
 
     def look(_: Deadline) -> list[str]:
         kinds = [(asked, _finding(place), mark) for asked, place in _THERE.items() for mark in marks]
@@ -85,7 +83,7 @@ def _remove_abandoned(system: Platform) -> None:
     except Broken as broken:  # it says nothing of this scenario
         attach_text("Left by an earlier run", str(broken))
     else:
-        system.left_data.swept(WHAT, LIFE_S)
+        system.left_data.swept(WHAT, _ABANDONED_S)
 
 
 def _end_work(system: Platform) -> None:

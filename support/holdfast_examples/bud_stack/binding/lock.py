@@ -1,4 +1,7 @@
-"""A fault: one statement holds a lock for a while."""
+"""A fault: one statement holds a lock for a while.
+
+Uses holdfast's internal modules to prove a new kind of fault and record it for the janitor.
+"""
 
 from __future__ import annotations
 
@@ -10,12 +13,10 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
-from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast import Cluster, ObserverError, SqlClient, SqlError
 from holdfast.faults.intents import ByItself, Remedy
 from holdfast.faults.proof import seen
-from holdfast.kube.client import Cluster
-from holdfast.kube.rbac import Permission
-from holdfast.observer.run import ObserverError
+from holdfast.plugin.faults import Permission
 
 _GETTING_S = 10.0  # seconds in which a lock is to be had, beside those for which it is held
 _HOLDERS = "FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND strpos(query, %s) > 0"
@@ -69,7 +70,7 @@ class LockHeld:
 
     def _hold(self) -> None:
         statement = f"DO $$ BEGIN {self.locking}; PERFORM pg_sleep({self.seconds:g}); END $$ -- {self._mark}"
-        with contextlib.suppress(QuestionFailed, ObserverError):  # whether it holds the lock is seen from outside
+        with contextlib.suppress(SqlError, ObserverError):  # whether it holds the lock is seen from outside
             self.sql.ask(self.host, statement, within=self.seconds + _GETTING_S)
 
     def _holders(self) -> int:

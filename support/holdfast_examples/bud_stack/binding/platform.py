@@ -3,29 +3,33 @@
 from __future__ import annotations
 
 import secrets
+import time
 from abc import abstractmethod
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.clients import jwt
-from holdfast.clients.answers import answered
-from holdfast.clients.http import Answer, Call
-from holdfast.clients.sql import Account, Row, SqlClient
-from holdfast.profiles import model
-from holdfast.profiles.stores import DATABASE
-from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.judging.refusals import Reason
-from holdfast.scenario.platform.installation import InClusterClient, Installation
-from holdfast.scenario.world import World
+from holdfast import (
+    HttpClient,
+    HttpRequest,
+    HttpResponse,
+    Installation,
+    SqlClient,
+    Unknown,
+    World,
+    expect,
+    mask_secrets,
+)
+from holdfast.plugin.checks import RejectionReason
 from holdfast_examples.bud_stack.binding.reasons import REASONS, UNAVAILABLE
 from holdfast_examples.bud_stack.binding.records import Person, Question, Work
 from holdfast_examples.bud_stack.binding.settings import Own
 from holdfast_examples.bud_stack.binding.work.targets import Target
+from holdfast_examples.common.binding import jwt, stores
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 
 # As profiles call them.
@@ -40,14 +44,14 @@ _OF_GATEWAY = "2"  # the cache's database with keys and routes
 def new_password() -> str:
     """One that keeps every rule, and is never shown."""
     made = f"Aa1-{secrets.token_hex(8)}"
-    REDACTOR.register(made)
+    mask_secrets(made)
     return made
 
 
-def bearing(token: str, asked: str, body: Any = None) -> Call:
+def bearing(token: str, asked: str, body: Any = None) -> HttpRequest:
     """A call such as "GET /users/me" with a session or a key; with none when that is empty."""
     method, path = asked.split()
-    return Call(method, path, body, {"Authorization": token and f"Bearer {token}"})
+    return HttpRequest(method, path, body, {"Authorization": token and f"Bearer {token}"})
 
 
 class Platform(OnPostgresAndRedis):
@@ -59,7 +63,7 @@ class Platform(OnPostgresAndRedis):
 
     def __init__(self, world: World) -> None:
         super().__init__(world)
-        self.world, self.begun = world, SYSTEM_CLOCK.now()
+        self.world, self.begun = world, time.monotonic()
         self.people: list[Person] = []  # who have signed up; the first is "the customer"
         self.account_ids: set[str] = set()  # of those, as far as asked for; a deleted account is not listed any more
         self.targets: list[Target] = []
@@ -79,7 +83,7 @@ class Platform(OnPostgresAndRedis):
         """See Installation."""
         return self.profile.entry(self.application).health or "/readyz"
 
-    def reason(self, text: str) -> Reason:
+    def reason(self, text: str) -> RejectionReason:
         """See Installation. Without the example's codes only the status is judged."""
         known = UNAVAILABLE if text == UNAVAILABLE.text else super().reason(text)
         if self.own.refusal_codes:
@@ -124,17 +128,17 @@ class Platform(OnPostgresAndRedis):
         """The administrator of the profile."""
         return Person(self.own.operator.user, self.secret(self.own.operator.secret))
 
-    def from_anywhere(self, path: str, body: Mapping[str, Any], address: str = "") -> Call:
+    def from_anywhere(self, path: str, body: Mapping[str, Any], address: str = "") -> HttpRequest:
         """A call whose attempts are counted: from this address, or from one that nobody else has."""
         sender = address or self.new_address()
-        return Call("POST", path, body, {"X-Forwarded-For": sender, "X-Entrance-Token": self._entrance_token})
+        return HttpRequest("POST", path, body, {"X-Forwarded-For": sender, "X-Entrance-Token": self._entrance_token})
 
     @staticmethod
     def new_address() -> str:
         """One of those that are set aside for examples."""
         return "2001:db8::" + ":".join(secrets.token_hex(2) for _ in range(4))
 
-    def logging_in(self, who: Person, address: str = "", **otherwise: Any) -> Call:
+    def logging_in(self, who: Person, address: str = "", **otherwise: Any) -> HttpRequest:
         """With the right password, unless something else is said."""
         return self.from_anywhere("/auth/login", {"email": who.email, "password": who.password, **otherwise}, address)
 
@@ -148,7 +152,7 @@ class Platform(OnPostgresAndRedis):
         """Access to the same session that outlasts the scenario, so that nobody has to renew it during a failure."""
         return jwt.lasting(access, self.signing_key, self.cluster.now()) if self.signing_key else access
 
-    def by(self, who: Person, asked: str, body: Any = None) -> Call:
+    def by(self, who: Person, asked: str, body: Any = None) -> HttpRequest:
         """A call such as "GET /users/me" of somebody who is logged in."""
         who.access = who.access or self.lasting(self.log_in(who, remember_me=True)["access_token"])
         return bearing(who.access, asked, body)
@@ -173,23 +177,23 @@ class Platform(OnPostgresAndRedis):
 
     # Ways
 
-    def ask(self, call: Call) -> Answer:
+    def ask(self, call: HttpRequest) -> HttpResponse:
         """The application."""
         return self.ask_all([call])[0]
 
-    def ask_all(self, calls: Sequence[Call], at_once: int = 0) -> list[Answer]:
+    def ask_all(self, calls: Sequence[HttpRequest], at_once: int = 0) -> list[HttpResponse]:
         """The application, so many at the same time, or all. No credential in an answer is ever shown."""
         answers = self.website.send_all(calls, at_once, ANSWER_S) if calls else []
         for one in answers:
-            REDACTOR.register(one.told("result.key"))  # tokens are known by their form
+            mask_secrets(one.told("result.key"))  # tokens are known by their form
             self.workflows |= {one.told("workflow_id")} - {None}
         return answers
 
-    def do(self, who: Person, asked: str, body: Any = None) -> Answer:
+    def do(self, who: Person, asked: str, body: Any = None) -> HttpResponse:
         """What the scenario builds on. Raises Broken when it is refused."""
         return self.surely(self.by(who, asked, body))
 
-    def surely(self, call: Call) -> Answer:
+    def surely(self, call: HttpRequest) -> HttpResponse:
         """The same of any call."""
         answer = self.ask(call)
         expect(answer, answered(200), "The platform has refused something that it should have done")
@@ -208,21 +212,21 @@ class Platform(OnPostgresAndRedis):
         shown = self.listed(self.operator, f"/users/?email={self.mark}&search=true&", "users")
         return [one for one in shown if self.mark in one["email"].lower() and one["status"] != "deleted"]
 
-    def everywhere(self, part: str, calls: Sequence[Call]) -> list[Answer]:
+    def everywhere(self, part: str, calls: Sequence[HttpRequest]) -> list[HttpResponse]:
         """Each call at each instance of a part. Raises Unknown when none is ready."""
         if not (pods := self.parts.ready_pods(part)):
             raise Unknown(f"no instance of the {part} is ready")
         return [answer for pod in pods for answer in self.instance(pod, part).send_all(calls, 1, ANSWER_S)]
 
-    def inside(self, part: str) -> InClusterClient:
+    def inside(self, part: str) -> HttpClient:
         """To a service as the other services reach it."""
         proxy = self.profile.fault_proxy
         if proxy is None or part not in proxy.routes:
             return self.service(part)
         base = f"http://{proxy.service}.{self.namespace}:{proxy.routes[part]}"
-        return InClusterClient(self.observer, base, proxy.service, self.run)
+        return HttpClient(self.observer, base, proxy.service, self.run)
 
-    def as_service(self, call: Call) -> Call:
+    def as_service(self, call: HttpRequest) -> HttpRequest:
         """The same with the credential of the services."""
         demand_open(self.profile, "internal_routes")
         return replace(call, headers={**call.headers, "X-App-Api-Token": self.secret(self.own.service_token)})
@@ -232,14 +236,15 @@ class Platform(OnPostgresAndRedis):
     def rows(self, statement: str, *values: Any, database: str = OF_APPLICATION) -> list[Row]:
         """What a database says."""
         demand_open(self.profile, "platform_tables")
-        reader = SqlClient(self.observer, replace(self._reader, database=database), self.database.entry.port)
+        reader = stores.sql_client(self, *self._reader_login, database)
         return reader.ask(self.database.leader_address, statement, values)
 
     def meddler(self, database: str) -> SqlClient:
         """May hold locks there."""
         demand_open(self.profile, "platform_tables", "fault_account")
         assert self.own.fault_account is not None
-        return SqlClient(self.observer, self._account(self.own.fault_account, database), self.database.entry.port)
+        account = self.own.fault_account
+        return stores.sql_client(self, account.user, self.secret(account.secret), database)
 
     def in_cache(self, *commands: Sequence[str]) -> list[Any]:
         """What the cache answers. Raises ObserverError when it does not."""
@@ -253,12 +258,10 @@ class Platform(OnPostgresAndRedis):
         values = self.in_cache(["SELECT", _OF_GATEWAY], ["MGET", *names])[1] if names else []
         return {name: value for name, value in zip(names, values, strict=True) if value}
 
-    def _account(self, kept: model.Account, database: str) -> Account:
-        return Account(kept.user, self.secret(kept.secret), database)
-
     @cached_property
-    def _reader(self) -> Account:
-        return self._account(self.profile.section(DATABASE)[self.database.name].account, OF_APPLICATION)
+    def _reader_login(self) -> tuple[str, str]:
+        account = self.profile.section("database")[self.database.name].account
+        return account.user, self.secret(account.secret)
 
     @cached_property
     def _entrance_token(self) -> str:

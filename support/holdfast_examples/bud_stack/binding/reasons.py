@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.scenario.judging.refusals import Reason
+from holdfast.plugin.checks import RejectionReason
 
 
-def _reason(text: str, **statuses: int) -> Reason:
+def _reason(text: str, **statuses: int) -> RejectionReason:
     """The platform's words for it, each with its status."""
-    first, *others = (Reason(text, status, {"error.code": code}) for code, status in statuses.items())
-    return Reason(text, first.status, first.told, also=others)
+    first, *others = (RejectionReason(text, status, {"error.code": code}) for code, status in statuses.items())
+    return RejectionReason(text, first.status, first.told, also=others)
 
 
 TAKEN = _reason("the name is taken", name_taken=400, email_taken=400)
@@ -49,4 +49,4 @@ _ALL = (
     ),
     *(_reason(f"the {part} is away", **{f"{name}_unavailable": 503}) for part, name in _AWAY.items()),
 )
-REASONS: Mapping[str, Reason] = {reason.text: reason for reason in _ALL}
+REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.http import Answer, Call
+from holdfast import HttpRequest, HttpResponse
 from holdfast_examples.bud_stack.binding.work.targets import Target
 
 FAILING, HANGING = "#fail", "#hang"  # with which a question begins that a model answers with an error, or not at all
@@ -41,15 +41,13 @@ class Sight:
     said: Mapping[str, str] = field(default_factory=dict)  # -> its message
 
     @classmethod
-    def of(cls, answer: Answer) -> Sight:
+    def of(cls, answer: HttpResponse) -> Sight:
         """From any answer that tells of one."""
         told = answer.told("workflow_steps") or {}
         events: Any = next((one for name, one in told.items() if name.endswith("_events")), {})
         begun = {one["id"]: one["payload"]["content"] for one in events.get("steps", ()) if one["payload"]}
         steps, said = ({name: str(one[key]) for name, one in begun.items()} for key in ("status", "message"))
-        return cls(
-            SYSTEM_CLOCK.now(), answer.told("status"), answer.told("reason") or "", events.get("eta"), steps, said
-        )
+        return cls(time.monotonic(), answer.told("status"), answer.told("reason") or "", events.get("eta"), steps, said)
 
     def __str__(self) -> str:
         latest = [f"{name} {status}" for name, status in self.steps.items()][-1:]
@@ -63,11 +61,11 @@ class Work:
     kind: str
     name: str
     id: str = ""  # of its workflow
-    button: Call = Call("", "")  # noqa: RUF009 (it is frozen)
+    button: HttpRequest = HttpRequest("", "")  # noqa: RUF009 (it is frozen)
     place: Target | None = None
     owner: Person | None = None  # for whom a model is deployed
     entered: dict[str, Any] = field(default_factory=dict)  # what its form says
-    pressed: Sequence[Answer] = ()
+    pressed: Sequence[HttpResponse] = ()
     changed: float = 0.0  # when it was started, or cancelled, on the suite's clock
     sights: list[Sight] = field(default_factory=list)
     early: bool | None = None  # whether it was offered before its last step; None: nobody has looked
@@ -99,7 +97,7 @@ class Work:
         """The id of the deployment."""
         return str(self.made["endpoint"]["id"])
 
-    def see(self, answer: Answer) -> None:
+    def see(self, answer: HttpResponse) -> None:
         """Notes what an answer tells of it, if anything."""
         if answer.status == 200:
             self.sights.append(Sight.of(answer))
@@ -113,7 +111,7 @@ class Question:
     model: Work
     text: str
     words: int  # that its answer is to have
-    answer: Answer
+    answer: HttpResponse
 
     @property
     def passed_on(self) -> bool:

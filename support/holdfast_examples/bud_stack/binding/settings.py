@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pydantic import Field, model_validator
 
-from holdfast.profiles.model import Account, Section
+from holdfast.plugin.system import Account, Section
 
 _PLACE = r"^([^/]+/[^/]+)?$"
 _KEYS = {"internal_routes": "service_token", "platform_tables": "schemas"}

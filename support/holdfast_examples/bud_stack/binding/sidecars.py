@@ -6,14 +6,10 @@ import json
 import secrets
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import ClassVar
+from typing import Any, ClassVar, Protocol
 
-from holdfast.base.english import plainly
-from holdfast.base.waiting import Unknown
-from holdfast.observer.observer import HttpAnswer
-from holdfast.scenario.judging.inspection_results import Agreement, Answers
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast import Pod, Unknown, World, format_value
+from holdfast.plugin.checks import Inspection, TimedResponses
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.settings import Dapr
 
@@ -30,17 +26,32 @@ except urllib.error.HTTPError as refusal:
 """
 
 
+class _Reply(Protocol):
+    """What is used of a result of `observer.ask_http`."""
+
+    @property
+    def status(self) -> int: ...
+
+    @property
+    def error(self) -> str: ...
+
+    @property
+    def duration(self) -> float: ...
+
+    def json(self) -> Any: ...
+
+
 @dataclass(frozen=True, slots=True)
 class Sidecar:
     """What one of them has answered."""
 
-    health: HttpAnswer
-    metadata: HttpAnswer
+    health: _Reply
+    metadata: _Reply
     shares: bool  # whether it has the value that was stored through the first
 
 
 @dataclass(frozen=True, slots=True)
-class Sidecars(Agreement, Answers):
+class Sidecars(Inspection, TimedResponses):
     """All of them, by the names of their pods."""
 
     broken: ClassVar[str] = "A sidecar is not as agreed"
@@ -54,14 +65,14 @@ class Sidecars(Agreement, Answers):
         topics = sorted({one["topic"] for metadata in told for one in metadata.get("subscriptions", ())})
         found = [f"the store for values has refused to keep one: {self.refusal}"] if self.refusal else []
         found += [f"{name} {text}" for name, one in self.seen.items() for text in self._wrong(one)]
-        return found + ([f"they subscribe to {plainly(topics)}"] if topics != sorted(self.agreed.topics) else [])
+        return found + ([f"they subscribe to {format_value(topics)}"] if topics != sorted(self.agreed.topics) else [])
 
     def _wrong(self, one: Sidecar) -> Iterator[str]:
         if one.health.status != _HEALTHY:
             yield f"is not healthy: {one.health.status or one.health.error}"
         loaded = {part["name"]: part["type"] for part in (one.metadata.json() or {}).get("components", ())}
         if loaded != self.agreed.components:
-            yield f"has loaded {plainly(loaded)} instead of {plainly(self.agreed.components)}"
+            yield f"has loaded {format_value(loaded)} instead of {format_value(self.agreed.components)}"
         if not one.shares:
             yield "shares nothing: a value stored through one sidecar cannot be read through another"
 

@@ -193,7 +193,7 @@ _OF_WORK = {
         _going_on,
         answer({"status": "completed", "workflow_steps": {}}),
         refusal(503, "budsim_unavailable"),
-        **{"incident.end_failures": None},
+        **{"fault_control.end_failures": None},
     ),
     "message of each step": _on(
         lambda rows: FakePlatform(tables={"workflow_event": rows}, current=[COMPLETED]),

@@ -1,8 +1,11 @@
-"""Doors: routes, tables, headers and programs that only an example has. Each is a key of the profile's `own`."""
+"""Doors: routes, tables, headers and programs that only an example has. Each is a key of the profile's `own`.
+
+Uses holdfast's internal modules to find the systems that a profile names.
+"""
 
 from __future__ import annotations
 
-from holdfast.base.errors import Skipped
+from holdfast import Skipped
 from holdfast.profiles.model import Profile
 from holdfast.profiles.systems import systems_in
 

@@ -1,9 +1,19 @@
-"""Tables of mistakes that were written for an earlier release."""
+"""Reads a step's table of mistakes, also one that was written for an earlier release."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
+
+from holdfast import Unknown
+
+
+def mistakes_of(table: Any, known: Collection[str]) -> list[str]:
+    """Return the column `mistake`. Raises Unknown if the step has no table, or the table has an unknown mistake."""
+    names = [str(row["mistake"]) for row in table] if table is not None else []
+    if not names or set(names) - set(known):
+        raise Unknown(f"the sentence needs a table of mistakes; known are {', '.join(known)}")
+    return names
 
 
 def reworded(table: Any, formerly: Mapping[str, str]) -> list[dict[str, str]]:

@@ -1,29 +1,38 @@
-"""Overrides a workload's environment variables until the scenario ends."""
+"""Overrides a workload's environment variables until the scenario ends.
+
+Uses holdfast's internal modules to amend a rollout fault that is already injected.
+"""
 
 from __future__ import annotations
 
 import secrets
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any, TypeVar
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline
+from holdfast import ComplaintMatcher, Deadline, World, without_complaints
 from holdfast.checks.workloads.rollout import look_at
-from holdfast.faults import means
 from holdfast.faults.base import Injection
 from holdfast.faults.releases import Released, rolled_out
-from holdfast.scenario.injection.hits import Hit, Select, Whom
+from holdfast.plugin.faults import Hit, Whom, means
+from holdfast.scenario.injection.hits import Select, describes
 from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector
-from holdfast.scenario.world import World
 
 # Seconds until the janitor reverts the change, even if holdfast has died: the longest that any fault may last.
 _REVERT_S = 600.0
 _CALM_S = 1.0  # of steady state required afterwards; short, because every pod shut down gracefully
 _ASKED = "holdfast.dev/settings"  # annotation that forces new pods even if no value changes
 
+_Hook = TypeVar("_Hook", bound=Callable[..., Any])
+
 
 def change_of(part: str | Select, only: str = "") -> Hit:
     """The record of `change`."""
     return Hit(means.RELEASE, Whom.WORKLOAD, part, _REVERT_S, only)
+
+
+def changes_settings(part: str) -> Callable[[_Hook], _Hook]:
+    """Declare that a hook of an installation calls `change` for this workload."""
+    return describes([change_of(part)])
 
 
 def change(world: World, part: str, settings: Mapping[str, str], what: str, *, at_once: bool = False) -> None:

@@ -6,16 +6,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.scenario.incident import end_failures
-from holdfast.scenario.judging.comparison import Compared
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, ScenarioFaults, World, without_complaints
+from holdfast.plugin.checks import Comparison
 
 
 class Sale:
     """A sale that somebody tried to make."""
 
-    def beside_stored(self, world: World) -> Compared:
+    def beside_stored(self, world: World) -> Comparison:
         """See Confirmed."""
         raise NotImplementedError
 
@@ -64,7 +62,7 @@ def leaves(number: int) -> ComplaintMatcher[Remaining]:
 
 def demand_back(world: World, count: CountStock, number: int, limit: float) -> None:
     """Ends what was broken; raises Broken unless so many pieces are left `limit` s after that."""
-    end_failures(world)
+    ScenarioFaults(world).wait_for_end()
     world.eventually(lambda _: count(world), leaves(number), limit, f"There should be {number} left again")
 
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import Row
+from holdfast import ComplaintMatcher, without_complaints
+from holdfast_examples.common.binding.rows import Row
 
 # For each product: pieces that are set aside, by three accounts, and confirmed orders that do not agree in themselves.
 _BOOKS = """

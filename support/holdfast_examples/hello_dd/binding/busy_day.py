@@ -6,13 +6,10 @@ import secrets
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 
-from holdfast.base.expect import expect
-from holdfast.checks.web.logs import LogFormat, LoggedDay, LoggedRequest
-from holdfast.checks.web.metrics import CountedTraffic, ExpectedRise, read_while
-from holdfast.clients.answers import answered
-from holdfast.clients.http import Answer, Call, trace_id
-from holdfast.scenario.world import World
+from holdfast import HttpRequest, HttpResponse, World, expect
+from holdfast.plugin.checks import CounterReadings, ExpectedLogs, ExpectedRise, LogFormat, LoggedRequest
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.orders import new_customer
 from holdfast_examples.hello_dd.binding.store import GATEWAY, PRICE, STOCK, WORKER, Product, store_of
@@ -41,29 +38,29 @@ FORMAT = LogFormat(
 )
 
 
-def live(world: World) -> tuple[CountedTraffic, LoggedDay]:
+def live(world: World) -> tuple[CounterReadings, ExpectedLogs]:
     """As often as there are pieces of the scenario's product, each of these things is done once.
 
     The gateway's counters are read all the while. Raises Broken when something is not answered as it has to be.
     """
     demand_open(world.installation.profile, "store_telemetry", "new_products")  # it sells the product out
     times, customer, key = world.things.get(Product).pieces, new_customer(), secrets.token_hex(16)
-    latest: dict[str, Answer] = {}
-    readings = read_while(world.installation, GATEWAY, _live(world, times, customer, key, latest))
+    latest: dict[str, HttpResponse] = {}
+    readings = CounterReadings.scrape_during(world.installation, GATEWAY, _live(world, times, customer, key, latest))
     requests = {
         what: LoggedRequest(answer.request_id, _DONE[what][1], _events(what)) for what, answer in latest.items()
     }
-    trace = trace_id(latest["a page"].request_id)
+    trace = HttpRequest.trace_id_for(latest["a page"].request_id)
     return (
-        CountedTraffic(served(times), readings),
-        LoggedDay(FORMAT, requests, trace, {key: "key"}, _SERVICES, people=[customer]),
+        CounterReadings(served(times), readings),
+        ExpectedLogs(FORMAT, requests, trace, {key: "key"}, _SERVICES, people=[customer]),
     )
 
 
-def _live(world: World, times: int, customer: str, key: str, latest: dict[str, Answer]) -> Iterator[None]:
+def _live(world: World, times: int, customer: str, key: str, latest: dict[str, HttpResponse]) -> Iterator[None]:
     website, product = store_of(world).website, world.things.get(Product)
     for number in range(times):
-        calls: Mapping[str, Call] = {
+        calls: Mapping[str, HttpRequest] = {
             "a page": api.page(product.id),
             "the page of an unknown product": api.page(f"{product.id}-x"),
             "an order with a mistake": api.order(product.id, 0, customer),

@@ -6,13 +6,22 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
-from holdfast.base.expect import expect
-from holdfast.clients.answers import answered
-from holdfast.observer.load import LoadPlan
-from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
-from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
-from holdfast.verdicts.ledger import StoredRow, row_of_item
+from holdfast import expect
+from holdfast.plugin.traffic import (
+    LONGEST_S,
+    HttpProbe,
+    LoadPlan,
+    ProbePlan,
+    ResponsePattern,
+    StoredRow,
+    Traffic,
+    TrafficSpec,
+    WriteProbe,
+    new_ledger,
+    row_of_item,
+)
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import OnlineStore
 
@@ -21,8 +30,8 @@ _TITLES = {_SALES: "orders", _LOOKS: "looks at goods", _LOOK_UPS: "looks at orde
 _ORDERED = 10  # orders that are looked up in turn
 _READ_S = 15.0  # seconds for one reading of a few thousand rows on a busy machine
 # What surely was not carried out; any other answer than a receipt leaves it open.
-_REFUSED = (Sign(400, 499), Sign(500, 599, "error.details.orderStatus", "FAILED"))
-_IN_PROGRESS = Sign(409, 409, "error.code", "order_in_progress")
+_REFUSED = (ResponsePattern(400, 499), ResponsePattern(500, 599, "error.details.orderStatus", "FAILED"))
+_IN_PROGRESS = ResponsePattern(409, 409, "error.code", "order_in_progress")
 _ORDERS = """
 SELECT customer_id AS note, order_id AS id, total, product_id AS item, quantity
 FROM orders.orders JOIN orders.order_items USING (order_id) WHERE status = 'CONFIRMED' AND customer_id LIKE %s
@@ -36,7 +45,6 @@ _PAGES, _COMING_S, _PEAK_S = 2, 90, 30
 class Customers(Traffic):
     """Traffic of people who order in the store; the name of each is the mark by which the order is known again."""
 
-    written: str = "sales"
     system: OnlineStore | None = None
 
     def stored(self, host: str) -> Iterable[StoredRow]:
@@ -94,9 +102,10 @@ def _asking(system: OnlineStore, name: str, rate: float, paths: Sequence[str], s
     return HttpProbe(name, rate, urls, {"Host": system.website.host}, expect_fields=shown)
 
 
-def _come(system: OnlineStore, probe: ProbeSpec, ledger: str = "") -> Customers:
+def _come(system: OnlineStore, probe: HttpProbe | WriteProbe, ledger: str = "") -> Customers:
     run = system.observer.start(ProbePlan([probe], LONGEST_S))
-    return Customers(run, ledger, probe.name, titles=_TITLES, most=_HURRY * probe.rate, system=system)
+    spec = TrafficSpec(titles=_TITLES, writes_noun="sales", max_rate=_HURRY * probe.rate)
+    return Customers(run, ledger, probe.name, spec=spec, system=system)
 
 
 # What customers do, and how often in a second: ten seconds of buying are enough for a verdict, and a minute of looking

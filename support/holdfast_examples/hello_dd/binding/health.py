@@ -5,11 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import dataclass
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.refusals import Asked
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, HttpResponse, World, without_complaints
+from holdfast.plugin.checks import RequestBatch
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import STOCK, store_of
@@ -19,7 +16,7 @@ STAFF = {"with": True, "without": False}
 
 
 @dataclass(frozen=True, slots=True)
-class HealthCheck(Asked):
+class HealthCheck(RequestBatch):
     """Looks at the health of everything behind the gateway."""
 
 
@@ -48,9 +45,9 @@ def names_as_broken(services: Collection[str]) -> ComplaintMatcher[HealthCheck]:
     return without_complaints(f"every service healthy{but}", complaints)
 
 
-def _wrong(answer: Answer, broken: Collection[str]) -> list[str]:
+def _wrong(answer: HttpResponse, broken: Collection[str]) -> list[str]:
     told = answer.told("services" if answer.status == 200 else "error.details.services")
-    status = [f"the health check was answered {answer.status or 'not at all'}: {cause_of(answer)}"]
+    status = [f"the health check was answered {answer.status or 'not at all'}: {answer.describe_error()}"]
     if not isinstance(told, dict):
         return status
     states = {service: told.get(name, {}).get("status") for service, name in api.BEHIND.items()}

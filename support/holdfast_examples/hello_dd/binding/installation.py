@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.observer.load import LoadPlan
-from holdfast.scenario.traffic import Traffic
+from holdfast.plugin.traffic import LoadPlan, Traffic
 from holdfast_examples.hello_dd.binding import customers
 from holdfast_examples.hello_dd.binding.store import OnlineStore
 

@@ -8,17 +8,13 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Answer, Call
-from holdfast.clients.sql import Row
-from holdfast.scenario.judging.comparison import Compared, differences
-from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried, mistakes_of
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, HttpRequest, HttpResponse, Unknown, World, expect, without_complaints
+from holdfast.plugin.checks import Comparison, InvalidRequest, InvalidRequests, RequestBatch
 from holdfast_examples.common.binding import sales
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import Row, differences
 from holdfast_examples.common.binding.sales import ConcurrentSales, PricedSale, Remaining, Sale
 from holdfast_examples.hello_dd.binding import api, books
 from holdfast_examples.hello_dd.binding.products import figure
@@ -44,19 +40,19 @@ FROM inventory.products p WHERE p.product_id = %s
 
 
 @dataclass(frozen=True, slots=True)
-class Orders(Asked, Sale, PricedSale, ConcurrentSales):
+class Orders(RequestBatch, Sale, PricedSale, ConcurrentSales):
     """Orders that were placed at one time, each for as many pieces of the same product."""
 
     product: Product
     pieces: int
 
     @property
-    def confirmed(self) -> Sequence[Answer]:
+    def confirmed(self) -> Sequence[HttpResponse]:
         """The receipts."""
         return [answer for answer in self.answers if answer.status == 201]
 
     @property
-    def refused(self) -> Sequence[Answer]:
+    def refused(self) -> Sequence[HttpResponse]:
         """Every other answer."""
         return [answer for answer in self.answers if answer.status != 201]
 
@@ -73,12 +69,12 @@ class Orders(Asked, Sale, PricedSale, ConcurrentSales):
     @property
     def causes(self) -> Sequence[str]:
         """See ConcurrentSales."""
-        return [cause_of(answer) for answer in self.refused]
+        return [answer.describe_error() for answer in self.refused]
 
     def misled(self, world: World) -> Sequence[str]:
         """See ConcurrentSales."""
         found = [
-            f"a refusal was answered {one.status or 'not at all'}: {cause_of(one)}"
+            f"a refusal was answered {one.status or 'not at all'}: {one.describe_error()}"
             for one in self.refused
             if not _tells_what_is_left(one, self.pieces)
         ]
@@ -96,7 +92,7 @@ class Orders(Asked, Sale, PricedSale, ConcurrentSales):
         found = [text for one in self.confirmed for text in differences(wanted, _flat(one.body), list(wanted))]
         return [*self.causes, *found]
 
-    def beside_stored(self, world: World) -> Compared:
+    def beside_stored(self, world: World) -> Comparison:
         """See Confirmed: in the database, and as the store shows it to whoever has the number."""
         rows, website = {str(row["orderId"]): row for row in _confirmed(world, self.product)}, store_of(world).website
         for answer in self.answers:
@@ -107,7 +103,7 @@ class Orders(Asked, Sale, PricedSale, ConcurrentSales):
             expect(shown, answered(200), "A confirmed order is not found by its number")
             for where, other in {"stored": rows.get(number, {}), "shown": _flat(shown.body)}.items():
                 found += [f"{where}: {text}" for text in differences(receipt, other, [*_ORDER, *_LINE])]
-        return Compared("the order", found)
+        return Comparison("the order", found)
 
 
 def _flat(receipt: Mapping[str, Any]) -> Mapping[str, Any]:
@@ -115,7 +111,7 @@ def _flat(receipt: Mapping[str, Any]) -> Mapping[str, Any]:
     return {**receipt, **next(iter(receipt.get("items") or []), {})}
 
 
-def _tells_what_is_left(answer: Answer, pieces: int) -> bool:
+def _tells_what_is_left(answer: HttpResponse, pieces: int) -> bool:
     left = answer.told("error.details.available")
     asked = answer.told("error.details.requested")
     return only_left(left).fits(answer) and isinstance(left, int) and left < pieces == asked
@@ -150,7 +146,7 @@ def buy_twice(world: World, pieces: int, at_once: int) -> Orders:
     return _place(world, product, pieces, [order] * 2, at_once)
 
 
-def _place(world: World, product: Product, pieces: int, calls: Sequence[Call], at_once: int) -> Orders:
+def _place(world: World, product: Product, pieces: int, calls: Sequence[HttpRequest], at_once: int) -> Orders:
     return Orders("An order", store_of(world).website.send_all(calls, at_once), product, pieces)
 
 
@@ -171,7 +167,7 @@ def pieces_left(world: World) -> Remaining:
     system, product = store_of(world), world.things.get(Product)
     shown = system.service(STOCK).ask(api.stocked(product.id))
     if shown.status != 200:
-        raise Unknown(f"the stock service does not tell what is left: {cause_of(shown)}")
+        raise Unknown(f"the stock service does not tell what is left: {shown.describe_error()}")
     available = int(figure(STOCK, product.id, shown, "availableStock"))
     if not system.own.store_tables:
         level, reserved = (int(figure(STOCK, product.id, shown, name)) for name in _FIGURES.values())
@@ -213,15 +209,17 @@ def _with_quantity(good: Any, quantity: object) -> Any:
     return {**good, "items": [{**good["items"][0], "quantity": quantity}]}
 
 
-def enter_mistakes(world: World, table: Any) -> RefusalAttempt:
+def enter_mistakes(world: World, table: Any) -> InvalidRequests:
     """A customer places an order with each mistake of the table."""
     system, product = store_of(world), world.things.get(Product)
     good = {"items": [api.line(product.id)], "customerId": new_customer()}
     before = _traces(world)
     names = mistakes_of(table, _MISTAKES)
-    tried = [Tried(f"an order with {name}", system.website.ask(api.place(_MISTAKES[name](good)))) for name in names]
+    tried = [
+        InvalidRequest(f"an order with {name}", system.website.ask(api.place(_MISTAKES[name](good)))) for name in names
+    ]
 
     def changes() -> Sequence[str]:
         return differences(before, _traces(world), list(before))
 
-    return RefusalAttempt("An order with a mistake", tried, changes, _SETTLED_S)
+    return InvalidRequests("An order with a mistake", tried, changes, _SETTLED_S)

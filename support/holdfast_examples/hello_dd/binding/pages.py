@@ -8,13 +8,9 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.comparison import differences
-from holdfast.scenario.judging.refusals import Asked
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, without_complaints
+from holdfast.plugin.checks import RequestBatch
+from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import STOCK, OnlineStore, Product, store_of
 
@@ -38,7 +34,7 @@ NUMBERS = {
 
 
 @dataclass(frozen=True, slots=True)
-class Pages(Asked):
+class Pages(RequestBatch):
     """Pages that customers opened; each shows the same products, and names the same unknown ones."""
 
     products: Sequence[Product]
@@ -105,7 +101,7 @@ def beside_stored(world: World) -> Shown:
     return Shown(pages, {one.id: _as_told(one, answer) for one, answer in zip(pages.products, told, strict=True)})
 
 
-def _as_told(product: Product, stock: Answer) -> Mapping[str, Any]:
+def _as_told(product: Product, stock: HttpResponse) -> Mapping[str, Any]:
     """While the stock service is stopped, the product is as the scenario took it."""
     now = {"stock_level": stock.told("stockLevel"), "reserved_stock": stock.told("reservedStock")}
     return {**_as_stored(product), **(now if stock.status == 200 else {"reserved_stock": product.reserved})}
@@ -123,9 +119,9 @@ def show(parts: Collection[str]) -> ComplaintMatcher[Shown]:
     return without_complaints(f"the right {' and '.join(parts)} on every page, and nothing invented", complaints)
 
 
-def _page(shown: Shown, answer: Answer, parts: Collection[str]) -> Iterator[str]:
+def _page(shown: Shown, answer: HttpResponse, parts: Collection[str]) -> Iterator[str]:
     if answer.status != 200 or not isinstance(answer.body, dict):
-        yield f"a page was answered {answer.status or 'not at all'}: {cause_of(answer)}"
+        yield f"a page was answered {answer.status or 'not at all'}: {answer.describe_error()}"
         return
     entries = answer.body.get("results", [answer.body])
     by_id = {str(entry.get("productId")): entry for entry in entries}

@@ -12,11 +12,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer, Call
-from holdfast.scenario.platform.installation import Installation
+from holdfast import Explanation, HttpRequest, HttpResponse, Installation, Skipped, Unknown
 from holdfast_examples.hello_dd.binding import api
 
 STOCK, PRICE = api.BEHIND
@@ -78,7 +74,7 @@ class FixedProducts:
         stocks, prices = self._told(STOCK, api.stocked), self._told(PRICE, api.priced)
         return [_product(*told) for told in zip(self._ids, stocks, prices, strict=True)]
 
-    def _told(self, service: str, call: Callable[[str], Call]) -> list[Answer]:
+    def _told(self, service: str, call: Callable[[str], HttpRequest]) -> list[HttpResponse]:
         return self._system.service(service).send_all([call(one) for one in self._ids], _AT_ONCE)
 
     def _wait_for_turn(self) -> None:
@@ -89,18 +85,17 @@ class FixedProducts:
         fcntl.flock(held, fcntl.LOCK_EX)
 
 
-def _product(product: str, stock: Answer, price: Answer) -> Product:
+def _product(product: str, stock: HttpResponse, price: HttpResponse) -> Product:
     pieces, reserved = (int(figure(STOCK, product, stock, name)) for name in ("stockLevel", "reservedStock"))
     amount, currency = (str(figure(PRICE, product, price, name)) for name in ("basePrice", "currency"))
     return Product(product, pieces, Decimal(amount), reserved, currency)
 
 
-def figure(service: str, product: str, answer: Answer, name: str) -> Any:
+def figure(service: str, product: str, answer: HttpResponse, name: str) -> Any:
     """One field of what a service itself says of a product. Raises Unknown when it does not say that."""
     if answer.status == 200 and answer.told(name) is not None:
         return answer.told(name)
-    why = f"its answer has no {name}" if answer.status == 200 else cause_of(answer)
-    raise Unknown(
-        f"the {service} does not tell of the product {product}: {why}\n"
-        f"Remedy:    Under own.products, name only products for which it answers GET {answer.path} with {name}."
-    )
+    why = f"its answer has no {name}" if answer.status == 200 else answer.describe_error()
+    headline = f"the {service} does not tell of the product {product}: {why}"
+    remedy = f"Under own.products, name only products for which it answers GET {answer.path} with {name}."
+    raise Unknown(Explanation(headline, remedies=[remedy]))

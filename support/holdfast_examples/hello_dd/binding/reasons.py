@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.scenario.judging.refusals import Reason
+from holdfast.plugin.checks import RejectionReason
 from holdfast_examples.hello_dd.binding import api
 
 # What happens to the calls of a service: how the gateway answers, and how its word for it ends.
@@ -17,8 +17,8 @@ _FAILURES = {
 }
 
 
-def _reason(text: str, status: int, code: str, *also: Reason) -> Reason:
-    return Reason(text, status, {"error.code": code}, also=also)
+def _reason(text: str, status: int, code: str, *also: RejectionReason) -> RejectionReason:
+    return RejectionReason(text, status, {"error.code": code}, also=also)
 
 
 _ALL = (
@@ -33,10 +33,10 @@ _ALL = (
         for trouble, (status, kind) in _FAILURES.items()
     ),
 )
-REASONS: Mapping[str, Reason] = {reason.text: reason for reason in _ALL}
+REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}
 
 
-def only_left(pieces: int) -> Reason:
+def only_left(pieces: int) -> RejectionReason:
     """More was ordered than there is, and the customer is told how much that is."""
     told = {"error.code": "insufficient_stock", "error.details.available": pieces}
-    return Reason(f"only {pieces} pieces are left", 400, told)
+    return RejectionReason(f"only {pieces} pieces are left", 400, told)

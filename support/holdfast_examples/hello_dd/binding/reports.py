@@ -2,26 +2,20 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import timedelta
 
 from hamcrest import not_none
 
-from holdfast.base.english import plainly
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.checks.calls.proxy_faults import disturb
-from holdfast.checks.workloads.replacement import Busy
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Answer
-from holdfast.clients.sql import Row
-from holdfast.scenario.injection.hits import calls_to
-from holdfast.scenario.judging.comparison import differences
-from holdfast.scenario.judging.refusals import Asked
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, expect, format_value, without_complaints
+from holdfast.plugin.checks import RequestBatch
+from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.common.binding.doors import demand_open, why_shut
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import Row, differences
+from holdfast_examples.common.binding.shared_faults import ProxiedCalls
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.products import figure
 from holdfast_examples.hello_dd.binding.store import STOCK, WORKER, Product, store_of
@@ -35,7 +29,7 @@ FROM inventory.products WHERE product_id = %s
 _TOTALS = {"stock": "stockLevel", "reserved": "reservedStock", "available": "availableStock"}
 _BUSY = "kind=latency,arg=9000,match=/api/v1/products,count=1"  # 9 s; the worker gives a call up after 10
 _BUSY_S = 60.0  # seconds within which the worker asks for the stock
-HELD_UP = calls_to(STOCK, _BUSY_S)  # the fault that keeps the worker busy
+HELD_UP = ProxiedCalls(STOCK).hit(_BUSY_S)  # the fault that keeps the worker busy
 _RECENT_S = 60  # seconds of log in which it is found
 _BEGUN_S = 9.0  # seconds until it has: then it would be finished
 # By the words of the feature: days from the start of the report to its end, and what it is about.
@@ -46,7 +40,7 @@ MISTAKES: Mapping[str, tuple[int, str]] = {
 
 
 @dataclass(frozen=True, slots=True)
-class Report(Asked):
+class Report(RequestBatch):
     """A report that was ordered."""
 
     at: float  # on the suite's clock
@@ -55,7 +49,7 @@ class Report(Asked):
 
 def order(world: World, days: int = 0, kind: str = "inventory_summary", attempts: int = 1) -> Report:
     """The manager orders a report that begins today and ends so many days later."""
-    system, at = store_of(world), SYSTEM_CLOCK.now()
+    system, at = store_of(world), time.monotonic()
     start = system.cluster.now().date()
     call = api.report(start.isoformat(), (start + timedelta(days)).isoformat(), kind)
     return Report("A stock report", [system.website.ask(call)], at, attempts)
@@ -67,21 +61,23 @@ def keep_busy(world: World) -> Report:
     Only its first attempt is held up: whoever makes it anew is as quick as ever.
     """
     demand_open(world.installation.profile, "report_worker")
-    disturb(world, STOCK, _BUSY, _BUSY_S)
+    ProxiedCalls(STOCK).disturb(world, _BUSY, _BUSY_S)
     report = order(world, attempts=2)
     world.eventually(lambda _: _status(world, report), _is("running"), _BEGUN_S, f"The {WORKER} has not begun")
     reason = "No instance has the report in its log"
-    world.things.put(world.eventually(lambda _: _who_makes(world, report), not_none(), _BEGUN_S, reason))
+    busy_pod = world.eventually(lambda _: _who_makes(world, report), not_none(), _BEGUN_S, reason)
+    assert busy_pod is not None
+    shared_faults.aim_at(world, busy_pod)
     return report
 
 
-def _who_makes(world: World, report: Report) -> Busy | None:
+def _who_makes(world: World, report: Report) -> str | None:
     """The instance whose log has the report."""
     system, (accepted,) = store_of(world), report.answers
     container, number = system.profile.entry(WORKER).container, str(accepted.told("jobId"))
     pods = system.parts.ready_pods(WORKER)
     logs = {pod.name: system.cluster.logs(system.namespace, pod.name, container, since_s=_RECENT_S) for pod in pods}
-    return next((Busy(name) for name, text in logs.items() if number in text), None)
+    return next((name for name, text in logs.items() if number in text), None)
 
 
 def demand_finished(world: World, limit: float) -> None:
@@ -108,39 +104,41 @@ def demand_failed(world: World, limit: float, service: str) -> None:
     expect(ended, has_failed_because_of(service), "A stock report that cannot be made does not say so")
 
 
-def _end(world: World, report: Report, limit: float) -> Answer:
-    left = max(0.0, report.at + limit - SYSTEM_CLOCK.now())
+def _end(world: World, report: Report, limit: float) -> HttpResponse:
+    left = max(0.0, report.at + limit - time.monotonic())
     over, reason = _is("completed", "failed"), f"A stock report was not over within {limit:g} s"
     return world.eventually(lambda _: _status(world, report), over, left, reason)
 
 
-def _status(world: World, report: Report) -> Answer:
+def _status(world: World, report: Report) -> HttpResponse:
     (accepted,) = report.answers
     expect(accepted, answered(202), "A stock report was not accepted")
     return store_of(world).website.ask(api.report_status(str(accepted.told("jobId"))))
 
 
-def _is(*statuses: str) -> ComplaintMatcher[Answer]:
+def _is(*statuses: str) -> ComplaintMatcher[HttpResponse]:
     return without_complaints(
         " or ".join(statuses),
-        lambda seen: [] if seen.told("status") in statuses else [f"it is {seen.told('status') or cause_of(seen)}"],
+        lambda seen: (
+            [] if seen.told("status") in statuses else [f"it is {seen.told('status') or seen.describe_error()}"]
+        ),
     )
 
 
-def _empty(report: Answer) -> list[str]:
+def _empty(report: HttpResponse) -> list[str]:
     empty = report.told("status") == "completed" and not report.told("result")
     return ["a report was called completed and has no result"] if empty else []
 
 
-def has_the_right_figures(stored: Row, attempts: int = 1) -> ComplaintMatcher[Answer]:
+def has_the_right_figures(stored: Row, attempts: int = 1) -> ComplaintMatcher[HttpResponse]:
     """Matches a finished report with this line in it and none twice, whose totals are the sums of its lines.
 
     Raises Unknown when it took fewer attempts: then its worker was not lost while it was busy with it.
     """
 
-    def complaints(report: Answer) -> list[str]:
+    def complaints(report: HttpResponse) -> list[str]:
         if report.told("status") != "completed" or _empty(report):
-            return _empty(report) or [f"it has failed: {plainly(report.told('error'))}"]
+            return _empty(report) or [f"it has failed: {format_value(report.told('error'))}"]
         if report.told("attempts") < attempts:
             raise Unknown("the report was finished before its worker was lost")
         lines = report.told("result.lines")
@@ -155,13 +153,13 @@ def has_the_right_figures(stored: Row, attempts: int = 1) -> ComplaintMatcher[An
     return without_complaints("a finished report with the right figures", complaints)
 
 
-def has_failed_because_of(service: str) -> ComplaintMatcher[Answer]:
+def has_failed_because_of(service: str) -> ComplaintMatcher[HttpResponse]:
     """Matches a report that is marked as failed, with an error that names this service."""
 
-    def complaints(report: Answer) -> list[str]:
+    def complaints(report: HttpResponse) -> list[str]:
         named = str(report.told("error.code")).startswith(api.BEHIND[service])
         if report.told("status") == "failed" and named:
             return []
-        return _empty(report) or [f"it is {report.told('status')}, its error is {plainly(report.told('error'))}"]
+        return _empty(report) or [f"it is {report.told('status')}, its error is {format_value(report.told('error'))}"]
 
     return without_complaints(f"a report that has failed because of the {service}", complaints)

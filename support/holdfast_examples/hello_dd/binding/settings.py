@@ -6,7 +6,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from holdfast.profiles.model import Section
+from holdfast.plugin.system import Section
 
 _Id = Annotated[str, Field(pattern=r"^[A-Za-z0-9-]{1,64}$", coerce_numbers_to_str=True)]
 

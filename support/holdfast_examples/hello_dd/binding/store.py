@@ -8,15 +8,10 @@ from decimal import Decimal
 from functools import cached_property
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Call
-from holdfast.clients.sql import Row
-from holdfast.profiles.stores import DATABASE
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.world import World
+from holdfast import HttpRequest, Installation, Unknown, World, expect
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 from holdfast_examples.hello_dd.binding import api, books
 from holdfast_examples.hello_dd.binding.products import FixedProducts
@@ -62,14 +57,14 @@ class OnlineStore(OnPostgresAndRedis):
     def unserved(self) -> list[str]:
         """See Installation: each instance of the gateway is asked for the health of what is behind it."""
         answers = {pod.name: self.instance(pod, GATEWAY).ask(api.health()) for pod in self.parts.ready_pods(GATEWAY)}
-        return [f"{pod} does not serve: {cause_of(one)}" for pod, one in answers.items() if one.status != 200]
+        return [f"{pod} does not serve: {one.describe_error()}" for pod, one in answers.items() if one.status != 200]
 
     def stored(self, statement: str, params: Sequence[Any] = ()) -> list[Row]:
         """The rows of any question to the database. Raises QuestionFailed, and Unknown when the profile names none."""
         demand_open(self.profile, "store_tables")
         return self.sql.ask(self.database.leader_address, statement, params)
 
-    def look_up(self, order: str) -> Call:
+    def look_up(self, order: str) -> HttpRequest:
         """The call that reads an order by its number."""
         demand_open(self.profile, "order_look_up")
         return api.look_up(order)
@@ -118,7 +113,7 @@ class OnlineStore(OnPostgresAndRedis):
 
     def _watched(self, products: list[Product]) -> list[Product]:
         """Where the tables can be read, the books of these products must add up when the scenario ends."""
-        if not self._ordered and self.own.store_tables and self.profile.section(DATABASE):
+        if not self._ordered and self.own.store_tables and self.profile.section("database"):
             self.clean_up("see that stock and orders add up", self._demand_sound_books)
         self._ordered += [product.id for product in products]
         return products

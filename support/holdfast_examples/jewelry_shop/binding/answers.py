@@ -1,14 +1,13 @@
 """Matchers for the shop's HTTP answers: how long one took, and what its fields say."""
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.answers import wrong_status
-from holdfast.clients.http import Answer
+from holdfast import ComplaintMatcher, HttpResponse, without_complaints
+from holdfast_examples.common.binding.responses import wrong_status
 
 
-def answered_within(status: int, seconds: float) -> ComplaintMatcher[Answer]:
+def answered_within(status: int, seconds: float) -> ComplaintMatcher[HttpResponse]:
     """Matches an answer with this status that came in time."""
 
-    def complaints(answer: Answer) -> list[str]:
+    def complaints(answer: HttpResponse) -> list[str]:
         if answer.status != status:
             return [wrong_status(answer)]
         return [f"the answer took {answer.seconds:.2f} s"] if answer.seconds > seconds else []
@@ -16,10 +15,10 @@ def answered_within(status: int, seconds: float) -> ComplaintMatcher[Answer]:
     return without_complaints(f"an answer {status} within {seconds:g} s", complaints)
 
 
-def tells(**wanted: object) -> ComplaintMatcher[Answer]:
+def tells(**wanted: object) -> ComplaintMatcher[HttpResponse]:
     """Matches a good answer whose fields have these values."""
 
-    def complaints(answer: Answer) -> list[str]:
+    def complaints(answer: HttpResponse) -> list[str]:
         if not 200 <= answer.status < 300:  # the statuses that mean "done"
             return [wrong_status(answer)]
         return [

@@ -5,9 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 
-from holdfast.base.waiting import Unknown
-from holdfast.checks.web.metrics import CountedTraffic, ExpectedRise, read_while
-from holdfast.scenario.world import World
+from holdfast import Unknown, World
+from holdfast.plugin.checks import CounterReadings, ExpectedRise
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
@@ -20,14 +19,14 @@ _REQUESTS, _SALES_MADE = 200, 20
 _READ_EVERY = 20  # requests between two readings of every instance
 
 
-def count(world: World) -> CountedTraffic:
+def count(world: World) -> CounterReadings:
     """The salesperson looks at the own profile again and again, and sells; the counters are read all the while.
 
     Raises Unknown when a request was not served, or when instances came or went: then nothing can be compared.
     """
     work = _serve(world.things.get(Store), _REQUESTS, _SALES_MADE)
     rises = served(_REQUESTS, _SALES_MADE, own_metric=shop_of(world).own.sales_metric)
-    return CountedTraffic(rises, read_while(world.installation, "application", work))
+    return CounterReadings(rises, CounterReadings.scrape_during(world.installation, "application", work))
 
 
 def served(requests: int, sales: int, *, own_metric: bool = True) -> Sequence[ExpectedRise]:

@@ -4,20 +4,30 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from itertools import takewhile
+from typing import Literal
 
-from holdfast.base.waiting import Unknown
-from holdfast.clients.sql import Row
-from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, Spares, Spec, WriteProbe
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import DIRECT, INSTANCES, LONGEST_S, THROUGH, Traffic, new_ledger
-from holdfast.stores.postgres.writer import direct_probe
-from holdfast.verdicts.ledger import StoredRow, row_of_item
+from holdfast import Pod, Unknown
+from holdfast.plugin.traffic import (
+    LONGEST_S,
+    HttpProbe,
+    ProbePlan,
+    ResponsePattern,
+    StoredRow,
+    Traffic,
+    TrafficSpec,
+    WriteProbe,
+    new_ledger,
+    row_of_item,
+)
+from holdfast_examples.common.binding import stores
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 SALES, LOOKS, WORK, JOBS, PAGES, READY, ALIVE = "sales", "looks", "work", "jobs", "page", "ready", "alive"
+INSTANCES, THROUGH = "instances", "through"  # shared steps look for these probe names
 
 _INSTANCE_RATE = 3.0  # sales per second at the instances in turn: one per second for each of three
 _WORK_RATE = 2.0  # valuations per second: every worker gets some within a few seconds
@@ -42,8 +52,10 @@ _TITLES: Mapping[str, str] = {
     INSTANCES: "sales at each instance",
     LOOKS: "looks at goods",
 }
+_SPEC = TrafficSpec(writes_noun="sales")
+_TITLED_SPEC = replace(_SPEC, titles=_TITLES)
 # A sale or job that surely was not done: refused for a reason, or given up before anything was stored.
-_REFUSED = (Sign(400, 499), Sign(503, 503, "outcome", "not_done"))
+_REFUSED = (ResponsePattern(400, 499), ResponsePattern(503, 503, "outcome", "not_done"))
 _SALES = """
 SELECT l.notes AS note, s.id AS id, s.sale_number AS sale_number, s.total AS total,
        l.inventory_item_id AS item, l.quantity AS quantity
@@ -55,7 +67,7 @@ FROM sale_items l JOIN sales s ON s.id = l.sale_id WHERE l.notes LIKE %s
 class Customers(Traffic):
     """Traffic of people who have a shop to buy in."""
 
-    written: str = "sales"
+    spec: TrafficSpec = field(default=_SPEC, kw_only=True)
     system: Shop | None = None
     store: Store | None = None
     earlier: str = ""  # id of the newest sale that an existing shop had before they came
@@ -95,7 +107,7 @@ class Customers(Traffic):
             read_probe(f"{THROUGH}-{name}", _ENTRANCE_RATE, f"{scheme}://{address}", item, headers)
             for name, address in entrances.items()
         ]
-        self.others.append(system.observer.start(_plan(system, probes)))
+        self.probes.extra_runs.append(system.observer.start(_plan(system, probes)))
 
 
 def buy(system: Shop, rate: float) -> Customers:
@@ -109,11 +121,11 @@ def buy(system: Shop, rate: float) -> Customers:
     system.clean_up("remove the rows of the probes", lambda: system.database.own_table.forget(name))
     system.database.own_table.make(name)  # refused with its remedy where the profile names no table
     sales = _selling(SALES, rate, [_entrance(system)], _headers(system, store), name, store, tills)
-    direct, earlier = direct_probe(system, DIRECT, system.database.leader_address, name), _newest_sale(store)
+    direct, earlier = stores.primary_writer(system, name), _newest_sale(store)
     left = [direct.asking(statement) for statement in system.database.own_table.left(name)]
-    run = system.observer.start(_plan(system, [sales, direct], left))
+    run = system.observer.start(replace(_plan(system, []), probes=[sales, direct], left=left))
     members = None if system.database.entry.account.table_schema else system.database  # known by their addresses
-    return Customers(run, name, SALES, titles=_TITLES, members=members, system=system, store=store, earlier=earlier)
+    return Customers(run, name, SALES, spec=_TITLED_SPEC, members=members, system=system, store=store, earlier=earlier)
 
 
 def buy_at_instances(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
@@ -121,8 +133,8 @@ def buy_at_instances(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> Non
     store = store_of(traffic)
     bases = [f"http://{pod.ip}:{system.profile.entry('application').port}" for pod in pods]
     probe = _selling(INSTANCES, _INSTANCE_RATE, bases, _headers(system, store), traffic.ledger, store)
-    traffic.others.append(system.observer.start(_plan(system, [probe])))
-    traffic.instances = [pod.name for pod in pods]
+    traffic.probes.extra_runs.append(system.observer.start(_plan(system, [probe])))
+    traffic.probes.addressed_pods = [pod.name for pod in pods]
 
 
 def ask_how_it_is(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
@@ -134,7 +146,7 @@ def ask_how_it_is(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
         return HttpProbe(name, _HEALTH_RATE * len(pods), urls, headers, within=_HEALTH_S)
 
     plan = ProbePlan([asking(READY, "/health/ready/"), asking(ALIVE, "/health/live/")], LONGEST_S)
-    traffic.others.append(system.observer.start(plan))
+    traffic.probes.extra_runs.append(system.observer.start(plan))
 
 
 def work_for_workers(system: Shop, traffic: Traffic) -> None:
@@ -142,7 +154,7 @@ def work_for_workers(system: Shop, traffic: Traffic) -> None:
     headers = {**store_of(traffic).owner.authorization, "Host": system.profile.site.host}
     url = f"{_entrance(system)}/api/jobs/valuations/"
     probe = HttpProbe(WORK, _WORK_BESIDE_RATE, [url], headers, "POST", {"pace_ms": 0}, (202,))
-    traffic.others.append(system.observer.start(_plan(system, [probe])))
+    traffic.probes.extra_runs.append(system.observer.start(_plan(system, [probe])))
 
 
 def look(system: Shop, rate: float) -> Customers:
@@ -151,7 +163,7 @@ def look(system: Shop, rate: float) -> Customers:
     piece = store.stock("RING", "750.00", 10)
     probe = read_probe(LOOKS, rate, _entrance(system), piece.id, _headers(system, store))
     run = system.observer.start(_plan(system, [probe], spares="always"))
-    return Customers(run, "", LOOKS, titles=_TITLES, system=system, store=store)
+    return Customers(run, "", LOOKS, spec=_TITLED_SPEC, system=system, store=store)
 
 
 def trade(system: Shop, rate: float) -> Customers:
@@ -162,7 +174,7 @@ def trade(system: Shop, rate: float) -> Customers:
     buying = _selling(SALES, rate * _BUYERS, [_entrance(system)], headers, ledger, store, tills)
     earlier = _newest_sale(store)
     run = system.observer.start(_plan(system, [looking, buying], spares="always"))
-    return Customers(run, ledger, LOOKS, titles=_TITLES, system=system, store=store, earlier=earlier)
+    return Customers(run, ledger, LOOKS, spec=_TITLED_SPEC, system=system, store=store, earlier=earlier)
 
 
 def look_at_instances(system: Shop, rate: float) -> Customers:
@@ -176,9 +188,10 @@ def look_at_instances(system: Shop, rate: float) -> Customers:
     if not probes:
         raise Unknown("no instance of the application is ready")
     run = system.observer.start(_plan(system, probes))
-    return Customers(
-        run, "", probes[0].name, system=system, store=store, instances=[pod.name for pod in pods], needed=_FEW_LOOKS
-    )
+    spec = replace(_SPEC, min_successes=_FEW_LOOKS)
+    customers = Customers(run, "", probes[0].name, system=system, store=store, spec=spec)
+    customers.probes.addressed_pods = [pod.name for pod in pods]
+    return customers
 
 
 def order_valuations(system: Shop, company: str) -> Customers:
@@ -190,7 +203,7 @@ def order_valuations(system: Shop, company: str) -> Customers:
     url, told = f"{_entrance(system)}/api/jobs/valuations/", {"id": "id"}
     probe = WriteProbe(JOBS, _WORK_RATE, [url], headers, {"pace_ms": 0}, told, done=(202,), refused=_REFUSED)
     run = system.observer.start(_plan(system, [probe]))
-    return Customers(run, "", JOBS, system=system, store=store, needed=_FEW_JOBS)
+    return Customers(run, "", JOBS, system=system, store=store, spec=replace(_SPEC, min_successes=_FEW_JOBS))
 
 
 def open_dashboards(system: Shop, pods: Sequence[Pod], cookie: str, username: str) -> Customers:
@@ -207,7 +220,10 @@ def open_dashboards(system: Shop, pods: Sequence[Pod], cookie: str, username: st
         for number, pod in enumerate(pods)
     ]
     run = system.observer.start(_plan(system, probes))
-    return Customers(run, "", probes[0].name, instances=[pod.name for pod in pods], needed=_FEW_PAGES)
+    spec = replace(_SPEC, min_successes=_FEW_PAGES)
+    customers = Customers(run, "", probes[0].name, spec=spec)
+    customers.probes.addressed_pods = [pod.name for pod in pods]
+    return customers
 
 
 def _selling(
@@ -259,13 +275,13 @@ def _headers(system: Shop, store: Store) -> Mapping[str, str]:
 
 
 def _plan(
-    system: Shop, probes: Sequence[ProbeSpec], left: Sequence[Spec] = (), spares: Spares = "until_fault"
+    system: Shop, probes: Sequence[HttpProbe | WriteProbe], spares: Literal["until_fault", "always"] = "until_fault"
 ) -> ProbePlan:
     """Under a rate limit a 429 slows the probes down, and counts as no attempt.
 
     During a fault, writes keep their rate: a lost one, or a second leader, shows only where one was made.
     """
-    return ProbePlan(probes, LONGEST_S, left, yields=not system.own.unlimited_requests, spares=spares)
+    return ProbePlan(probes, LONGEST_S, yields=not system.own.unlimited_requests, spares=spares)
 
 
 def _newest_sale(store: Store) -> str:
@@ -319,7 +335,8 @@ def come(system: Shop, doing: str) -> Customers:
     """Customers of a new shop who do this all the time, whatever the shop does."""
     begin, rate = DOING[doing]
     customers = begin(system, system.pace(rate))
-    customers.most = _HURRY * rate if begin in (buy, trade, look) else 0.0
+    if begin in (buy, trade, look):
+        customers.spec = replace(customers.spec, max_rate=_HURRY * rate)
     return customers
 
 

@@ -1,16 +1,16 @@
-"""Do the running instances follow a new leader by themselves? Each is asked for a write of its own."""
+"""Do the running instances follow a new leader by themselves? Each is asked for a write of its own.
+
+Uses holdfast's internal modules to read the record of a PostgreSQL failover.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.scenario.traffic import INSTANCES
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, Unknown, World, without_complaints
 from holdfast.stores.postgres.failover import PostgresFailover
-from holdfast_examples.jewelry_shop.binding.customers import store_of
+from holdfast_examples.jewelry_shop.binding.customers import INSTANCES, store_of
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
 _FIRST = "SELECT min(at) AS at FROM {table} WHERE ledger_id = %s AND timeline > %s"
@@ -42,6 +42,11 @@ class Followed:
         )
 
 
+def failover_of(world: World) -> PostgresFailover:
+    """Return the scenario's failover of the database. Raises Unknown if its fault was another one."""
+    return PostgresFailover.of(world)
+
+
 def read(world: World, story: PostgresFailover) -> Followed:
     """When each instance of the application sold, and each worker finished a job, through the new leader.
 
@@ -60,7 +65,7 @@ def read(world: World, story: PostgresFailover) -> Followed:
     before = {pod.name: pod for part in parts for pod in story.instances[part]}
     for name, pod in before.items():
         same = name in now and (now[name].uid, now[name].restarts) == (pod.uid, pod.restarts)
-        if name in story.traffic.instances:
+        if name in story.traffic.probes.addressed_pods:
             follows.append(_application(story, name, same, later[0].end, named=system.own.confirmed_by_header))
         else:
             follows.append(Follow(name, same, jobs.get(name), "finished no job"))
@@ -90,7 +95,7 @@ def all_follow_within(limit: float) -> ComplaintMatcher[Followed]:
 
 def _application(story: PostgresFailover, name: str, same: bool, first: float, *, named: bool = True) -> Follow:
     """Where sales do not name their timeline, those count that began after the fault and ended after the takeover."""
-    place, number = story.traffic.instances.index(name), len(story.traffic.instances)
+    place, number = story.traffic.probes.addressed_pods.index(name), len(story.traffic.probes.addressed_pods)
     own = [one for one in story.traffic.attempts(INSTANCES) if one.seq % number == place]
     own += [one for one in story.traffic.attempts(story.traffic.leading) if one.instance == name]
     before = story.before.timeline

@@ -8,15 +8,18 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, ClassVar
 
-from holdfast.base.english import plainly
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline
-from holdfast.clients.http import Answer
-from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.judging.inspection_results import Answers
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast import (
+    ComplaintMatcher,
+    Deadline,
+    HttpResponse,
+    Pod,
+    ScenarioFaults,
+    World,
+    expect,
+    format_value,
+    without_complaints,
+)
+from holdfast.plugin.checks import TimedResponses
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of, workers_in
 
 _ANSWER_S = 3.0  # seconds for one page, as promised
@@ -35,14 +38,14 @@ class Pages:
     """All health pages of one instance, asked at one moment."""
 
     pod: str
-    answers: Mapping[str, Answer]
+    answers: Mapping[str, HttpResponse]
 
     def __str__(self) -> str:
         return f"{self.pod} {'/'.join(str(answer.status) for answer in self.answers.values())}"
 
 
 @dataclass(frozen=True, slots=True)
-class HealthPages(Answers):
+class HealthPages(TimedResponses):
     """What all ready instances say, and what is true beside it."""
 
     unserved: ClassVar[str] = "A status page is missing or late"
@@ -121,16 +124,18 @@ def _plain_pages(pages: Pages, health: HealthPages, missing: str) -> list[str]:
     for part, name in _CHECKS.items():
         told = detailed.told(f"checks.{name}.status")
         if part == missing and told in (*_WELL, None):
-            found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} away and called {plainly(told)}")
+            found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} away and called {format_value(told)}")
         elif part not in _WITH.get(missing, {missing}) and told not in _WELL:
-            found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} called {plainly(told)}")
+            found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} called {format_value(told)}")
     named = workers_in(detailed.told("checks.celery") or {})
     if not missing and sorted(named) != sorted(health.workers):
-        found.append(f"{detailed.path} names the workers {plainly(named)}, ready are {plainly(sorted(health.workers))}")
+        found.append(
+            f"{detailed.path} names the workers {format_value(named)}, ready are {format_value(sorted(health.workers))}"
+        )
     return found
 
 
-def _page(answer: Answer, status: int, wanted: Mapping[str, Any], others: Sequence[str] = ()) -> list[str]:
+def _page(answer: HttpResponse, status: int, wanted: Mapping[str, Any], others: Sequence[str] = ()) -> list[str]:
     """What differs from a status and exactly these fields, beside those whose value is not agreed."""
     if answer.error or answer.status != status:
         return [f"{answer.path} was answered {answer.status or answer.error} instead of {status}{_named(answer)}"]
@@ -141,10 +146,10 @@ def _page(answer: Answer, status: int, wanted: Mapping[str, Any], others: Sequen
         if body.get(name) != value
     ]
     names = {*wanted, *others}
-    return found + ([] if set(body) == names else [f"{answer.path} has the fields {plainly(sorted(body))}"])
+    return found + ([] if set(body) == names else [f"{answer.path} has the fields {format_value(sorted(body))}"])
 
 
-def _named(answer: Answer) -> str:
+def _named(answer: HttpResponse) -> str:
     """What a page calls missing, and why."""
     told = answer.told("checks") or answer.body
     parts = told.items() if isinstance(told, dict) else []
@@ -156,7 +161,7 @@ def _named(answer: Answer) -> str:
     return f": {', '.join(bad)}" if bad else ""
 
 
-def _ready_page(answer: Answer, missing: str) -> list[str]:
+def _ready_page(answer: HttpResponse, missing: str) -> list[str]:
     """Only the database decides whether an instance is ready; the cache is told of."""
     away = missing == "database"
     if away and answer.status == 200:
@@ -174,7 +179,7 @@ def _ready_page(answer: Answer, missing: str) -> list[str]:
     return found + (_unavailable(cache, "cache", "reason") if missing == "cache" else _well(cache, "cache"))
 
 
-def _detailed_page(answer: Answer, missing: str, workers: Sequence[str]) -> list[str]:
+def _detailed_page(answer: HttpResponse, missing: str, workers: Sequence[str]) -> list[str]:
     if missing and answer.status == 200:
         return [f"health page said ok while the {NAMES[missing]} {_be(missing, 'was', 'were')} away"]
     status, word = (503, "unhealthy") if missing else (200, "healthy")
@@ -189,7 +194,9 @@ def _detailed_page(answer: Answer, missing: str, workers: Sequence[str]) -> list
             found += _well(checks[name], NAMES[part])
     named = checks["celery"].get("workers")
     if not missing and sorted(named or []) != sorted(workers):
-        found.append(f"{answer.path} names the workers {plainly(named)}, ready are {plainly(sorted(workers))}")
+        found.append(
+            f"{answer.path} names the workers {format_value(named)}, ready are {format_value(sorted(workers))}"
+        )
     return found
 
 
@@ -199,12 +206,12 @@ def _be(part: str, one: str, many: str) -> str:
 
 def _well(told: Any, name: str) -> list[str]:
     status = told.get("status") if isinstance(told, dict) else None
-    return [] if status == "ok" else [f"the {name} is called {plainly(told)}"]
+    return [] if status == "ok" else [f"the {name} is called {format_value(told)}"]
 
 
 def _unavailable(told: Any, name: str, why: str) -> list[str]:
     if not isinstance(told, dict) or told.get("status") != "unavailable":
-        return [f"the {name} is away and is called {plainly(told)}"]
+        return [f"the {name} is away and is called {format_value(told)}"]
     return [] if told.get(why) else [f"it is not said why the {name} is away"]
 
 
@@ -214,7 +221,8 @@ def demand_truth(part: str, world: World, limit: float) -> None:
     All instances are asked, also those that are not ready. Raises Unknown when the part came back meanwhile.
     A look that is older than 3 s counts as failed, and the page may take 3 s: six are the least that can be promised.
     """
-    system, ready = shop_of(world), injector(world)
+    system, faults = shop_of(world), ScenarioFaults(world)
+    faults.prepare()
     pods = [pod for pod in system.parts.pods("application") if not pod.leaving]
     matcher = tells_the_truth(missing=part)
 
@@ -223,13 +231,13 @@ def demand_truth(part: str, world: World, limit: float) -> None:
 
     reason = f"The health pages do not tell that the {NAMES[part]} {_be(part, 'is', 'are')} away"
     world.eventually(look, matcher, limit, reason)
-    for injection in ready.open:
+    for injection in faults.active():
         injection.fault.verify_injected(system.cluster, _ASKED_S)  # still away: the truth was told of the fault
 
 
 def demand_well(world: World, within: float) -> None:
     """Ends the silence; raises Broken unless every page says that all is well `within` s after that."""
-    injector(world).end_all()
+    ScenarioFaults(world).end_all()
     reason = "The health pages do not tell that everything is back"
     world.eventually(lambda _: ask_all(shop_of(world)), tells_the_truth(), within, reason)
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.scenario.traffic import Traffic
+from holdfast.plugin.traffic import Traffic
 from holdfast_examples.jewelry_shop.binding import customers
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 

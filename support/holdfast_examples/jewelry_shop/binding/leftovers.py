@@ -1,4 +1,7 @@
-"""Shops of the suite's own that nobody will remove any more: their run has died, or they are older than a day."""
+"""Shops of the suite's own that nobody will remove any more: their run has died, or they are older than a day.
+
+Uses holdfast's internal modules to find dead runs by their Leases and remove their rows.
+"""
 
 from __future__ import annotations
 
@@ -6,13 +9,9 @@ import re
 from collections.abc import Callable, Set
 from datetime import datetime, timedelta
 
-from holdfast.base.waiting import Broken, Unknown
-from holdfast.clients.sql import QuestionFailed
+from holdfast import ApiError, Broken, Cluster, ObserverError, SqlError, Unknown, attach_text
 from holdfast.faults import history
 from holdfast.faults.lease import RunLease
-from holdfast.kube import ApiError, Cluster
-from holdfast.observer.observer import ObserverError
-from holdfast.report.attach import attach_text
 from holdfast.stores.postgres.table import OwnTable
 from holdfast_examples.jewelry_shop.binding import shops
 from holdfast_examples.jewelry_shop.binding.api import Body, Session
@@ -39,7 +38,7 @@ def remove(
         found = [row for row in session.rows(f"/api/platform/shops/?prefix={_PREFIX}") if is_left(row, dead, now)]
         told = [f"shop {row['slug']}: answered {shops.delete(session, row).status}" for row in found]
         number = rows.forget_left_overs(dead)
-    except (Unknown, QuestionFailed, ObserverError, Broken, ApiError) as error:
+    except (Unknown, SqlError, ObserverError, Broken, ApiError) as error:
         attach_text("Left-overs of dead runs could not be removed", str(error))
         return
     swept(_OLD.total_seconds(), dead)

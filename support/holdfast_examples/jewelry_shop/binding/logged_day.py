@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import re
+import time
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.checks.web.logs import LogFormat, LoggedDay, LoggedRequest
-from holdfast.clients.answers import answered
-from holdfast.clients.http import Answer, request_id
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.world import World
+from holdfast import HttpRequest, HttpResponse, Installation, World, expect
+from holdfast.plugin.checks import ExpectedLogs, LogFormat, LoggedRequest
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.background.finished import demand_finished
 from holdfast_examples.jewelry_shop.binding.background.valuations import Valuation
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
@@ -44,7 +41,7 @@ FORMAT = LogFormat(
 )
 
 
-def live(world: World) -> LoggedDay:
+def live(world: World) -> ExpectedLogs:
     """People sign in, rightly and wrongly, at the till and in the browser, sell, and hand work to the background."""
     system, store = shop_of(world), world.things.get(Store)
     secrets = {_WRONG: "password"}
@@ -58,7 +55,7 @@ def live(world: World) -> LoggedDay:
     done["a renewed sign-in"] = _send(system, "/api/auth/refresh/", {"refresh": tokens["refresh"]})
     expect(done["a renewed sign-in"], answered(200), "A sign-in cannot be renewed")
     # Before the sale: its sum is that of the goods that came into stock.
-    valuation = Valuation(store, store.owner.value_stock(), SYSTEM_CLOCK.now())
+    valuation = Valuation(store, store.owner.value_stock(), time.monotonic())
     world.things.put(valuation)
     demand_finished(world, _WORK_S)
     done["a sale"] = store.sell((store.pieces[0], 1))
@@ -66,7 +63,7 @@ def live(world: World) -> LoggedDay:
     for told in (tokens, done["a renewed sign-in"].body):
         secrets |= {told["access"]: "token", told["refresh"]: "token"}
     # A page opened with a stored sign-in's cookie; the cookie is a secret even when nobody knows it.
-    cookie = f"hf{request_id(system.run)}"
+    cookie = f"hf{HttpRequest.new_id(system.run)}"
     page = system.way.send("GET", "/dashboard/", headers={"Cookie": f"{_COOKIE}={cookie}"})
     done["a page of somebody who is not signed in"] = page
     secrets |= {cookie: "cookie", store.shop.owner.password: "password", store.shop.employee.password: "password"}
@@ -74,7 +71,7 @@ def live(world: World) -> LoggedDay:
         secrets[str(session.authorization["Authorization"]).removeprefix("Bearer ")] = "token"
     ids = {what: answer.request_id for what, answer in done.items()}
     asked, version = requests(ids, valuation.answer.request_id), system.configured(system.own.version or "")
-    return LoggedDay(FORMAT, asked, _TRACE, secrets, services(system), version)
+    return ExpectedLogs(FORMAT, asked, _TRACE, secrets, services(system), version)
 
 
 def requests(ids: Mapping[str, str], order: str) -> Mapping[str, LoggedRequest]:
@@ -89,7 +86,7 @@ def _right(store: Store) -> Mapping[str, str]:
     return {"username": store.shop.owner.username, "password": store.shop.owner.password}
 
 
-def _send(system: Installation, path: str, body: Any) -> Answer:
+def _send(system: Installation, path: str, body: Any) -> HttpResponse:
     traced = {"traceparent": f"00-{_TRACE}-00f067aa0ba902b7-01"}
     return system.way.send("POST", path, body, headers=traced)
 

@@ -11,13 +11,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Way
-from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.platform.installation import Installation
-from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor
+from holdfast import Explanation, Installation, Unknown, expect, mask_secrets
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Sender, Session, Visitor
 
 _COMMAND_S = 90.0  # seconds: a large Django project takes long to import under a CPU limit
 _QUOTED = 400  # characters from the end of its error output
@@ -32,29 +28,29 @@ def run_command(system: Installation, command: Sequence[str], opening: Body) -> 
     if not pods:
         raise Unknown("no instance of the application is ready to run the command that opens a shop")
     for person in ("owner", "employee"):
-        REDACTOR.register(opening[person]["password"])
+        mask_secrets(opening[person]["password"])
     pod, container = secrets.choice(pods), system.profile.entry("application").container
     line = f"{json.dumps(opening)}\n".encode()
     told = system.cluster.exec(system.namespace, pod.name, command, container=container, stdin=line, within=_COMMAND_S)
     if told.code:
-        raise Unknown(
-            f"the command that opens a shop ended with {told.code} in {pod.name}: {told.stderr[-_QUOTED:].strip()}\n"
-            "Remedy:    Correct own.open_shop in the profile."
+        headline = (
+            f"the command that opens a shop ended with {told.code} in {pod.name}: {told.stderr[-_QUOTED:].strip()}"
         )
+        remedy = "Correct own.open_shop in the profile."
+        raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
-def move_in(way: Way, owner: Person, employee: Person, slug: str, company_name: str) -> tuple[OpenShop, Session]:
+def move_in(way: Sender, owner: Person, employee: Person, slug: str, company_name: str) -> tuple[OpenShop, Session]:
     """The owner's shop with a branch and a till, which are added where it has none; and the owner's session.
 
     Raises Unknown when the account is refused or has no tenant, Broken when the shop refuses anything else.
     """
     signed_in = Visitor(way).sign_in(owner.username, owner.password)
     if signed_in.status in (400, 401) or (signed_in.status == 200 and not signed_in.told("user.tenant_id")):
-        why = "it has no tenant, or needs a second factor" if signed_in.status == 200 else cause_of(signed_in)
-        raise Unknown(
-            f"{owner.username} cannot work as the owner of a shop: {why}\n"
-            "Remedy:    Correct own.shops or own.open_shop in the profile."
-        )
+        why = "it has no tenant, or needs a second factor" if signed_in.status == 200 else signed_in.describe_error()
+        headline = f"{owner.username} cannot work as the owner of a shop: {why}"
+        remedy = "Correct own.shops or own.open_shop in the profile."
+        raise Unknown(Explanation(headline, remedies=[remedy]))
     expect(signed_in, answered(200), "The owner of a shop cannot sign in")
     session, last = Session(way, str(signed_in.told("access"))), signed_in
     tills = [row for row in session.rows("/api/terminals/") if row["is_active"]]

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.scenario.judging.refusals import Reason
+from holdfast.plugin.checks import RejectionReason
 
 SALE, SIGN_IN = "/api/pos/sales/create/", "/api/auth/login/"
 
 _ALL = (
-    Reason("it contains a mistake", 400),
-    Reason("the short name is taken", 409, {"error": "slug_taken"}),
+    RejectionReason("it contains a mistake", 400),
+    RejectionReason("the short name is taken", 409, {"error": "slug_taken"}),
     # In a sale the ring's number is a part of what was sent, and so a mistake in it.
-    Reason("the shop has no such ring", 404, elsewhere={SALE: 400}),
-    Reason("the name or password is wrong", 401),
-    Reason("the name or password is missing", 400),
-    Reason("nobody is signed in", 401),
-    Reason("the shop is suspended", 403, {"tenant_status": "SUSPENDED"}),
+    RejectionReason("the shop has no such ring", 404, elsewhere={SALE: 400}),
+    RejectionReason("the name or password is wrong", 401),
+    RejectionReason("the name or password is missing", 400),
+    RejectionReason("nobody is signed in", 401),
+    RejectionReason("the shop is suspended", 403, {"tenant_status": "SUSPENDED"}),
 )
-REASONS: Mapping[str, Reason] = {reason.text: reason for reason in _ALL}
+REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}

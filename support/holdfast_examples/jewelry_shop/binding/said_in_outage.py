@@ -6,11 +6,8 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.scenario.incident import Incident, incident_of
-from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt
+from holdfast import ComplaintMatcher, Unknown, World, without_complaints
+from holdfast.plugin.traffic import Attempt, Incident
 from holdfast_examples.jewelry_shop.binding.customers import ALIVE, READY, ask_how_it_is, buy_at_instances
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 
@@ -52,7 +49,7 @@ class HealthInOutage:
 
 def health(world: World) -> HealthInOutage:
     """Waits for the end of the freeze and gathers what was said during it. Raises Unknown when it was bad before."""
-    story = incident_of(world)
+    story = Incident.of(world)
     story.stop_all(story.end())  # a later step may count the customers from then on
     asked = story.traffic.attempts(READY, ALIVE)
     earlier = [one for one in asked if one.end < story.fault]
@@ -60,11 +57,11 @@ def health(world: World) -> HealthInOutage:
         raise Unknown("not every instance called itself ready and alive before the fault")
     thawed = story.fault + story.injection.fault.seconds  # the first of them at the earliest
     during = [one for one in asked if one.start >= story.in_effect and one.end <= thawed]
-    return HealthInOutage(story.traffic.instances, [_said(story, one) for one in during])
+    return HealthInOutage(story.traffic.probes.addressed_pods, [_said(story, one) for one in during])
 
 
 def _said(story: Incident, one: Attempt) -> Said:
-    names = story.traffic.instances
+    names = story.traffic.probes.addressed_pods
     return Said(names[one.seq % len(names)], one.probe, one.start - story.in_effect, one.status, one.error)
 
 

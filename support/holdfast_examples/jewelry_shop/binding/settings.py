@@ -6,7 +6,7 @@ from typing import Self
 
 from pydantic import model_validator
 
-from holdfast.profiles.model import Account, Section
+from holdfast.plugin.system import Account, Section
 
 
 class ExistingShop(Section):

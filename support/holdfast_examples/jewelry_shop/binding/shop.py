@@ -8,16 +8,11 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any, TypeVar
 
-from holdfast.base.errors import Skipped
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
-from holdfast.observer.leftovers import Leftover
-from holdfast.profiles.model import Account as Kept
-from holdfast.scenario.platform.installation import Clients, Installation, Versions
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, Installation, Pod, Skipped, Unknown, World, expect
+from holdfast.plugin.checks import Versions
+from holdfast.plugin.postgres import Clients
+from holdfast.plugin.system import Account as Kept
+from holdfast.plugin.traffic import Leftover
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
 from holdfast_examples.jewelry_shop.binding import leftovers, other_shops
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person, Session
@@ -118,7 +113,10 @@ class Shop(OnPostgresAndRedis):
             return None
         pods = self.parts.ready_pods("application")
         answers = {pod.name: self.instance(pod).send("GET", "/health/") for pod in pods}
-        told = {name: str(one.told("version")) if one.status == 200 else cause_of(one) for name, one in answers.items()}
+        told = {
+            name: str(one.told("version")) if one.status == 200 else one.describe_error()
+            for name, one in answers.items()
+        }
         return Versions(self.configured(self.own.version), told)
 
     def unserved(self) -> list[str]:
@@ -144,16 +142,18 @@ class Shop(OnPostgresAndRedis):
             way = self.instance(pod)
             way.patience = None
             answers.append((pod.name, way.send("GET", path, None, headers, _SERVED_S)))
-        return [f"{who} does not serve: {cause_of(answer)}" for who, answer in answers if answer.status not in fine]
+        return [
+            f"{who} does not serve: {answer.describe_error()}" for who, answer in answers if answer.status not in fine
+        ]
 
     def refused_write(self) -> str:
         """A new shop is opened; without the platform's API, a category is added to one."""
         if not self.own.platform_api:
             store = self.stores[-1] if self.stores else self.open_store("Diagnosis")
             answer = store.owner.add_category(unique("Diagnosis"), store.shop.tenant_id)
-            return "" if answer.status == 201 else cause_of(answer)
+            return "" if answer.status == 201 else answer.describe_error()
         answer, _ = self.shops.request("Diagnosis")
-        return "" if answer.status == 201 else cause_of(answer)
+        return "" if answer.status == 201 else answer.describe_error()
 
     def damage(self) -> Sequence[str]:
         """Of the shop's tables and their indexes, as the database itself checks them."""
@@ -210,7 +210,7 @@ class Shop(OnPostgresAndRedis):
         if self.own.shops:
             raise Skipped("needs a new shop, and the profile names existing ones only (profile key own.open_shop)")
 
-    def request_shop(self, company_name: str) -> tuple[Answer, OpenShop | None]:
+    def request_shop(self, company_name: str) -> tuple[HttpResponse, OpenShop | None]:
         """One attempt to open a new shop in the way that the profile names; the shop is None when it was refused."""
         self.demand_new_shops()
         if self.own.platform_api:

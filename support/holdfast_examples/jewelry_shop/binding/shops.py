@@ -8,13 +8,9 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
 
-from holdfast.base.errors import Skipped
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered
-from holdfast.clients.http import Answer, Way
-from holdfast.scenario.platform.installation import CleanUp
-from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor
+from holdfast import HttpResponse, Skipped, Unknown, expect
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Sender, Session, Visitor
 
 _LETTERS = 4  # as agreed for names of shops; with run and scenario in front no two shops meet
 _DELETIONS = 3  # attempts
@@ -47,7 +43,13 @@ def _letters() -> str:
 class Shops:
     """Opens and removes shops as the platform administrator."""
 
-    def __init__(self, way: Way, administrator: Callable[[], Person], naming: Naming, clean_up: CleanUp):
+    def __init__(
+        self,
+        way: Sender,
+        administrator: Callable[[], Person],
+        naming: Naming,
+        clean_up: Callable[[str, Callable[[], None]], None],
+    ):
         self._visitor = Visitor(way)
         self._administrator = administrator
         self._naming = naming
@@ -63,14 +65,14 @@ class Shops:
         expect(answer, answered(200), "The platform administrator cannot sign in")
         return Session(self._visitor.way, str(answer.told("access")))
 
-    def request(self, company_name: str, slug: str = "") -> tuple[Answer, OpenShop | None]:
+    def request(self, company_name: str, slug: str = "") -> tuple[HttpResponse, OpenShop | None]:
         """One attempt to open a shop with branch, till, owner and sales staff; the shop is None when it was refused."""
         session = self.administrator()
         self.signed_in(session)
         name = slug or self._naming.slug()
         owner, employee = new_people(name)
         # Registered before the call: a shop whose confirmation got lost must go, too.
-        asked: list[Answer] = []
+        asked: list[HttpResponse] = []
         self._clean_up(f"remove the shop {name}", lambda: None if _surely_refused(asked) else self._remove(name))
         answer = session.send("POST", "/api/platform/shops/", description(company_name, name, owner, employee))
         asked.append(answer)
@@ -120,7 +122,7 @@ class Shops:
             self.before_removal(shop)
 
 
-def delete(administrator: Session, row: Body) -> Answer:
+def delete(administrator: Session, row: Body) -> HttpResponse:
     """Deletes a shop, as it stands in the list of shops, with all its rows.
 
     Asks again after a 503: the deletion can deadlock with a job of that shop that is still running.
@@ -132,12 +134,12 @@ def delete(administrator: Session, row: Body) -> Answer:
     return answer
 
 
-def _surely_refused(asked: list[Answer]) -> bool:
+def _surely_refused(asked: list[HttpResponse]) -> bool:
     """Whether the shop said that nothing was done; then there is nothing to remove."""
     return any(400 <= answer.status < 500 or answer.told("outcome") == "not_done" for answer in asked)
 
 
-def _deleted(answer: Answer) -> None:
+def _deleted(answer: HttpResponse) -> None:
     if answer.status not in (204, 404):  # gone already is what was asked for
         raise Unknown(f"a shop of the suite could not be removed: {answer}")
 

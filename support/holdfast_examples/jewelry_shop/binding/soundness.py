@@ -4,10 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from holdfast.base.waiting import Unknown
-from holdfast.clients.sql import QuestionFailed
-from holdfast.scenario.platform.installation import Installation
-from holdfast.stores.postgres.cluster import postgres_of
+from holdfast import Installation, SqlError, Unknown
+from holdfast_examples.common.binding import stores
 
 _READ_S = 15.0  # seconds for one check on a busy node
 # amcheck of every B-tree index in the schema public, against its table
@@ -27,11 +25,11 @@ WHERE n.nspname = 'public' AND c.relkind = 'r'
 
 def soundness(system: Installation) -> Sequence[str]:
     """What is wrong with indexes and tables on the primary; empty when they are sound."""
-    leader, found = postgres_of(system).leader_address, []
+    leader, found = stores.postgres(system).leader_address, []
     try:
         if int(system.sql.value(leader, _SOUND, within=_READ_S)) == 0:
             raise Unknown("no index was checked")
-    except QuestionFailed as error:
+    except SqlError as error:
         found.append(f"an index is not sound: {error.error}")
     for table in [str(row["name"]) for row in system.sql.ask(leader, _TABLES)]:
         rows = system.sql.ask(leader, "SELECT blkno, msg FROM verify_heapam(%s::regclass)", [table], within=_READ_S)

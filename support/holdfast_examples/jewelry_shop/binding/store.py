@@ -10,11 +10,8 @@ from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Any
 
-from holdfast.base.errors import Skipped
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Broken
-from holdfast.clients.answers import answered
-from holdfast.clients.http import Answer
+from holdfast import Broken, Explanation, HttpResponse, Skipped, expect
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session
 
 _NO_CATEGORY = ""
@@ -48,7 +45,7 @@ class Store:
     owner: Session
     till: Session
     pieces: list[Piece] = field(default_factory=list)
-    sales: list[Answer] = field(default_factory=list)
+    sales: list[HttpResponse] = field(default_factory=list)
     _category: str = _NO_CATEGORY
     _corrected: Counter[str] = field(default_factory=Counter)  # piece -> sum of its corrections of stock
 
@@ -92,14 +89,15 @@ class Store:
         self.pieces.append(piece)
         return piece
 
-    def id_of(self, sent: Mapping[str, Any], confirmed: Answer) -> str:
+    def id_of(self, sent: Mapping[str, Any], confirmed: HttpResponse) -> str:
         """Of a new piece; the published shop confirms one without it. Raises Broken when it is not listed either."""
         if confirmed.told("id"):
             return str(confirmed.told("id"))
         for row in self.owner.each_row(f"/api/inventory/items/?search={sent['sku']}"):
             if row["sku"] == sent["sku"]:
                 return str(row["id"])
-        raise Broken(f"Goods that were taken into stock are not in the stock list\nSeen:      no {sent['sku']}")
+        headline = "Goods that were taken into stock are not in the stock list"
+        raise Broken(Explanation(headline, observations=[f"no {sent['sku']}"]))
 
     def correct(self, piece: Piece, kind: str, quantity: int) -> None:
         """ADD, DEDUCT or SET, while nobody sells. Raises Broken when it is refused."""
@@ -113,7 +111,7 @@ class Store:
         """Opening stock and corrections of each piece, by its id, as they were confirmed."""
         return {piece.id: piece.opening + self._corrected[piece.id] for piece in self.pieces}
 
-    def sell(self, *lines: tuple[Piece, int], tax: str = "10.00", terminal: str = "") -> Answer:
+    def sell(self, *lines: tuple[Piece, int], tax: str = "10.00", terminal: str = "") -> HttpResponse:
         """One attempt to sell; the answer is kept, whatever it is."""
         wanted = [(piece.id, quantity) for piece, quantity in lines]
         answer = self.till.sell(terminal or self.shop.terminal_id, wanted, tax)
@@ -127,7 +125,7 @@ class Store:
             expect(answer, answered(201), "A shop cannot open a further till")
         return [str(answer.told("id")) for answer in answers]
 
-    def rush(self, piece: Piece, tills: Sequence[str]) -> list[Answer]:
+    def rush(self, piece: Piece, tills: Sequence[str]) -> list[HttpResponse]:
         """Every till sells one piece at the same moment; the answers in the order of the tills."""
         with ThreadPoolExecutor(max_workers=len(tills)) as pool:
             answers = list(pool.map(lambda till: self.till.sell(till, [(piece.id, 1)]), tills))
@@ -135,6 +133,6 @@ class Store:
         return answers
 
     @property
-    def confirmed(self) -> list[Answer]:
+    def confirmed(self) -> list[HttpResponse]:
         """The sales that the shop has confirmed."""
         return [answer for answer in self.sales if answer.status == 201]

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from holdfast.clients.sql import Row, SqlClient
+from holdfast import SqlClient
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.api import spelt_alike
 
 # Tables whose rows belong to a shop, with the columns that a change would show in.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.profiles.systems import System
+from holdfast.plugin.system import System
 from holdfast_examples.jewelry_shop.binding.settings import Own
 
 SYSTEM = System(

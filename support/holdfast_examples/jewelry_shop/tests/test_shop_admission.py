@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Unknown, mismatch
-from holdfast.clients import jwt
 from holdfast.clients.http import Answer
+from holdfast_examples.common.binding import jwt
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sign_in import authentication
 from holdfast_examples.jewelry_shop.binding.tenants import answers as tenants

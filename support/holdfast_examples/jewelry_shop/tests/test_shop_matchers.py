@@ -27,7 +27,7 @@ from holdfast_examples.jewelry_shop.binding import following
 from holdfast_examples.jewelry_shop.binding.answers import answered_within, tells
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person
 from holdfast_examples.jewelry_shop.binding.sales import (
-    basket_place,
+    baskets,
     books,
     concurrent_sales,
     opening,
@@ -240,10 +240,10 @@ CASES: dict[str, Callable[[], Case]] = {
         (replication_at_rest.WriteAttempts([("db-1", "42501")]), "refused with 42501"),
     ),
     "basket": lambda: Case(
-        basket_place.lies_on_the_master("basket"),
-        basket_place.ValuePlace("redis-0", "redis-0.x", True, True),
-        (basket_place.ValuePlace("redis-0", "redis-0.x", False, True), "does not lead to redis-0"),
-        (basket_place.ValuePlace("redis-0", "redis-0.x", True, False), "basket is not on redis-0"),
+        baskets.lies_on_the_master("basket"),
+        baskets.ValuePlace("redis-0", "redis-0.x", True, True),
+        (baskets.ValuePlace("redis-0", "redis-0.x", False, True), "does not lead to redis-0"),
+        (baskets.ValuePlace("redis-0", "redis-0.x", True, False), "basket is not on redis-0"),
     ),
     "ledger": lambda: Case(
         ledger.keeps_every_confirmed_write(1, what="sales"),

@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from datetime import datetime
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, steadily, throughout
-from holdfast.scenario.incident import Incident, end_failures
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, ScenarioFaults, World, expect, throughout, without_complaints
+from holdfast.plugin.traffic import Incident
+from holdfast_examples.common.binding.waiting import poll_every
 
-_PAUSE = steadily(0.4)  # seconds: the platform itself looks every second
+_PAUSE = poll_every(0.4)  # seconds: the platform itself looks every second
 _EVERY_S = 1.0  # seconds between two looks at what must stay as it is
 
 
@@ -37,7 +36,7 @@ class Check:
     def within(self, world: World, limit: float, look: Callable[[], Iterable[str]], lasting: float = 0.0) -> None:
         """Raises Broken unless a look finds no complaint, `limit` seconds after the last thing that happened."""
         since = world.things.find(Since)
-        left = max(0.0, limit - (SYSTEM_CLOCK.now() - since.at)) if since else float(limit)
+        left = max(0.0, limit - (time.monotonic() - since.at)) if since else float(limit)
         matcher = _none(f"{self.promise}, within {limit:g} s")
         world.eventually(lambda _: list(look()), matcher, left, self.broken, lasting=lasting, pause=_PAUSE)
 
@@ -57,7 +56,7 @@ def _none(promise: str) -> ComplaintMatcher[list[str]]:
 
 def count_from_now(world: World) -> None:
     """The next limits count from this moment."""
-    world.things.put(Since(SYSTEM_CLOCK.now()))
+    world.things.put(Since(time.monotonic()))
 
 
 def count_from_the_end(world: World) -> None:
@@ -66,7 +65,7 @@ def count_from_the_end(world: World) -> None:
     if incident:
         incident.await_end()
     else:
-        end_failures(world)
+        ScenarioFaults(world).wait_for_end()
     count_from_now(world)
 
 

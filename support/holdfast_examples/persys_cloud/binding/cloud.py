@@ -7,21 +7,17 @@ import math
 import os
 import re
 import secrets
+import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 from urllib.parse import urlsplit
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.checks.web.logs import parsed
-from holdfast.clients.http import Answer
-from holdfast.kube.clock import refined
-from holdfast.observer.leftovers import Leftover
-from holdfast.scenario.judging.refusals import Reason
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, Installation, Pod, Unknown, World
+from holdfast.plugin.checks import RejectionReason
+from holdfast.plugin.traffic import Leftover
+from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import tls_requests
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
@@ -63,7 +59,7 @@ class Order:
     restarted: bool = False  # whether the customer has started it again
     stored_at: int = 0  # a revision at which it had a record, once it was removed
     first_on: str = ""  # the server that its record named at the first look
-    answers: list[Answer] = field(default_factory=list)
+    answers: list[HttpResponse] = field(default_factory=list)
 
     @property
     def id(self) -> str:
@@ -87,9 +83,9 @@ class Cloud(Installation):
         super().__init__(world)
         self.orders: list[Order] = []  # all that were accepted
         self.meant: Sequence[Order] = ()  # those that "it" and "they" stand for
-        self.answers: list[Answer] = []  # all that gateway, schedulers and agents have given
+        self.answers: list[HttpResponse] = []  # all that gateway, schedulers and agents have given
         self.server = ""  # that "this server" stands for
-        self._world, self._numbers, self._started = world, itertools.count(1), SYSTEM_CLOCK.now()
+        self._world, self._numbers, self._started = world, itertools.count(1), time.monotonic()
         self._ports: set[int] = set()
 
     @cached_property
@@ -102,7 +98,7 @@ class Cloud(Installation):
         """See Installation."""
         return self.profile.entry(self.application).health or "/readyz"
 
-    def reason(self, text: str) -> Reason:
+    def reason(self, text: str) -> RejectionReason:
         """See Installation."""
         if (known := super().reason(text)).told:
             demand_open(self.profile, "answer_fields")
@@ -144,7 +140,7 @@ class Cloud(Installation):
 
     def now(self) -> float:
         """The cluster's wall clock, in seconds."""
-        return SYSTEM_CLOCK.now() + self._clock_ahead
+        return time.monotonic() + self._clock_ahead
 
     @property
     def started(self) -> float:
@@ -153,7 +149,10 @@ class Cloud(Installation):
 
     @cached_property
     def _clock_ahead(self) -> float:
-        return refined(self.cluster.now()) - SYSTEM_CLOCK.now()
+        cluster_time, local_time = self.cluster.now().timestamp(), time.time()
+        # The cluster gives its time in whole seconds, so the local clock is more exact as long as both agree.
+        clocks_agree = abs(cluster_time - local_time) <= 2.0
+        return (local_time if clocks_agree else cluster_time) - time.monotonic()
 
     # Ways.
 
@@ -190,15 +189,15 @@ class Cloud(Installation):
         host = urlsplit(url).hostname or ""
         return url if "." in host else url.replace(f"//{host}", f"//{host}.{self.namespace}")
 
-    def ask_all(self, requests: Sequence[Request], at_once: int = 0, within: float = ANSWER_S) -> list[Answer]:
+    def ask_all(self, requests: Sequence[Request], at_once: int = 0, within: float = ANSWER_S) -> list[HttpResponse]:
         """So many at the same time, or all of them; whatever happens is an answer."""
         paths = {one.call.path for one in requests}
         demand_open(self.profile, *(door for route, door in _ROUTES.items() if any(map(route.fullmatch, paths))))
-        came = tls_requests.send(self.observer, self.run, requests, at_once, within)
+        came = tls_requests.send(self, requests, at_once, within)
         self.answers += came
         return came
 
-    def ask(self, request: Request) -> Answer:
+    def ask(self, request: Request) -> HttpResponse:
         """One of them."""
         return self.ask_all([request])[0]
 
@@ -209,9 +208,9 @@ class Cloud(Installation):
             raise Unknown(f"the gateway does not tell: {answer}")
         return answer.told(name)
 
-    def aside(self, request: Request) -> Answer:
+    def aside(self, request: Request) -> HttpResponse:
         """A request to a witness, whose answer no customer ever gets."""
-        return tls_requests.send(self.observer, self.run, [request], 1, ANSWER_S)[0]
+        return tls_requests.send(self, [request], 1, ANSWER_S)[0]
 
     # Witnesses.
 
@@ -236,14 +235,14 @@ class Cloud(Installation):
 
     def log_of(self, part: str) -> str:
         """What the instances of a part have written since the scenario began, and a moment before."""
-        container, seconds = self.profile.entry(part).container, math.ceil(SYSTEM_CLOCK.now() - self._started) + 1
+        container, seconds = self.profile.entry(part).container, math.ceil(time.monotonic() - self._started) + 1
         pods = [pod for pod in self.parts.pods(part) if pod.ip and not pod.leaving]
         return "\n".join(self.cluster.logs(self.namespace, pod.name, container, since_s=seconds) for pod in pods)
 
     def lines(self, part: str, **fields: object) -> list[Record]:
         """The lines of that time that have these fields, in the order of their moments."""
         demand_open(self.profile, "cloud_telemetry")
-        told = (line for line in map(parsed, self.log_of(part).splitlines()) if line and fields.items() <= line.items())
+        told = (line for line in telemetry.json_lines(self.log_of(part)) if fields.items() <= line.items())
         return sorted(
             (line for line in told if moment_of(line["ts"]) >= self.started), key=lambda line: str(line["ts"])
         )
@@ -252,7 +251,7 @@ class Cloud(Installation):
         """The servers as customers see them, without those that scenarios have made up."""
         return {one["nodeId"]: one for one in self.shown("/nodes", "nodes") if not one["nodeId"].startswith(STAND_IN)}
 
-    def status_pages(self, part: str) -> Mapping[str, Answer]:
+    def status_pages(self, part: str) -> Mapping[str, HttpResponse]:
         """What each ready gateway or scheduler says of itself."""
         pods = self.parts.ready_pods(part)
         asked = [(self.secure(part, pod.ip) if part == GATEWAY else self.plain(part, pod)) for pod in pods]

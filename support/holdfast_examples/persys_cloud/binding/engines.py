@@ -6,13 +6,10 @@ import json
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Protocol
 from urllib.parse import urlencode
 
-from holdfast.base.waiting import Unknown
-from holdfast.kube.execution import ExecSession
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod
+from holdfast import Installation, Pod, Unknown
 from holdfast_examples.persys_cloud.binding.settings import AGENT, Own
 
 _LABEL = "workloadId"
@@ -27,7 +24,15 @@ _ENGINE = "http://engine/v1.41"
 # Scenarios look at every engine several times a second; each look as a command of its own would fill a processor.
 _READER = r"""while read -r url; do curl -s --unix-socket "$1" -w ' %{http_code}' "$url"; printf '\0'; done"""
 _READER_S, _READ_S = "300", 5.0  # seconds after which it ends, also when the suite has died; for one of its answers
-_READERS: dict[str, ExecSession] = {}  # of this process, by the identity of the pod
+_READERS: dict[str, _Reader] = {}  # of this process, by the identity of the pod
+
+
+class _Reader(Protocol):
+    """A command that keeps running in a container, as `cluster.dialogue` returns it."""
+
+    def ask(self, line: str, within: float, /) -> str | None: ...
+
+    def close(self) -> None: ...
 
 
 @dataclass(frozen=True, slots=True)

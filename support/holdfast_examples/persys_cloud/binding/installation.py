@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.scenario.traffic import Traffic
+from holdfast.plugin.traffic import Traffic
 from holdfast_examples.persys_cloud.binding.cloud import Cloud
 from holdfast_examples.persys_cloud.binding.operating import order_flow
 

@@ -1,4 +1,7 @@
-"""Drops packets to or from one pod, with iptables in a container that has NET_ADMIN: without the node agent."""
+"""Drops packets to or from one pod, with iptables in a container that has NET_ADMIN: without the node agent.
+
+Uses holdfast's internal modules to build a new kind of fault that the janitor reverts in a container.
+"""
 
 from __future__ import annotations
 
@@ -10,11 +13,10 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to, greater_than
 
+from holdfast import Cluster, NotFound
 from holdfast.faults.intents import InContainer, Remedy
 from holdfast.faults.processes import ExecFault, Place, container_state, output_of
 from holdfast.faults.proof import seen
-from holdfast.kube.client import Cluster
-from holdfast.kube.errors import NotFound
 
 
 @dataclass(slots=True)

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.scenario.judging.refusals import Reason
+from holdfast.plugin.checks import RejectionReason
 
 
-def _reason(text: str, *ways: tuple[int, str]) -> Reason:
-    first, *others = (Reason(text, status, {"error.code": code}) for status, code in ways)
-    return Reason(text, first.status, first.told, also=others)
+def _reason(text: str, *ways: tuple[int, str]) -> RejectionReason:
+    first, *others = (RejectionReason(text, status, {"error.code": code}) for status, code in ways)
+    return RejectionReason(text, first.status, first.told, also=others)
 
 
 _ALL = (
-    Reason("the certificate is not valid", 0),  # the connection ends without an answer
+    RejectionReason("the certificate is not valid", 0),  # the connection ends without an answer
     _reason("only the gateway may call", (403, "caller_not_allowed")),
     _reason("this port takes no orders", (404, "not_found")),
     _reason("the signature is not valid", (401, "auth_missing"), (401, "auth_signature")),
@@ -27,4 +27,4 @@ _ALL = (
     _reason("another order has this id", (409, "conflicting_order")),
     _reason("no server offers what it needs", (409, "no_suitable_node")),
 )
-REASONS: Mapping[str, Reason] = {reason.text: reason for reason in _ALL}
+REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}

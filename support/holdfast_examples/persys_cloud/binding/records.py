@@ -7,8 +7,7 @@ import json
 from collections.abc import Callable, Mapping
 from typing import Any
 
-from holdfast.base.waiting import Unknown
-from holdfast.clients.http import Answer
+from holdfast import HttpResponse, Unknown
 
 Record = Mapping[str, Any]
 WORKLOADS, NODES, LEADER = "/workloads/", "/nodes/", "/prow/leader"
@@ -32,7 +31,7 @@ def texts_of(told: Any) -> dict[str, str]:
 class Records:
     """Every call raises Unknown when the database does not answer."""
 
-    def __init__(self, post: Callable[[str, Any], Answer]) -> None:
+    def __init__(self, post: Callable[[str, Any], HttpResponse]) -> None:
         self._post = post
 
     def texts(self, beginning: str, revision: int = 0) -> dict[str, str]:

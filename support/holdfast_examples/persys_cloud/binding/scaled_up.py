@@ -1,4 +1,7 @@
-"""A fault: a StatefulSet gets one pod more for a while."""
+"""A fault: a StatefulSet gets one pod more for a while.
+
+Uses holdfast's internal modules to build a new kind of fault that the janitor reverts by a patch.
+"""
 
 from __future__ import annotations
 
@@ -7,12 +10,12 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
+from holdfast import Cluster
 from holdfast.faults.changes import Change, undone
 from holdfast.faults.intents import Remedy
 from holdfast.faults.proof import seen
 from holdfast.faults.sizes import resized
-from holdfast.kube.client import Cluster
-from holdfast.kube.rbac import Permission
+from holdfast.plugin.faults import Permission
 
 
 @dataclass(slots=True)

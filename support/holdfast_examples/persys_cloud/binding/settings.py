@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pydantic import Field, model_validator
 
-from holdfast.profiles.model import Section
+from holdfast.plugin.system import Section
 
 # The entries that a profile of the cloud must have.
 GATEWAY, SCHEDULER, AGENT = "gateway", "scheduler", "agent"

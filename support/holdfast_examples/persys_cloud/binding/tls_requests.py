@@ -6,8 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from holdfast.clients.http import Answer, Call, numbered
-from holdfast.observer.observer import Observer
+from holdfast import HttpRequest, HttpResponse, Installation
 
 ANSWER_S = 7.0  # seconds for one answer: every one is promised within five, and a late one is to be seen
 
@@ -21,7 +20,7 @@ class Way:
 
     def to(self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None) -> Request:
         """A request on this way. A body that is a text is sent as it is, any other as JSON."""
-        return Request(self, Call(method, path, body, headers or {}))
+        return Request(self, HttpRequest(method, path, body, headers or {}))
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,22 +28,22 @@ class Request:
     """One exchange that is to be made; `at` is a moment of the cluster's wall clock, within the next seconds."""
 
     way: Way
-    call: Call
+    call: HttpRequest
     at: float = 0.0
 
 
-def send(observer: Observer, run: str, requests: Sequence[Request], at_once: int, within: float) -> list[Answer]:
+def send(system: Installation, requests: Sequence[Request], at_once: int, within: float) -> list[HttpResponse]:
     """Each on a connection of its own, so many at the same time, or all of them."""
-    calls = [numbered(one.call, run) for one in requests]
+    calls = [one.call.with_ids(system.run) for one in requests]
     questions = [
         {"kind": "http", "url": one.way.base + call.path, "method": call.method, "headers": call.headers}
         | {"tls": one.way.tls, "text" if isinstance(call.body, str) else "json": call.body}
         | ({"at": one.at} if one.at else {})
         for one, call in zip(requests, calls, strict=True)
     ]
-    came = observer.ask_several(questions, at_once or len(questions), within) if questions else []
+    came = system.observer.ask_several(questions, at_once or len(questions), within) if questions else []
     return [
-        Answer(
+        HttpResponse(
             call.method,
             call.path.partition("?")[0],  # a query may hold a code that signs somebody in
             **{name: told[name] for name in ("status", "text", "headers", "seconds", "error", "failure")},

@@ -1,4 +1,7 @@
-"""What only the cloud has that can be hit on purpose."""
+"""What only the cloud has that can be hit on purpose.
+
+Uses holdfast's internal modules to aim holdfast's own kinds of fault at the cloud's servers.
+"""
 
 from __future__ import annotations
 
@@ -8,27 +11,22 @@ from functools import partial
 
 from hamcrest import equal_to, greater_than
 
-from holdfast.base.waiting import Unknown
+from holdfast import Cluster, Pod, PodDeleted, Unknown, Workload, World, inject
 from holdfast.checks.workloads.replacement import await_full_number, stop_all
-from holdfast.faults import means
-from holdfast.faults.base import Fault, Injection
+from holdfast.faults.base import Injection
 from holdfast.faults.crashes import ProcessesKilled
-from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.faults.node_agent.fault import why_no_agent
-from holdfast.faults.pods import PodDeleted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import seen
 from holdfast.faults.releases import Released
 from holdfast.faults.scripts import Processes
-from holdfast.kube import Cluster
-from holdfast.scenario.incident import Incident, let_happen
+from holdfast.plugin.faults import Fault, Hit, Means, Victim, Whom, means, run
+from holdfast.plugin.traffic import Incident
 from holdfast.scenario.injection.disturbances import job_settings
-from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector
-from holdfast.scenario.injection.victim import CRASHES, SHUT_DOWN, Victim, VictimAction, run
-from holdfast.scenario.platform.workloads import Pod, Workload, all_pods
-from holdfast.scenario.world import World
+from holdfast.scenario.injection.victim import CRASHES, SHUT_DOWN, VictimAction
+from holdfast.scenario.platform.workloads import all_pods
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change, change_of
 from holdfast_examples.persys_cloud.binding.access import decoys
@@ -66,7 +64,7 @@ def _strike(world: World, fault: Fault, hit: Sequence[Pod]) -> Injection:
     if world.find_incident(Incident):
         injection = ready.inject(fault, [], hit, alongside=True)
     else:
-        injection = let_happen(world, fault, hit, alongside=ready.struck)
+        injection = inject(world, fault, hit, alongside=ready.struck)
     count_from_now(world)
     return injection
 

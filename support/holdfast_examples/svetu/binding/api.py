@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
 
-from holdfast.clients.http import Answer, Call
+from holdfast import HttpRequest, HttpResponse
 
 DESCRIPTIONS, SERVICE = Path(__file__).with_name("listings.binpb"), "listings.v1.ListingsService"
 MONOLITH, LISTINGS, COPIER = "monolith", "listings service", "copier"  # as profiles call them
@@ -57,18 +57,18 @@ def new_listing(seller: int) -> Listing:
     return Listing(0, title, PRICE, seller, DESCRIPTION, key=str(uuid.uuid4()))
 
 
-def _over_http(method: str, one: Listing, body: Any = None, **headers: str) -> Call:
+def _over_http(method: str, one: Listing, body: Any = None, **headers: str) -> HttpRequest:
     source = "b2c" if one.of_shop else "c2c"
-    return Call(method, f"{_PATH}/listings{f'/{one.id}' if one.id else ''}?source_type={source}", body, headers)
+    return HttpRequest(method, f"{_PATH}/listings{f'/{one.id}' if one.id else ''}?source_type={source}", body, headers)
 
 
-def search(**terms: object) -> Call:
+def search(**terms: object) -> HttpRequest:
     """Among private listings, by words (`query`), `category_id`, `min_price` and `max_price`."""
-    return Call("GET", f"{_PATH}/search?{urlencode({**_PRIVATE, 'limit': _MOST, **terms})}")
+    return HttpRequest("GET", f"{_PATH}/search?{urlencode({**_PRIVATE, 'limit': _MOST, **terms})}")
 
 
 # What people do with a listing -> how it is asked for, of the monolith over HTTP.
-OVER_HTTP: Mapping[str, Callable[[Listing], Call]] = {
+OVER_HTTP: Mapping[str, Callable[[Listing], HttpRequest]] = {
     OPEN: lambda one: _over_http("GET", one),
     SEARCH: lambda one: search(query=one.title),
     PUBLISH: lambda one: _over_http(
@@ -79,22 +79,22 @@ OVER_HTTP: Mapping[str, Callable[[Listing], Call]] = {
 }
 _NEW = {"currency": "RSD", "quantity": 1}
 # The same of the listings service over gRPC.
-OVER_GRPC: Mapping[str, Callable[[Listing], Call]] = {
-    OPEN: lambda one: Call("", "GetListing", {"id": one.id}),
-    LIST: lambda one: Call("", "ListListings", {"user_id": one.seller, "limit": _MOST}),
-    SEARCH: lambda one: Call("", "SearchListings", {"query": one.title, "limit": _MOST}),
-    PUBLISH: lambda one: Call(
+OVER_GRPC: Mapping[str, Callable[[Listing], HttpRequest]] = {
+    OPEN: lambda one: HttpRequest("", "GetListing", {"id": one.id}),
+    LIST: lambda one: HttpRequest("", "ListListings", {"user_id": one.seller, "limit": _MOST}),
+    SEARCH: lambda one: HttpRequest("", "SearchListings", {"query": one.title, "limit": _MOST}),
+    PUBLISH: lambda one: HttpRequest(
         "",
         "CreateListing",
         {**_NEW, "category_id": one.category, "user_id": one.seller, **one.told},
         {"X-Idempotency-Key": one.key},
     ),
-    CHANGE: lambda one: Call("", "UpdateListing", {"id": one.id, "user_id": one.seller, **one.told}),
-    REMOVE: lambda one: Call("", "DeleteListing", {"id": one.id, "user_id": one.seller}),
+    CHANGE: lambda one: HttpRequest("", "UpdateListing", {"id": one.id, "user_id": one.seller, **one.told}),
+    REMOVE: lambda one: HttpRequest("", "DeleteListing", {"id": one.id, "user_id": one.seller}),
 }
 
 
-def shown(answer: Answer) -> Sequence[Mapping[str, Any]]:
+def shown(answer: HttpResponse) -> Sequence[Mapping[str, Any]]:
     """The listings in an answer of either; one that only has the number of a new listing tells that."""
     body = answer.body if isinstance(answer.body, dict) else {}
     found = next((body[key] for key in ("data", "listing", "listings") if key in body), body)

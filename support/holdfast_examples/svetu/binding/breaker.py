@@ -8,9 +8,7 @@ from dataclasses import dataclass
 
 from hamcrest import equal_to
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Deadline, eventually
-from holdfast.scenario.world import World
+from holdfast import Broken, ComplaintMatcher, Deadline, World, eventually, without_complaints
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import LISTINGS
 from holdfast_examples.svetu.binding.market import BREAKER, INVITED, market_of

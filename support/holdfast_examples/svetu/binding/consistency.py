@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown, throughout
-from holdfast.clients.sql import Row
-from holdfast.scenario.incident import end_failures
-from holdfast.scenario.judging.comparison import differences, plain
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, Deadline, ScenarioFaults, Unknown, World, throughout, without_complaints
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.rows import Row, differences, plain
 from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, OPEN, SEARCH, Listing, shown
 from holdfast_examples.svetu.binding.market import INVITED, MAIN, ORDINARY, TABLES, Marketplace, market_of
 from holdfast_examples.svetu.binding.visits import OTHER_PICTURES, Visit
@@ -172,7 +168,7 @@ def demand_same(world: World, limit: float, *, after_failure: bool = False) -> N
     What others change meanwhile has its own time, and does not count.
     """
     if after_failure:
-        end_failures(world)
+        ScenarioFaults(world).wait_for_end()
     reason = f"{MONOLITH.capitalize()} and {LISTINGS} do not hold the same listings"
     reason = f"{reason}: changes made during the outage were never copied" if after_failure else reason
     among: Collection[int] | None = None

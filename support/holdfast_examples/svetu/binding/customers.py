@@ -5,16 +5,24 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import Row
-from holdfast.observer.agent.ledger_ids import read_note
-from holdfast.observer.leftovers import Share
-from holdfast.observer.plan import HttpProbe, ProbePlan, ProbeSpec, Sign, WriteProbe
-from holdfast.scenario.incident import Incident
-from holdfast.scenario.traffic import LONGEST_S, Traffic, new_ledger
-from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import StoredRow, row_of_table
+from holdfast import ComplaintMatcher, without_complaints
+from holdfast.plugin.traffic import (
+    LONGEST_S,
+    Attempt,
+    HttpProbe,
+    Incident,
+    ProbePlan,
+    ResponsePattern,
+    StoredRow,
+    Traffic,
+    TrafficSpec,
+    WriteProbe,
+    new_ledger,
+    read_note,
+    row_of_table,
+)
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.svetu.binding.api import (
     CHANGE,
     MONOLITH,
@@ -42,7 +50,7 @@ DOING: Mapping[str, Mapping[str, Mapping[str, float]]] = {
 }
 _SIDES = {"invited": "microservice", "ordinary": "monolith"}  # who is to answer them at a roll-out of 0 %
 # What surely was not published; any other failure leaves it open.
-_REFUSED = (Sign(400, 499), Sign(503, 503, "error.code", "temporarily_unavailable"))
+_REFUSED = (ResponsePattern(400, 499), ResponsePattern(503, 503, "error.code", "temporarily_unavailable"))
 _WRITTEN = "SELECT id, title, description FROM marketplace_listings WHERE description LIKE %s AND NOT is_deleted"
 
 
@@ -85,7 +93,7 @@ def come(system: Marketplace, doing: str) -> Customers:
     demand_open(system.profile, "side_headers", "copier")
     people, base = {whose: system.people(whose, 1)[0] for whose in _SIDES}, system.door.base
     one, ledger, seller = system.settled_listing(people["invited"]), new_ledger(system), people["invited"]
-    probes: list[ProbeSpec] = []
+    probes: list[HttpProbe | WriteProbe] = []
     for whose, rates in DOING[doing].items():
         for deed, rate in rates.items():
             call, words = OVER_HTTP[deed](one), "" if deed == CHANGE else one.title
@@ -99,19 +107,16 @@ def come(system: Marketplace, doing: str) -> Customers:
     probes.append(WriteProbe(_NEW, _NEW_RATE, *new, wrote={"title": title}, refused=_REFUSED))
     share = system.left_data.expect(LISTINGS_LEFT, counted=False)
     run = system.observer.start(ProbePlan(probes, LONGEST_S))
-    customers = Customers(
-        run,
-        ledger,
-        _LEADING,
-        beside=[_BESIDE],
-        needed=_NEEDED,
-        needed_writes=_NEW_NEEDED,
-        titles=_TITLES,
-        groups=groups,
-        system=system,
+    spec = TrafficSpec(
+        peer_probes=[_BESIDE], min_successes=_NEEDED, min_writes=_NEW_NEEDED, titles=_TITLES, groups=groups
     )
-    customers.strict = doing == _STRICT
-    system.clean_up("remove what the seller has published", lambda: _remove(customers, seller, share))
+    customers = Customers(run, ledger, _LEADING, spec=spec, system=system, strict=doing == _STRICT)
+
+    def remove_listings() -> None:
+        _remove(customers, seller)
+        share.stays(0)
+
+    system.clean_up("remove what the seller has published", remove_listings)
     return customers
 
 
@@ -119,18 +124,17 @@ def _headers(system: Marketplace, who: Person) -> Mapping[str, str]:
     return {"Host": system.website.host, "Authorization": f"Bearer {system.sign_in(who)}"}
 
 
-def _remove(customers: Customers, seller: Person, share: Share) -> None:
+def _remove(customers: Customers, seller: Person) -> None:
     """What was confirmed and may not be copied yet, and what is stored although nobody was told."""
     stored = customers.rows()
     numbers = {int(row["id"]) for row in stored} | {int(one.facts["id"]) for one in customers.attempts(_NEW) if one.ok}
     customers.system.remove([(seller, Listing(one, "", PRICE, seller.number)) for one in numbers])
-    share.stays(0)
 
 
 def since_fault(incident: Incident) -> Sequence[Attempt]:
     """What those got who asked for a listing that exists; ends them."""
     incident.stop_all()
-    return [one for one in incident.traffic.attempts(*incident.traffic.groups) if one.end >= incident.fault]
+    return [one for one in incident.traffic.attempts(*incident.traffic.spec.groups) if one.end >= incident.fault]
 
 
 def deny_no_listing() -> ComplaintMatcher[Sequence[Attempt]]:

@@ -1,4 +1,7 @@
-"""A gRPC client with JSON messages and HTTP status codes, so that the HTTP matchers work for gRPC too."""
+"""A gRPC client with JSON messages and HTTP status codes, so that the HTTP matchers work for gRPC too.
+
+Uses holdfast's internal modules to make gRPC calls through the observer.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +17,8 @@ from google.protobuf.descriptor_pool import DescriptorPool
 from google.protobuf.json_format import MessageToDict, ParseDict
 from google.protobuf.message_factory import GetMessageClass
 
-from holdfast.clients.http import Answer, Call, numbered
+from holdfast import HttpRequest, HttpResponse, Installation
+from holdfast.scenario.platform import grpc_health
 
 if TYPE_CHECKING:  # the observer is a higher layer
     from holdfast.observer.observer import HttpAnswer, Observer
@@ -38,26 +42,31 @@ class GrpcService:
             pool.Add(file)
         self._methods = pool.FindServiceByName(name).methods_by_name
 
-    def ask(self, call: Call, within: float = 5.0) -> Answer:
+    def ask(self, call: HttpRequest, within: float = 5.0) -> HttpResponse:
         """One request; a network error is an answer with status 0."""
         return self.send_all([call], 1, within)[0]
 
-    def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = 5.0) -> list[Answer]:
+    def send_all(self, calls: Sequence[HttpRequest], at_once: int = 0, within: float = 5.0) -> list[HttpResponse]:
         """Several calls, so many at the same time, or all of them."""
-        complete = [numbered(call, self._run) for call in calls]
+        complete = [call.with_ids(self._run) for call in calls]
         packed = [replace(call, body=self._packed(call)) for call in complete]
         came = self._observer.ask_grpc(self._base, packed, at_once or len(packed), within)
         return [self._answer(call, one) for call, one in zip(complete, came, strict=True)]
 
-    def _packed(self, call: Call) -> str:
+    def _packed(self, call: HttpRequest) -> str:
         message = ParseDict(call.body, GetMessageClass(self._methods[call.path].input_type)())
         return base64.b64encode(message.SerializeToString()).decode()
 
-    def _answer(self, call: Call, came: HttpAnswer) -> Answer:
+    def _answer(self, call: HttpRequest, came: HttpAnswer) -> HttpResponse:
         text = came.text
         if came.status == 200:  # the only status of a message
             message = GetMessageClass(self._methods[call.path].output_type).FromString(base64.b64decode(text))
             told = MessageToDict(message, preserving_proto_field_name=True, always_print_fields_with_no_presence=True)
             text = json.dumps(told)
         sent = call.headers.get("X-Request-ID", "")
-        return Answer("gRPC", call.path, came.status, text, came.headers, came.duration, came.error, sent)
+        return HttpResponse("gRPC", call.path, came.status, text, came.headers, came.duration, came.error, sent)
+
+
+def health_problem(system: Installation, address: str, within: float, service: str = "") -> str:
+    """Return what is wrong with the gRPC health check at this address; empty if it reports SERVING."""
+    return grpc_health.trouble(system.observer, address, within, service)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.scenario.traffic import Traffic
+from holdfast.plugin.traffic import Traffic
 from holdfast_examples.svetu.binding import customers
 from holdfast_examples.svetu.binding.market import Marketplace
 

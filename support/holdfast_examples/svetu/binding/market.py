@@ -12,25 +12,27 @@ from typing import Any
 
 from hamcrest import equal_to
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
-from holdfast.checks.web.logs import parsed
-from holdfast.checks.web.metrics import figures_of
-from holdfast.clients import jwt
-from holdfast.clients.answers import answered
-from holdfast.clients.http import Answer, Call
-from holdfast.clients.sql import QuestionFailed, Row
-from holdfast.observer.leftovers import Leftover
-from holdfast.scenario.injection.hits import describes
-from holdfast.scenario.judging.refusals import Reason
-from holdfast.scenario.platform.installation import InClusterClient, Installation
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import LONGEST_S
-from holdfast.scenario.world import World
-from holdfast.stores.postgres import tables
-from holdfast.stores.postgres.kind import PostgresStore
+from holdfast import (
+    Broken,
+    Deadline,
+    HttpClient,
+    HttpRequest,
+    HttpResponse,
+    Installation,
+    Pod,
+    SqlError,
+    Unknown,
+    World,
+    eventually,
+    expect,
+)
+from holdfast.plugin.checks import RejectionReason
+from holdfast.plugin.traffic import LONGEST_S, Leftover
+from holdfast_examples.common.binding import jwt, stores, telemetry
 from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.overrides import change, change_of
+from holdfast_examples.common.binding.overrides import change, changes_settings
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import COPIER, DESCRIPTION, LISTINGS, MONOLITH, PUBLISH, REMOVE, TITLE, Listing
 from holdfast_examples.svetu.binding.grpc import GrpcService
@@ -77,7 +79,7 @@ class Person:
     staff: bool = False
     direct: bool = False  # calls the listings service without the monolith
 
-    def call(self, deed: str, listing: Listing) -> Call:
+    def call(self, deed: str, listing: Listing) -> HttpRequest:
         """How this one asks for something."""
         return (api.OVER_GRPC if self.direct else api.OVER_HTTP)[deed](listing)
 
@@ -176,7 +178,7 @@ class Marketplace(Installation):
                         refused.append(answer)
             return 0 if refused else len(left)
 
-        refused: list[Answer] = []
+        refused: list[HttpResponse] = []
         with contextlib.suppress(Broken):
             eventually(unknown, equal_to(0), _COPIED_S, "Every listing must be removed")
         for answer in refused:
@@ -192,7 +194,7 @@ class Marketplace(Installation):
         """See Installation."""
         return self.profile.entry(self.application).health or "/readyz"
 
-    def reason(self, text: str) -> Reason:
+    def reason(self, text: str) -> RejectionReason:
         """See Installation. The codes of gRPC are the same everywhere."""
         known = super().reason(text)
         return known if self.own.error_codes else replace(known, told={})
@@ -211,7 +213,7 @@ class Marketplace(Installation):
             change(world, COPIER, {SWITCH: settings[SWITCH]}, what)
 
     @property
-    def door(self) -> InClusterClient:
+    def door(self) -> HttpClient:
         """Where customers find the monolith."""
         return self.website if self.only_at is None else self.instance(self.monoliths[self.only_at], MONOLITH)
 
@@ -222,7 +224,7 @@ class Marketplace(Installation):
             return pods
         raise Unknown("no instance of the monolith is ready")
 
-    def way_to(self, side: str) -> GrpcService | InClusterClient:
+    def way_to(self, side: str) -> GrpcService | HttpClient:
         """Through its Service; without its database it is out of service, and only asked at its own address."""
         away = not self.parts.ready_pods(DATABASES[side])
         alone = next((pod for pod in self.parts.pods(side) if away and not pod.leaving), None)
@@ -253,7 +255,9 @@ class Marketplace(Installation):
     def _key(self) -> str:
         return self.secret(self.own.signing_key)
 
-    def ask(self, asked: Sequence[tuple[Person, Call]], at_once: int = 0, token: str | None = None) -> Sequence[Answer]:
+    def ask(
+        self, asked: Sequence[tuple[Person, HttpRequest]], at_once: int = 0, token: str | None = None
+    ) -> Sequence[HttpResponse]:
         """Each asks, so many at the same time, or all; with a sign-in of their own, unless another one is given."""
         if not asked:
             return ()
@@ -268,7 +272,7 @@ class Marketplace(Installation):
         """Rows of the database of one side."""
         if side == MONOLITH:
             demand_open(self.profile, "copier")
-        database = self.the(PostgresStore, DATABASES[side])
+        database = stores.postgres(self, DATABASES[side])
         return database.sql.ask(database.leader_address, statement, list(params))
 
     def events(self, part: str, event: str) -> list[Mapping[str, Any]]:
@@ -276,13 +280,13 @@ class Marketplace(Installation):
         demand_open(self.profile, "market_telemetry")
         container, pods = self.profile.entry(part).container, self.parts.ready_pods(part)
         logs = [self.cluster.logs(self.namespace, pod.name, container, since_s=_RECENT_S) for pod in pods]
-        lines = [parsed(line) for text in logs for line in text.splitlines() if f'"{event}"' in line]
+        lines = telemetry.json_lines("\n".join(logs), containing=f'"{event}"')
         return [line for line in lines if line.get("event") == event]
 
     def figures(self, pod: Pod) -> Mapping[str, float]:
         """The metrics of an instance of the monolith."""
         demand_open(self.profile, "market_telemetry")
-        return figures_of(self, MONOLITH, pod)
+        return telemetry.metric_totals(self, MONOLITH, pod)
 
     def for_sale(self, *, with_pictures: bool = False, of_shops: bool = False, direct: bool = False) -> list[Listing]:
         """Listings of others, private ones unless those of shops are meant. Raises Unknown when there are none."""
@@ -322,11 +326,11 @@ class Marketplace(Installation):
         """See Installation: of those databases that answer."""
         found: list[str] = []
         for name in DATABASES.values():
-            with contextlib.suppress(QuestionFailed):
-                found += tables.differences(self.the(PostgresStore, name))
+            with contextlib.suppress(SqlError):
+                found += stores.schema_problems(stores.postgres(self, name))
         return found
 
-    @describes([change_of(MONOLITH)])
+    @changes_settings(MONOLITH)
     def lead_through_proxy(self, world: World, service: str) -> None:
         """See Installation: the monolith calls the listings service directly, and judges it by that connection."""
         proxy = self.profile.fault_proxy

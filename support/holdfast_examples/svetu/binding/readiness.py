@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.clients.sql import QuestionFailed
-from holdfast.report.attach import attach_table
-from holdfast.scenario.platform import grpc_health
-from holdfast.scenario.world import World
-from holdfast.stores.postgres import tables
-from holdfast.stores.postgres.kind import PostgresStore
+from holdfast import ComplaintMatcher, SqlError, Unknown, World, attach_table, without_complaints
+from holdfast_examples.common.binding import stores
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding import rollout
 from holdfast_examples.svetu.binding.api import LISTINGS, SERVICE
+from holdfast_examples.svetu.binding.grpc import health_problem
 from holdfast_examples.svetu.binding.market import DATABASES, DIRECT, INVITED, SWITCH, market_of
 from holdfast_examples.svetu.binding.visits import are_served_by, come, come_from_index
 
@@ -50,21 +46,21 @@ def _health(world: World) -> Sequence[str]:
     pods = [pod for pod in system.parts.pods(LISTINGS) if not pod.leaving]
     said = [f"{pod.name} is not ready" for pod in pods if not pod.ready]
     for pod in pods:
-        ask = partial(grpc_health.trouble, system.observer, f"{pod.ip}:{system.grpc_port}", _ANSWER_S)
+        ask = partial(health_problem, system, f"{pod.ip}:{system.grpc_port}", _ANSWER_S)
         name = f"{system.own.grpc_package}.{SERVICE.rpartition('.')[2]}"
         said.append((ask() or ask(name)) if system.own.grpc_health else system.exchanges[LISTINGS](pod.ip, _ANSWER_S))
     return [text for text in said if text] if pods else ["there is no instance"]
 
 
 def _tables(name: str, world: World) -> Sequence[str]:
-    return list(tables.differences(world.the(PostgresStore, name)))
+    return list(stores.schema_problems(stores.postgres(world.installation, name)))
 
 
 def _connection(world: World) -> Sequence[str]:
     demand_open(world.installation.profile, "grpc_health")
     system, entry = world.installation, world.installation.profile.entry(LISTINGS)
     place = f"{next(iter(entry.services))}.{system.namespace}:{entry.grpc}"
-    why = grpc_health.trouble(system.observer, place, _ANSWER_S)
+    why = health_problem(system, place, _ANSWER_S)
     return [f"{place}: {why}"] if why else []
 
 
@@ -106,12 +102,12 @@ def look_up(world: World, names: Iterable[str] = CHECKS) -> Readiness:
     """All checks, or these, one after the other."""
     checks, _ = {}, world.installation.observer  # its start is not the marketplace's time
     for name in names:
-        begun = SYSTEM_CLOCK.now()
+        begun = time.monotonic()
         try:
             told = CHECKS[name](world)
-        except QuestionFailed as error:
+        except SqlError as error:
             told = [str(error)]
-        checks[name] = (told, SYSTEM_CLOCK.now() - begun)
+        checks[name] = (told, time.monotonic() - begun)
     rows = [(name, "; ".join(told) or "works", f"{seconds:.2f} s") for name, (told, seconds) in checks.items()]
     attach_table("Is the marketplace ready?", ["check", "result", "took"], rows)
     return Readiness(checks)

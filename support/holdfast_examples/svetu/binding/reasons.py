@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.scenario.judging.refusals import Reason
+from holdfast.plugin.checks import RejectionReason
 
 
-def _reason(text: str, status: int, code: str, of_grpc: str = "") -> Reason:
+def _reason(text: str, status: int, code: str, of_grpc: str = "") -> RejectionReason:
     """The monolith's own word for it, and that of the listings service, which speaks gRPC."""
-    also = [Reason(text, status, {"error.code": of_grpc})] if of_grpc else []
-    return Reason(text, status, {"error.code": code}, also=also)
+    also = [RejectionReason(text, status, {"error.code": of_grpc})] if of_grpc else []
+    return RejectionReason(text, status, {"error.code": code}, also=also)
 
 
 UNCERTAIN = "the monolith does not know whether the listing was published"
@@ -22,4 +22,4 @@ _ALL = (
     _reason(UNCERTAIN, 503, "outcome_unknown"),
     _reason("the listing cannot be looked up at the moment", 503, "temporarily_unavailable", "UNAVAILABLE"),
 )
-REASONS: Mapping[str, Reason] = {reason.text: reason for reason in _ALL}
+REASONS: Mapping[str, RejectionReason] = {reason.text: reason for reason in _ALL}

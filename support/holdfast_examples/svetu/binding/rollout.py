@@ -9,16 +9,12 @@ from typing import Any, ClassVar
 
 from hamcrest import equal_to
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Deadline, Unknown
-from holdfast.checks.web.request_logs import read_request_logs
-from holdfast.report.attach import attach_table
-from holdfast.scenario.judging.comparison import differences
-from holdfast.scenario.judging.inspection_results import Agreement
-from holdfast.scenario.world import World
+from holdfast import Broken, ComplaintMatcher, Deadline, Unknown, World, attach_table, expect, without_complaints
+from holdfast.plugin.checks import Inspection
+from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change, change_of
+from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.svetu.binding.api import COPIER, LISTINGS, MONOLITH
 from holdfast_examples.svetu.binding.market import MIXED, SWITCH, Person, market_of
 from holdfast_examples.svetu.binding.visits import Visit, Visits, are_right, are_served_by, come
@@ -126,7 +122,7 @@ def _arrived(world: World, seen: Visits, expected: int) -> int:
     """How many of these requests the listings service has in its log, which may take a moment to have them all."""
 
     def look(_: Deadline) -> int:
-        return len(read_request_logs(world.installation, seen, [LISTINGS]).known_to(LISTINGS))
+        return len(telemetry.logged_ids(world.installation, seen, LISTINGS))
 
     with contextlib.suppress(Broken):
         world.eventually(look, equal_to(expected), _WRITTEN_S, "The log must have every request")
@@ -199,7 +195,7 @@ _IN_FORCE = {
 
 
 @dataclass(frozen=True, slots=True)
-class Settings(Agreement):
+class Settings(Inspection):
     """The roll-out as its operator has set it, beside what each instance of the monolith says is in force."""
 
     broken: ClassVar[str] = "The marketplace does not run with the roll-out that its operator chose"

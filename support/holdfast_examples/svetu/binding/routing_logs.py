@@ -6,10 +6,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.checks.web.metrics import CountedTraffic, ExpectedRise, read_while
-from holdfast.checks.web.request_logs import read_request_logs
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, World, without_complaints
+from holdfast.plugin.checks import CounterReadings, ExpectedRise
+from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, SIDE
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, STAFF, market_of
@@ -43,7 +42,7 @@ class Told:
         return f"{len(self.requests)} requests, {len(self.arrived)} of them in the log of the {LISTINGS}"
 
 
-def come_all(world: World) -> CountedTraffic:
+def come_all(world: World) -> CounterReadings:
     """People of every kind open a listing each, while the monolith's counters are read."""
     system, seen = market_of(world), dict[str, Visits]()
     demand_open(system.profile, "side_headers", "market_telemetry")
@@ -53,14 +52,14 @@ def come_all(world: World) -> CountedTraffic:
             seen[kind] = come(world, system.people(kind, _EACH), "open a listing")
             yield
 
-    readings = read_while(system, MONOLITH, work())
+    readings = CounterReadings.scrape_during(system, MONOLITH, work())
     world.things.put(Everybody(seen))
     helped = sum(HELPED in one.headers for visits in seen.values() for one in visits.answers)
     routes = [
         ExpectedRise(f"{whose} requests to the {to}", _EACH, "marketplace_route_total", partial(_is, to, whose))
         for to, whose, _ in _RULES.values()
     ]
-    return CountedTraffic(
+    return CounterReadings(
         [*routes, ExpectedRise("answers in place of the listings service", helped, "marketplace_fallback_total")],
         readings,
     )
@@ -75,7 +74,7 @@ def read(world: World) -> Told:
     system, seen = market_of(world), world.things.get(Everybody).kinds
     requests = [(one, *_RULES[kind][::2]) for kind, visits in seen.items() for one in visits.visits]
     everybody = Visits("", [one.answer for one, *_ in requests])
-    arrived = read_request_logs(system, everybody, [LISTINGS]).known_to(LISTINGS)
+    arrived = telemetry.logged_ids(system, everybody, LISTINGS)
     return Told(requests, {str(line.get("request_id")): line for line in system.events(MONOLITH, "request")}, arrived)
 
 

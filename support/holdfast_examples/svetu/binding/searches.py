@@ -6,9 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
 
-from holdfast.base.english import plainly
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, World, format_value, without_complaints
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import LISTINGS, MONOLITH, Listing
@@ -56,8 +54,8 @@ def wrong(system: Marketplace, offers: Offers) -> list[str]:
             if api.SIDES.get(answer.headers.get(api.SIDE, "")) != side:
                 found.append(f"the {side} has not answered a search of its own customer")
             elif shown != wanted:
-                by = plainly(terms or "the word alone")
-                found.append(f"the {side} finds {plainly(shown)} instead of {plainly(wanted)} by {by}")
+                by = format_value(terms or "the word alone")
+                found.append(f"the {side} finds {format_value(shown)} instead of {format_value(wanted)} by {by}")
     return found
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pydantic import Field
 
-from holdfast.profiles.model import Section
+from holdfast.plugin.system import Section
 
 
 class Own(Section):

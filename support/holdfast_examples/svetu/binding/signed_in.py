@@ -7,14 +7,13 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown
-from holdfast.checks.calls.proxy import proxy_of
-from holdfast.clients import jwt
-from holdfast.scenario.judging.comparison import differences
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, Deadline, Unknown, World, without_complaints
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding import jwt
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rows import differences
+from holdfast_examples.common.binding.shared_faults import ProxiedCalls
 from holdfast_examples.svetu.binding.api import CHANGE, LISTINGS, OPEN, PRICE, PUBLISH, REMOVE, TITLE, Listing
 from holdfast_examples.svetu.binding.market import DIRECT, INVITED, ORDINARY, TABLES, Marketplace, Person, market_of
 from holdfast_examples.svetu.binding.visits import Visits
@@ -27,12 +26,12 @@ _WRITTEN_S = 10.0  # seconds until a call is in the log that the cluster shows; 
 _DIGITS = 16  # of the digest by which the fault proxy tells a sign-in
 
 
-def pretend(world: World, what: str) -> RefusalAttempt:
+def pretend(world: World, what: str) -> InvalidRequests:
     """Somebody changes and removes the listing of a seller, through the monolith and past it, and looks at it.
 
     Raises Unknown when the seller's own sign-in is refused, too: then nothing is proved.
     """
-    system, tried = market_of(world), list[Tried]()
+    system, tried = market_of(world), list[InvalidRequest]()
     seller, other = system.people(INVITED, 2)
     one, past = system.settled_listing(seller), replace(seller, direct=True)
     for who in (seller, past):
@@ -47,8 +46,8 @@ def pretend(world: World, what: str) -> RefusalAttempt:
         for deed in deeds:  # anybody may look without a sign-in
             (answer,) = system.ask([(who, who.call(deed, one))], token=_token(system, who, what))
             told = accepted if what == _STRANGER else f"{what} was accepted {way}"
-            tried.append(Tried(f"to {deed} a listing with {what}", answer, told))
-    return RefusalAttempt(f"Changing a listing with {what}", tried, _watch(system, one), _SETTLED_S)
+            tried.append(InvalidRequest(f"to {deed} a listing with {what}", answer, told))
+    return InvalidRequests(f"Changing a listing with {what}", tried, _watch(system, one), _SETTLED_S)
 
 
 def _token(system: Marketplace, who: Person, what: str) -> str:
@@ -84,16 +83,16 @@ _MISTAKES: Mapping[str, Mapping[str, Any]] = {
 }
 
 
-def enter_mistakes(world: World, table: Any) -> RefusalAttempt:
+def enter_mistakes(world: World, table: Any) -> InvalidRequests:
     """A seller publishes a listing with each mistake of the table, on either side and past the monolith."""
-    system, tried = market_of(world), list[Tried]()
+    system, tried = market_of(world), list[InvalidRequest]()
     demand_open(system.profile, "copier")
     mark = f"With a mistake, by {world.scenario} of {system.run}"
     for name in mistakes_of(table, _MISTAKES):
         for (who,) in (system.people(kind, 1) for kind in (ORDINARY, INVITED, DIRECT)):
             call = who.call(PUBLISH, Listing(0, f"{TITLE} 1", PRICE, who.number, mark))
             (answer,) = system.ask([(who, replace(call, body={**call.body, **_MISTAKES[name]}))])
-            tried.append(Tried(f"a listing with {name}", answer))
+            tried.append(InvalidRequest(f"a listing with {name}", answer))
 
     def changes() -> Sequence[str]:
         found = {
@@ -104,7 +103,7 @@ def enter_mistakes(world: World, table: Any) -> RefusalAttempt:
             f"{number} listings with a mistake are stored in the {side}" for side, number in found.items() if number
         ]
 
-    return RefusalAttempt("A listing with a mistake", tried, changes, _SETTLED_S)
+    return InvalidRequests("A listing with a mistake", tried, changes, _SETTLED_S)
 
 
 def _digest(token: str) -> str:
@@ -120,7 +119,7 @@ def demand_passed_on(world: World) -> None:
         raise Unknown("nobody came whose sign-in could have been passed on")
 
     def look(_: Deadline) -> Mapping[str, str]:
-        calls = proxy_of(world.installation).calls(LISTINGS)
+        calls = ProxiedCalls(LISTINGS).recorded(world.installation)
         return {call["request_id"]: call["token"] for call in calls if call["request_id"] in given}
 
     def complaints(seen: Mapping[str, str]) -> list[str]:

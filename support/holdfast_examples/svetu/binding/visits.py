@@ -6,21 +6,14 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
-from functools import partial
 
 from hamcrest import equal_to
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, throughout
-from holdfast.checks.web import request_ids
-from holdfast.checks.web.request_logs import logged_no_request, read_request_logs
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.comparison import Compared, differences
-from holdfast.scenario.judging.refusals import Asked, Reason
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, Deadline, HttpResponse, World, expect, without_complaints
+from holdfast.plugin.checks import Comparison, RejectionReason, RequestBatch
+from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import (
     CHANGE,
@@ -58,7 +51,6 @@ DEEDS: Mapping[str, tuple[Sequence[str], str]] = {
     "publish, open, search for, change and remove a listing": ([PUBLISH, OPEN, SEARCH, CHANGE, REMOVE], ""),
 }
 OTHER_PICTURES = "the pictures of a listing stand in another order on the other side, or are others"
-_UNSEEN_S = 2.0  # seconds for which no request may turn up in a log: its line has been written by then
 _WRITTEN_S = 10.0  # seconds until a line is in the log that the cluster shows; usually well below one
 _SHOWN = 5  # customers that show the pattern
 _WHY_HELPED = {"breaker_open": "the circuit breaker is open", "unavailable": "it cannot be reached"}
@@ -72,7 +64,7 @@ class Visit:
     who: Person
     deed: str
     listing: Listing
-    answer: Answer
+    answer: HttpResponse
 
     @property
     def side(self) -> str:
@@ -83,9 +75,9 @@ class Visit:
         """Why this is not the answer that was to come."""
         if not self.answer.status:
             asked = LISTINGS if self.who.direct else MONOLITH
-            return [f"the {asked} does not answer at its address: {cause_of(self.answer)}"]
+            return [f"the {asked} does not answer at its address: {self.answer.describe_error()}"]
         if self.answer.status not in (200, 201):  # the statuses that mean "done"
-            return [f"{self.answer.path} was answered {self.answer.status}: {cause_of(self.answer)}"]
+            return [f"{self.answer.path} was answered {self.answer.status}: {self.answer.describe_error()}"]
         if self.deed not in READS:
             return []
         found = {int(one.get("id", 0)): one for one in api.shown(self.answer)}
@@ -102,12 +94,12 @@ class Visit:
 
 
 @dataclass(frozen=True, slots=True)
-class Visits(Asked):
+class Visits(RequestBatch):
     """What several people did at one time."""
 
     visits: Sequence[Visit] = ()
 
-    def complaints(self, reason: Reason) -> Sequence[str]:
+    def complaints(self, reason: RejectionReason) -> Sequence[str]:
         """See Forbidden: whoever was to be refused must not get an empty success."""
         empty = [one for one in self.visits if one.answer.status == 200 and one.deed in READS]
         told = ["a missing listing or an outage looked like an empty success"] if empty else []
@@ -116,7 +108,7 @@ class Visits(Asked):
             told.append("one act of publishing created two listings: the monolith published it once more")
         return [*told, *super(Visits, self).complaints(reason)]
 
-    def beside_stored(self, world: World) -> Compared:
+    def beside_stored(self, world: World) -> Comparison:
         """See Confirmed: in the database of whoever has confirmed it, at once."""
         if not all(one.who.direct for one in self.visits):
             demand_open(world.installation.profile, "side_headers")
@@ -128,7 +120,7 @@ class Visits(Asked):
                 found.append(f"{one.deed}: a listing was confirmed before it was stored")
             wanted = {**one.listing.told, "user_id": one.listing.seller}
             found += [text for row in rows for text in differences(wanted, row, list(wanted))]
-        return Compared("the listing", found)
+        return Comparison("the listing", found)
 
 
 def come(world: World, people: Sequence[Person], what: str, at_once: int = 1) -> Visits:
@@ -213,11 +205,10 @@ def demand_side(world: World, side: str) -> None:
     demand_open(system.profile, "side_headers", "market_telemetry")
     if side == MONOLITH:
         reason = "Requests reached the listings service although the roll-out does not allow it"
-        look = partial(read_request_logs, system, seen, [LISTINGS])
-        throughout(lambda _: look(), logged_no_request(), _UNSEEN_S, reason, every=1.0)
+        telemetry.require_not_logged(system, seen, LISTINGS, reason)
     expect(seen, are_served_by(side), f"Not everybody was served by the {side}")
     if side == LISTINGS:
-        request_ids.demand_logged(world, LISTINGS)
+        telemetry.require_logged(world, LISTINGS)
 
 
 def demand_asked_once(world: World) -> None:

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.clients.http import Answer, Call
-from holdfast.scenario.judging.refusals import Reason, Tried
+from holdfast import ComplaintMatcher, HttpRequest, HttpResponse, Unknown, without_complaints
+from holdfast.plugin.checks import InvalidRequest, RejectionReason
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import not_accepted
@@ -17,7 +16,7 @@ from holdfast_examples.bud_stack.binding.platform import Platform, new_password
 from holdfast_examples.bud_stack.binding.reasons import TOO_MANY
 from holdfast_examples.bud_stack.binding.settings import Rate
 
-Trying = Callable[[Platform, str], Call]  # something that would be accepted, from this address
+Trying = Callable[[Platform, str], HttpRequest]  # something that would be accepted, from this address
 
 _KINDS: Mapping[str, tuple[str, Trying]] = {  # what the features call it -> what the profile does, and the call
     "logs in": ("login", lambda system, address: system.logging_in(system.customer, address)),
@@ -36,16 +35,16 @@ _KINDS: Mapping[str, tuple[str, Trying]] = {  # what the features call it -> wha
 class Flood:
     """One attempt more than is allowed, all at the same moment."""
 
-    answers: Sequence[Answer]
+    answers: Sequence[HttpResponse]
     rate: Rate
     forged: bool = False  # each names another sender; the true one may have used up attempts before
-    refusal: Reason = TOO_MANY
+    refusal: RejectionReason = TOO_MANY
 
 
 def _flood(limit: str, trying: Trying, system: Platform) -> None:
     rate, address = getattr(system.own.protection, limit), system.new_address()
     calls, other = [trying(system, address) for _ in range(rate.attempts + 1)], trying(system, "")
-    answers, ended = system.ask_all(calls), SYSTEM_CLOCK.now()
+    answers, ended = system.ask_all(calls), time.monotonic()
     beside = system.ask(other)  # at once: the time is short
 
     def later() -> list[str]:
@@ -93,13 +92,13 @@ def _lock(system: Platform) -> None:
     changes = stored.watch(system)
     guesses = [system.logging_in(who, password=new_password()) for _ in range(rate.attempts)]
     *answers, beside = system.ask_all([*guesses, system.logging_in(who), system.logging_in(other)], 1)
-    ended = SYSTEM_CLOCK.now()
+    ended = time.monotonic()
 
     def later() -> list[str]:
         sessions.await_own_time(system, ended + rate.seconds)
         return not_accepted([system.ask(system.logging_in(who))])
 
-    tried = [Tried("a log-in", one, "the account was not locked") for one in answers]
+    tried = [InvalidRequest("a log-in", one, "the account was not locked") for one in answers]
     checks.attempted(system.world, "Logging in after the guesses", tried, changes)
     checks.allow(system.world, checks.OTHERS, lambda: not_accepted([beside]))
     checks.allow(system.world, checks.LATER, later)

@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.http import Answer, Call
-from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried, mistakes_of
-from holdfast.scenario.world import World
+from holdfast import HttpRequest, HttpResponse, World, expect, mask_secrets
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted, nothing_wrong
@@ -20,17 +17,18 @@ from holdfast_examples.bud_stack.binding.platform import Platform, new_password,
 from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.bud_stack.binding.work import messages
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.former_cells import mistakes_of
 
 _MAILS = 5  # that one account gets until its password was changed
 
 
-def _asking(who: Person) -> Call:
-    return Call("POST", "/users/reset-password", {"email": who.email})
+def _asking(who: Person) -> HttpRequest:
+    return HttpRequest("POST", "/users/reset-password", {"email": who.email})
 
 
-def _replacing(code: str, password: str = "") -> Call:
+def _replacing(code: str, password: str = "") -> HttpRequest:
     new = password or new_password()
-    return Call(
+    return HttpRequest(
         "POST", "/users/reset-password-with-token", {"token": code, "new_password": new, "confirm_password": new}
     )
 
@@ -38,7 +36,7 @@ def _replacing(code: str, password: str = "") -> Call:
 def codes_for(system: Platform, who: Person) -> list[str]:
     """Those that were mailed, the newest first."""
     found = [json.loads(text)["data"]["token"] for text in messages.latest(system, messages.MAILS) if who.email in text]
-    REDACTOR.register(*found)
+    mask_secrets(*found)
     return found
 
 
@@ -64,7 +62,7 @@ def _ask_for_three(system: Platform) -> None:
         {"an unknown address": system.visitor(), "a deleted account": sessions.former(system)},
     )
     answers = system.ask_all([_asking(who) for who in (known, *others.values())], 1)
-    system.world.things.put(Asked("Asking for a code", answers))
+    system.world.things.put(RequestBatch("Asking for a code", answers))
     system.world.things.put(Forgetful(others))
 
 
@@ -81,7 +79,7 @@ def _replace(system: Platform) -> None:
     sessions.withdraw(system, lambda _: call)
     who.password = new
     signing_up.confirmed(system, who)
-    system.world.things.put(RefusalAttempt("The old password", [Tried("the old password", system.ask(old))]))
+    system.world.things.put(InvalidRequests("The old password", [InvalidRequest("the old password", system.ask(old))]))
 
 
 def _ask_too_often(system: Platform) -> None:
@@ -91,31 +89,31 @@ def _ask_too_often(system: Platform) -> None:
     def changes() -> list[str]:
         return [] if (mails := len(codes_for(system, system.customer))) == _MAILS else [f"{mails} mails were sent"]
 
-    attempted(system.world, "The sixth mail", [Tried("the sixth mail", last)], changes)
+    attempted(system.world, "The sixth mail", [InvalidRequest("the sixth mail", last)], changes)
 
 
 STRANGER = {"asks for codes for the customer, an unknown address and a deleted account": _ask_for_three}
 CUSTOMER = {"replaces the password with a mailed code": _replace, "asks for six codes": _ask_too_often}
 
 
-def _used(system: Platform, who: Person) -> Call:
+def _used(system: Platform, who: Person) -> HttpRequest:
     system.surely(_replacing(code := _code(system, who)))
     return _replacing(code)
 
 
-def _followed(system: Platform, who: Person) -> Call:
+def _followed(system: Platform, who: Person) -> HttpRequest:
     earlier, _ = _code(system, who), _code(system, who)
     return _replacing(earlier)
 
 
-def _expired(system: Platform, who: Person) -> Call:
+def _expired(system: Platform, who: Person) -> HttpRequest:
     code = _code(system, who)
-    sessions.await_own_time(system, SYSTEM_CLOCK.now() + system.own.protection.code_s)
+    sessions.await_own_time(system, time.monotonic() + system.own.protection.code_s)
     return _replacing(code)
 
 
 # -> the call that has it, and what its refusal must name.
-_MISTAKES: Mapping[str, tuple[Callable[[Platform, Person], Call], str]] = {
+_MISTAKES: Mapping[str, tuple[Callable[[Platform, Person], HttpRequest], str]] = {
     "a code that was used": (_used, "reset_refused"),
     "a code that was followed by a newer one": (_followed, "reset_refused"),
     "a code that has expired": (_expired, "reset_refused"),
@@ -123,7 +121,7 @@ _MISTAKES: Mapping[str, tuple[Callable[[Platform, Person], Call], str]] = {
 }
 
 
-def with_mistakes(world: World, table: Any) -> RefusalAttempt:
+def with_mistakes(world: World, table: Any) -> InvalidRequests:
     """Another customer for each of the table; each tries at once, so that no code ends by its age meanwhile."""
     demand_open(world.installation.profile, "refusal_codes")
     system, tried, changed = platform_of(world), [], list[str]()
@@ -135,7 +133,7 @@ def with_mistakes(world: World, table: Any) -> RefusalAttempt:
         tried.append(Mistaken(name, system.ask(call), twice, named))
         changed += changes()
 
-    def corrected() -> Sequence[Answer]:
+    def corrected() -> Sequence[HttpResponse]:
         return [system.ask(_replacing(_code(system, system.new_customer())))]
 
     checks.allow(world, checks.CORRECTED, lambda: not_accepted(corrected()))

@@ -8,8 +8,8 @@ import uuid
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from holdfast.clients.http import Call
-from holdfast.scenario.judging.refusals import Tried
+from holdfast import HttpRequest
+from holdfast.plugin.checks import InvalidRequest
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import signing_up
 from holdfast_examples.bud_stack.binding.checks import Searched, attempted, not_accepted
@@ -59,7 +59,7 @@ def pry(system: Platform) -> None:
         (f"DELETE /projects/{spare}", None),
     )
 
-    def lists(who: Person) -> Sequence[tuple[Call, str]]:
+    def lists(who: Person) -> Sequence[tuple[HttpRequest, str]]:
         """Each with what it shows to the owner."""
         used = [(usage.looking(system, who, **more), model.endpoint) for more in ({}, {"project_id": project})]
         return [
@@ -69,11 +69,11 @@ def pry(system: Platform) -> None:
         ]
 
     changes, cancelling = stored.watch(system), (forms.CANCELLING[forms.MODEL], {"workflow_id": form.id})
-    tried: list[Tried] = [
+    tried: list[InvalidRequest] = [
         Searched(call.path, system.ask(call), f"{PRIED}: {call.path}", hidden) for call, hidden in lists(stranger)
     ]
     tried += [
-        Tried(asked, system.ask(system.by(stranger, asked, body)), f"{PRIED}: {asked}")
+        InvalidRequest(asked, system.ask(system.by(stranger, asked, body)), f"{PRIED}: {asked}")
         for asked, body in (cancelling, *deeds)
     ]
     attempted(system.world, "What a stranger tried", tried, changes)
@@ -85,17 +85,20 @@ def pry(system: Platform) -> None:
     checks.allow(system.world, checks.OWNER, by_owner)
 
 
-def _try_to_rule(system: Platform, who: Person, before: Sequence[Tried] = ()) -> None:
+def _try_to_rule(system: Platform, who: Person, before: Sequence[InvalidRequest] = ()) -> None:
     """In a new session: the list of users, adding a cluster, removing a model."""
     (model,) = orders.set_up(system, [forms.for_cloud_model(system)])
     who.access = ""
 
-    def calls(by: Person) -> list[Call]:
+    def calls(by: Person) -> list[HttpRequest]:
         adding = forms.cluster_step(system, by, forms.first_step(forms.CLUSTER, name=system.unique()))
         return [system.by(by, "GET /users/"), adding, system.by(by, f"DELETE /models/{model.made['model_id']}")]
 
     changes = stored.watch(system)
-    tried = [Tried(one.path, one, f"{RISEN}: {one.method} {one.path} is open") for one in system.ask_all(calls(who), 1)]
+    tried = [
+        InvalidRequest(one.path, one, f"{RISEN}: {one.method} {one.path} is open")
+        for one in system.ask_all(calls(who), 1)
+    ]
     attempted(system.world, "What only administrators may do", [*before, *tried], changes)
     checks.allow(system.world, checks.ADMINISTRATOR, lambda: not_accepted(system.ask_all(calls(system.operator), 1)))
 
@@ -113,7 +116,7 @@ def _rise_later(system: Platform) -> None:
     answers = system.ask_all(
         [system.by(who, changing, {name: value}) for name, value in _OF_AN_ADMINISTRATOR.items()], 1
     )
-    _try_to_rule(system, who, [Tried("the change", one, RISEN) for one in answers])
+    _try_to_rule(system, who, [InvalidRequest("the change", one, RISEN) for one in answers])
 
 
 VISITOR = {
@@ -152,7 +155,7 @@ def _internal() -> Mapping[str, Sequence[tuple[str, object, int]]]:
     }
 
 
-def _without_credential(system: Platform, part: str, calls: Sequence[Call]) -> list[Tried]:
+def _without_credential(system: Platform, part: str, calls: Sequence[HttpRequest]) -> list[InvalidRequest]:
     demand_open(system.profile, "internal_routes")
     session = system.by(system.customer, "GET /").headers["Authorization"]
     shown = {
@@ -161,7 +164,7 @@ def _without_credential(system: Platform, part: str, calls: Sequence[Call]) -> l
         "the session of a customer": {"Authorization": session, "X-App-Api-Token": session.removeprefix("Bearer ")},
     }
     return [
-        Tried(what, answer, f"the {part} answers {answer.path} to somebody with {what}")
+        InvalidRequest(what, answer, f"the {part} answers {answer.path} to somebody with {what}")
         for what, headers in shown.items()
         for answer in system.service(part).send_all([replace(call, headers=headers) for call in calls])
     ]
@@ -169,7 +172,7 @@ def _without_credential(system: Platform, part: str, calls: Sequence[Call]) -> l
 
 def _call_internal(system: Platform) -> None:
     functions = {
-        part: [(Call(asked.split()[0], asked.split()[1], body), status) for asked, body, status in own]
+        part: [(HttpRequest(asked.split()[0], asked.split()[1], body), status) for asked, body, status in own]
         for part, own in _internal().items()
     }
     system.by(system.customer, "GET /")  # who is there before anything is compared
@@ -197,7 +200,7 @@ def _forge_message(system: Platform) -> None:
         messages.told(model.id, "deployment_status", "failure", at=now),
         messages.ending(model.id, progress.FAILED),
     ]
-    calls, changes = [Call("POST", "/notifications", one) for one in forged], stored.watch(system)
+    calls, changes = [HttpRequest("POST", "/notifications", one) for one in forged], stored.watch(system)
     attempted(system.world, "A forged message", _without_credential(system, APPLICATION, calls), changes)
 
     def by_service() -> list[str]:

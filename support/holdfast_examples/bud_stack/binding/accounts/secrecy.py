@@ -6,16 +6,15 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Deadline, Unknown
-from holdfast.checks.web import logs
-from holdfast.report.redaction import spellings
+from holdfast import Broken, ComplaintMatcher, Deadline, Unknown, without_complaints
+from holdfast.plugin.checks import ExpectedLogs, LogFormat
 from holdfast_examples.bud_stack.binding.accounts import sessions
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong
 from holdfast_examples.bud_stack.binding.platform import APPLICATION, GATEWAY, Platform, bearing
 from holdfast_examples.bud_stack.binding.work import messages, orders
+from holdfast_examples.common.binding import telemetry
 
-_ANY_FORM = logs.LogFormat((), {}, {}, (), frozenset(), lambda _, __: (), {})  # nothing is said of the form of a line
+_ANY_FORM = LogFormat((), {}, {}, (), frozenset(), lambda _, __: (), {})  # nothing is said of the form of a line
 _HOLDING = """SELECT text FROM unnest(%s::text[]) AS text, (SELECT string_agg(query_to_xml(
     format('SELECT * FROM %%I.%%I', schemaname, tablename), true, false, '')::text, '') AS rows
   FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema')) AS everything
@@ -45,23 +44,23 @@ def use_secrets(system: Platform) -> None:
         f"/credentials/?project_id={key['project_id']}",
     ]
     system.world.things.put(Used(used, added.id, pages))
-    system.world.things.put(logs.LoggedDay(_ANY_FORM, {}, "", used))
+    system.world.things.put(ExpectedLogs(_ANY_FORM, {}, "", used))
 
     def look(_: Deadline) -> list[str]:
-        told = [log for log in logs.read_logs(system, _ANY_FORM) if log.part == APPLICATION and added.id in log.text]
-        return [] if told else ["not even a harmless word is found there"]
+        logged = telemetry.is_logged(system, _ANY_FORM, APPLICATION, added.id)
+        return [] if logged else ["not even a harmless word is found there"]
 
     try:
         system.world.eventually(
-            look, nothing_wrong("a line of the new cluster"), logs.WRITTEN_S, "The logs must be readable"
+            look, nothing_wrong("a line of the new cluster"), telemetry.LOG_DELAY_S, "The logs must be readable"
         )
     except Broken as broken:
-        raise Unknown(str(broken)) from broken
+        raise Unknown(broken.explanation) from broken
 
 
 def search(system: Platform, used: Used) -> Mapping[str, Sequence[str]]:
     """Place -> which of the secrets, and whether the harmless word, stand there in any spelling."""
-    wanted = {form: what for value, what in used.secrets.items() for form in spellings(value)} | {used.harmless: ""}
+    wanted = telemetry.encoded_secrets(used.secrets) | {used.harmless: ""}
     topics = (messages.PROGRESS, messages.USAGE, messages.MAILS, messages.SET_ASIDE)
     cached = [
         *(text for topic in topics for text in messages.latest(system, topic)),

@@ -3,23 +3,22 @@
 from __future__ import annotations
 
 import secrets
+import time
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.clients import jwt
-from holdfast.clients.http import Answer, Call
-from holdfast.scenario.judging.comparison import differences
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
-from holdfast.scenario.world import World
+from holdfast import HttpRequest, HttpResponse, Unknown, World
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import APPLICATION, Platform, bearing, new_password, platform_of
 from holdfast_examples.bud_stack.binding.reasons import NO_SESSION
 from holdfast_examples.bud_stack.binding.records import Person
-from holdfast_examples.common.binding.former_cells import reworded
+from holdfast_examples.common.binding import jwt
+from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.rows import differences
 
 Session = Mapping[str, Any]  # as a log-in tells it
 
@@ -32,19 +31,17 @@ _LONGEST_S = 600.0  # seconds that a scenario waits for the end of a time of the
 
 def await_own_time(system: Platform, moment: float) -> None:
     """Until a time of the platform is over. Raises Unknown when that takes longer than anybody waits for a test."""
-    if moment - SYSTEM_CLOCK.now() > _LONGEST_S:
-        raise Unknown(
-            f"nobody waits {moment - SYSTEM_CLOCK.now():.0f} s: give the platform shorter times for its tests"
-        )
+    if moment - time.monotonic() > _LONGEST_S:
+        raise Unknown(f"nobody waits {moment - time.monotonic():.0f} s: give the platform shorter times for its tests")
     checks.await_moment(system.world, moment)
 
 
-def renewing(system: Platform, code: str, address: str = "") -> Call:
+def renewing(system: Platform, code: str, address: str = "") -> HttpRequest:
     """With this code; with none when it is empty."""
     return system.from_anywhere("/auth/refresh-token", {"refresh_token": code} if code else {}, address)
 
 
-def logging_out(session: Session, *, with_access: bool = True) -> Call:
+def logging_out(session: Session, *, with_access: bool = True) -> HttpRequest:
     """With its renewal code."""
     return bearing(
         session["access_token"] * with_access, "POST /auth/logout", {"refresh_token": session["refresh_token"]}
@@ -65,7 +62,7 @@ _FORMERLY = {
     "one that nobody has signed": "no signature",
     "one whose end was changed": "an altered expiry time",
 }
-_LOG_INS: Mapping[str, Callable[[Platform], Call]] = {
+_LOG_INS: Mapping[str, Callable[[Platform], HttpRequest]] = {
     "a wrong password": lambda system: system.logging_in(system.customer, password=new_password()),
     "an unknown address": lambda system: system.logging_in(system.visitor()),
     "a deleted account": lambda system: system.logging_in(former(system)),
@@ -75,13 +72,15 @@ _LOG_INS: Mapping[str, Callable[[Platform], Call]] = {
 }
 
 
-def log_in_wrongly(world: World, table: Any) -> RefusalAttempt:
+def log_in_wrongly(world: World, table: Any) -> InvalidRequests:
     """Once for each mistake of the table."""
     system = platform_of(world)
     calls = {name: _LOG_INS[name](system) for name in mistakes_of(reworded(table, _FORMERLY), _LOG_INS)}
     changes, answers = stored.watch(system), system.ask_all(list(calls.values()), 1)
     checks.allow(world, checks.CORRECTED, lambda: not_accepted([system.ask(system.logging_in(system.customer))]))
-    return attempted(world, "A wrong log-in", [Tried(*one) for one in zip(calls, answers, strict=True)], changes)
+    return attempted(
+        world, "A wrong log-in", [InvalidRequest(*one) for one in zip(calls, answers, strict=True)], changes
+    )
 
 
 def _forged(forge: Callable[[str, str, datetime], str]) -> Callable[[Platform, str], str]:
@@ -98,28 +97,30 @@ _FALSE: Mapping[str, Callable[[Platform, str], str]] = {
 }
 
 
-def _pretend(world: World, table: Any, kind: str, calls: Callable[[Platform, str], list[Call]]) -> RefusalAttempt:
+def _pretend(
+    world: World, table: Any, kind: str, calls: Callable[[Platform, str], list[HttpRequest]]
+) -> InvalidRequests:
     system = platform_of(world)
-    genuine, tried = system.log_in(system.customer)[kind], list[Tried]()
+    genuine, tried = system.log_in(system.customer)[kind], list[InvalidRequest]()
     changes = stored.watch_accounts(system)
     for name in mistakes_of(reworded(table, _FORMERLY), _FALSE):
         false = _FALSE[name](system, genuine)
-        tried += [Tried(name, one, f"{NOT_ISSUED}: {name}") for one in system.ask_all(calls(system, false), 1)]
+        tried += [InvalidRequest(name, one, f"{NOT_ISSUED}: {name}") for one in system.ask_all(calls(system, false), 1)]
     checks.allow(world, checks.GENUINE, lambda: not_accepted(system.ask_all(calls(system, genuine), 1)))
     return attempted(world, "A false session", tried, changes)
 
 
-def open_pages(world: World, table: Any) -> RefusalAttempt:
+def open_pages(world: World, table: Any) -> InvalidRequests:
     """Two pages that show something and one that stores something, with each false session of the table."""
 
-    def calls(system: Platform, token: str) -> list[Call]:
+    def calls(system: Platform, token: str) -> list[HttpRequest]:
         storing = bearing(token, "POST /projects/", {"name": system.unique()})
         return [bearing(token, PROFILE), bearing(token, "GET /users/me/permissions"), storing]
 
     return _pretend(world, table, "access_token", calls)
 
 
-def renew_falsely(world: World, table: Any) -> RefusalAttempt:
+def renew_falsely(world: World, table: Any) -> InvalidRequests:
     """With each false code of the table."""
     return _pretend(world, table, "refresh_token", lambda system, code: [renewing(system, code)])
 
@@ -137,17 +138,17 @@ def _renew_at_once(system: Platform) -> None:
     system.world.things.put(Race(answers, system.reason(NO_SESSION.text), "a one-time code worked twice", afterwards))
 
 
-def withdraw(system: Platform, ending: Callable[[Session], Call]) -> None:
+def withdraw(system: Platform, ending: Callable[[Session], HttpRequest]) -> None:
     """A session of the customer that every instance has accepted is ended by this call."""
     session = system.log_in(system.customer)
     page, call = bearing(session["access_token"], PROFILE), ending(session)
     checks.demand_worked(system.everywhere(APPLICATION, [page]))
 
-    def ask() -> list[Answer]:
+    def ask() -> list[HttpResponse]:
         return system.everywhere(APPLICATION, [page, renewing(system, session["refresh_token"])])
 
     system.surely(call)
-    system.world.things.put(Withdrawn("The old session", ask, SYSTEM_CLOCK.now(), GOES_ON))
+    system.world.things.put(Withdrawn("The old session", ask, time.monotonic(), GOES_ON))
 
 
 def _log_out(system: Platform, *, with_access: bool = True) -> None:
@@ -179,20 +180,20 @@ class Begun:
 
 
 def _log_in_twice(system: Platform) -> None:
-    remembered, before = system.log_in(system.customer, remember_me=True), SYSTEM_CLOCK.now()
-    system.world.things.put(Begun(system.log_in(system.customer), remembered, before, SYSTEM_CLOCK.now()))
+    remembered, before = system.log_in(system.customer, remember_me=True), time.monotonic()
+    system.world.things.put(Begun(system.log_in(system.customer), remembered, before, time.monotonic()))
 
 
 def _lasts(
-    system: Platform, what: str, begun: Begun, seconds: float, slack: float, ask: Callable[[], Answer]
+    system: Platform, what: str, begun: Begun, seconds: float, slack: float, ask: Callable[[], HttpResponse]
 ) -> Iterator[str]:
     await_own_time(system, begun.before + seconds - slack)
     if wrong := not_accepted([ask()]):
-        if SYSTEM_CLOCK.now() > begun.before + seconds:
+        if time.monotonic() > begun.before + seconds:
             raise Unknown(f"nobody could ask in time whether {what} still works")
         yield f"{what} had ended {slack:g} s before its time: {wrong[0]}"
     await_own_time(system, begun.after + seconds + slack)
-    late = Tried(what, ask(), f"{NOT_ISSUED}: {what}, {slack:g} s after its time")
+    late = InvalidRequest(what, ask(), f"{NOT_ISSUED}: {what}, {slack:g} s after its time")
     yield from late.complaints(system.reason(NO_SESSION.text))
 
 
@@ -206,7 +207,7 @@ def wrong_times(system: Platform, begun: Begun, slack: float) -> list[str]:
         for name, one in announced.items()
     }
 
-    def renew() -> Answer:
+    def renew() -> HttpResponse:
         answer = system.ask(renewing(system, session["refresh_token"]))
         session.update(answer.told("token") or {})
         return answer

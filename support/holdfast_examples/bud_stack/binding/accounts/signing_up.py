@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.scenario.judging.comparison import Compared, differences
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
-from holdfast.scenario.world import World
+from holdfast import World
+from holdfast.plugin.checks import Comparison, InvalidRequest, InvalidRequests
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, Race, attempted, left, not_accepted, nothing_wrong
 from holdfast_examples.bud_stack.binding.platform import Platform, bearing, new_password, platform_of
 from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.bud_stack.binding.work.mistakes import ACCEPTED
 from holdfast_examples.bud_stack.binding.work.operating import SAME_NAME
+from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rows import differences
 
 SIGN_UP = "/auth/register"
 _AT_ONCE = 10  # visitors who want one address
@@ -59,20 +60,20 @@ class Account:
             "role": "developer",
         }
 
-    def beside_stored(self, world: World) -> Compared:
+    def beside_stored(self, world: World) -> Comparison:
         """See Confirmed."""
         rows = platform_of(world).rows(_STORED, self.who.email)
         if len(rows) != 1:
-            return Compared("the account", [f"it is stored {len(rows)} times"])
+            return Comparison("the account", [f"it is stored {len(rows)} times"])
         found = differences({**self.ordinary, "projects": 1}, rows[0], [*self.ordinary, "projects"])
         hashed = str(rows[0]["password_hash"]).startswith("$") and self.who.password not in str(rows[0])
-        return Compared("the account", found + ([] if hashed else ["its password is not hashed"]))
+        return Comparison("the account", found + ([] if hashed else ["its password is not hashed"]))
 
 
 def confirmed(system: Platform, who: Person) -> None:
     """This one is the customer from now on."""
     system.people[:] = [who, *(one for one in system.people if one is not who)]
-    system.world.things.put(Account(who, SYSTEM_CLOCK.now()))
+    system.world.things.put(Account(who, time.monotonic()))
 
 
 def sign_up(system: Platform) -> None:
@@ -84,7 +85,7 @@ def _again(system: Platform) -> None:
     first, changes = system.customer, stored.watch_accounts(system)
     forms = [replace(first, email=email, password=new_password()).form for email in (first.email, first.email.upper())]
     answers = system.ask_all([system.from_anywhere(SIGN_UP, form) for form in forms], 1)
-    attempted(system.world, "A second sign-up", [Tried("the same address", one) for one in answers], changes)
+    attempted(system.world, "A second sign-up", [InvalidRequest("the same address", one) for one in answers], changes)
 
 
 def _at_once(system: Platform) -> None:
@@ -101,7 +102,7 @@ DEEDS = {
 }
 
 
-def with_mistakes(world: World, table: Any) -> RefusalAttempt:
+def with_mistakes(world: World, table: Any) -> InvalidRequests:
     """Another visitor for each of the table, who then tries to log in."""
     system, forms = platform_of(world), {}
     for name in mistakes_of(table, _MISTAKES):

@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import hashlib
 import secrets
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.clients.http import Answer, Call
-from holdfast.report.attach import attach_table
+from holdfast import ComplaintMatcher, HttpRequest, HttpResponse, Unknown, attach_table, without_complaints
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import ANSWER_S, GATEWAY, Platform, bearing
 from holdfast_examples.bud_stack.binding.records import FAILING, Question, Work
@@ -28,27 +26,27 @@ def right_answer(uri: str, text: str, words: int) -> str:
     return " ".join(hashlib.sha256(f"{uri}|{text}|{place}".encode()).hexdigest()[:6] for place in range(words))
 
 
-def question(model: Work, text: str = "", words: int = WORDS, key: str | None = None, asked: str = CHAT) -> Call:
+def question(model: Work, text: str = "", words: int = WORDS, key: str | None = None, asked: str = CHAT) -> HttpRequest:
     """With the customer's key, unless another one is given; a text that nobody else asks, unless one is given."""
     said = [{"role": "user", "content": text or f"What is {secrets.token_hex(4)}?"}]
     body = {"model": model.name, "messages": said, "max_tokens": words}
     return bearing(model.key["key"] if key is None else key, asked, body)
 
 
-def _note(system: Platform, model: Work, call: Call, answers: Sequence[Answer]) -> list[Answer]:
+def _note(system: Platform, model: Work, call: HttpRequest, answers: Sequence[HttpResponse]) -> list[HttpResponse]:
     text, words = call.body["messages"][0]["content"], call.body["max_tokens"]
     system.questions += [Question(model, text, words, answer) for answer in answers]
     return list(answers)
 
 
-def ask(system: Platform, model: Work, calls: Sequence[Call] = (), at_once: int = 1) -> list[Answer]:
+def ask(system: Platform, model: Work, calls: Sequence[HttpRequest] = (), at_once: int = 1) -> list[HttpResponse]:
     """These questions, or any one; the scenario remembers them."""
     asked = calls or [question(model)]
     answers = system.service(GATEWAY).send_all(asked, at_once, ANSWER_S)
     return [noted for call, one in zip(asked, answers, strict=True) for noted in _note(system, model, call, [one])]
 
 
-def everywhere(system: Platform, model: Work, key: str | None = None) -> list[Answer]:
+def everywhere(system: Platform, model: Work, key: str | None = None) -> list[HttpResponse]:
     """One question at each instance of the gateway."""
     call = question(model, key=key)
     return _note(system, model, call, system.everywhere(GATEWAY, [call]))
@@ -116,10 +114,10 @@ def measure(system: Platform) -> list[Capacity]:
     """Of each model that was ordered last, one after the other. Raises Unknown when a question is not answered."""
     found = []
     for model in progress.the_work(system):
-        begun = SYSTEM_CLOCK.now()
+        begun = time.monotonic()
         if wrong := not_accepted(ask(system, model, [question(model) for _ in range(_MEASURED)], _WAITING)):
             raise Unknown(f"nobody knows how many questions it can answer: {wrong[0]}")
-        found.append(Capacity(_MEASURED / (SYSTEM_CLOCK.now() - begun), counted(system, model)))
+        found.append(Capacity(_MEASURED / (time.monotonic() - begun), counted(system, model)))
     rows = [(f"{len(one.by_instance)}", f"{one.per_s:.1f}", str(sorted(one.by_instance.values()))) for one in found]
     attach_table("What each deployment answers", ["instances", "answers a second", "questions of each instance"], rows)
     return found

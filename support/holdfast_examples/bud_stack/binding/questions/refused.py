@@ -3,15 +3,14 @@
 from __future__ import annotations
 
 import secrets
+import time
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.http import Call
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
-from holdfast.scenario.world import World
+from holdfast import HttpRequest, World
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, Searched, Withdrawn, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import (
@@ -28,6 +27,7 @@ from holdfast_examples.bud_stack.binding.records import FAILING, HANGING, Work
 from holdfast_examples.bud_stack.binding.work import orders
 from holdfast_examples.bud_stack.binding.work.forms import MODEL
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.former_cells import mistakes_of
 
 _SIDE_DOOR = "POST /inference"
 _LARGEST = 2**20  # bytes of a question
@@ -49,7 +49,7 @@ _KEYS: Mapping[str, Callable[[Platform], str]] = {
 }
 
 
-def with_wrong_keys(world: World, table: Any) -> RefusalAttempt:
+def with_wrong_keys(world: World, table: Any) -> InvalidRequests:
     """At every address of every instance: for the model of the scenario, or for one that nobody has deployed."""
     system = platform_of(world)
     keys = {name: _KEYS[name](system) for name in mistakes_of(table, _KEYS)}
@@ -57,32 +57,32 @@ def with_wrong_keys(world: World, table: Any) -> RefusalAttempt:
     if model.key:
         checks.demand_worked(asking.everywhere(system, model))  # so each instance has it in mind
         checks.allow(world, checks.CORRECTED, lambda: not_accepted(asking.everywhere(system, model)))
-    changes, tried = stored.watch(system), list[Tried]()
+    changes, tried = stored.watch(system), list[InvalidRequest]()
     for name, key in keys.items():
         calls = [question(model, key=key), question(model, key=key, asked=_SIDE_DOOR), bearing(key, "GET /v1/models")]
         opened = "a key opened a model of another project" if "project" in name else f"a model answered with {name}"
         for answer in system.everywhere(GATEWAY, calls):
             told = "a side door of the gateway needs no key" if answer.path in _SIDE_DOOR else opened
             listing = answer.method == "GET" and "project" in name  # a valid key may list what it opens
-            tried.append(Searched(name, answer, told, model.name) if listing else Tried(name, answer, told))
+            tried.append(Searched(name, answer, told, model.name) if listing else InvalidRequest(name, answer, told))
     return attempted(world, "A question without the right key", tried, changes)
 
 
-def _other_than(**changes: Any) -> Callable[[Work], Call]:
-    def call(model: Work) -> Call:
+def _other_than(**changes: Any) -> Callable[[Work], HttpRequest]:
+    def call(model: Work) -> HttpRequest:
         good = question(model)
         return replace(good, body={name: value for name, value in (good.body | changes).items() if value is not None})
 
     return call
 
 
-def _unreadable(model: Work) -> Call:
+def _unreadable(model: Work) -> HttpRequest:
     good = question(model)
     return replace(good, body='{"model": "', headers={**good.headers, "Content-Type": "application/json"})
 
 
 # -> the question that has it, and what its refusal must say.
-_MISTAKES: Mapping[str, tuple[Callable[[Work], Call], str]] = {
+_MISTAKES: Mapping[str, tuple[Callable[[Work], HttpRequest], str]] = {
     "an unknown model": (_other_than(model="nobody-has-deployed-this"), "model_not_found"),
     "no model": (_other_than(model=None), "names no model"),
     "text that cannot be read": (_unreadable, "cannot be read"),
@@ -92,7 +92,7 @@ _MISTAKES: Mapping[str, tuple[Callable[[Work], Call], str]] = {
 }
 
 
-def with_mistakes(world: World, table: Any) -> RefusalAttempt:
+def with_mistakes(world: World, table: Any) -> InvalidRequests:
     """Each of the table, and a good one right after it."""
     demand_open(world.installation.profile, "refusal_codes")
     system, tried = platform_of(world), []
@@ -116,7 +116,7 @@ def _withdraw(end: Callable[[Platform, str], float], system: Platform) -> None:
 
 
 def _revoked(system: Platform, key: str) -> float:
-    begun = SYSTEM_CLOCK.now()
+    begun = time.monotonic()
     system.do(system.customer, f"DELETE /credentials/{key}")
     return begun
 
@@ -124,7 +124,7 @@ def _revoked(system: Platform, key: str) -> float:
 def _expired(system: Platform, key: str) -> float:
     ending = "UPDATE credential SET expires_at = now() + make_interval(secs => %s) WHERE id = %s"
     system.meddler(OF_APPLICATION).ask(system.database.leader_address, ending, [_EXPIRING_S, key])
-    checks.await_moment(system.world, end := SYSTEM_CLOCK.now() + _EXPIRING_S)
+    checks.await_moment(system.world, end := time.monotonic() + _EXPIRING_S)
     return end
 
 

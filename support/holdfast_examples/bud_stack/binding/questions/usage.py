@@ -2,25 +2,23 @@
 
 from __future__ import annotations
 
+import time
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
-from holdfast.clients.http import Call
-from holdfast.scenario import incident
-from holdfast.scenario.judging.comparison import differences
-from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, Deadline, HttpRequest, ScenarioFaults, Unknown, World, without_complaints
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests, RequestBatch
+from holdfast.plugin.traffic import Incident
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.questions import asking
 from holdfast_examples.bud_stack.binding.records import Person, Question, Work
 from holdfast_examples.bud_stack.binding.work import orders
 from holdfast_examples.bud_stack.binding.work.forms import MODEL
+from holdfast_examples.common.binding.rows import differences
 
 Record = Mapping[str, Any]
 ASKING = ("questions", "long-answers", "slow-questions")  # the probes of customers whose questions a model answers
@@ -30,9 +28,9 @@ _SLACK_S = 5.0  # seconds by which the clocks of the cluster may differ
 _SUMS = {"total_tokens": "total_tokens", "total_input_tokens": "input_tokens", "total_output_tokens": "output_tokens"}
 
 
-def looking(system: Platform, who: Person, asked: str = LISTING, **more: Any) -> Call:
+def looking(system: Platform, who: Person, asked: str = LISTING, **more: Any) -> HttpRequest:
     """At what was used since the scenario began."""
-    since = system.cluster.now() - timedelta(seconds=SYSTEM_CLOCK.now() - system.begun + _SLACK_S)
+    since = system.cluster.now() - timedelta(seconds=time.monotonic() - system.begun + _SLACK_S)
     return system.by(who, asked, {"from_date": since.isoformat(), "limit": _PAGE, **more})
 
 
@@ -40,7 +38,7 @@ def records(system: Platform, who: Person) -> list[Record]:
     """All that a customer is shown. Raises Unknown when they are not shown."""
     first, found = looking(system, who), list[Record]()
     while True:
-        answer = system.ask(Call(first.method, first.path, first.body | {"offset": len(found)}, first.headers))
+        answer = system.ask(HttpRequest(first.method, first.path, first.body | {"offset": len(found)}, first.headers))
         if wrong := not_accepted([answer]):
             raise Unknown(wrong[0])
         found += answer.told("items")
@@ -124,8 +122,8 @@ def is_complete() -> ComplaintMatcher[Sequence[Usage]]:
 def demand_recorded(world: World, limit: float) -> None:
     """Raises Broken unless the usage is complete in time; it counts from the end of a failure, if there was one."""
     system = platform_of(world)
-    if world.find_incident(incident.Incident):
-        incident.end_failures(world)
+    if world.find_incident(Incident):
+        ScenarioFaults(world).wait_for_end()
     if traffic := world.find_traffic():
         traffic.stop()
 
@@ -150,6 +148,8 @@ def wrong_totals(system: Platform) -> list[str]:
 def look_at(system: Platform) -> None:
     """The customer asks for the list, and for a total."""
     calls = [looking(system, system.customer), looking(system, system.customer, SUMMING, metrics=["total_requests"])]
-    tried = [Tried("the usage", one, "usage was shown that nobody could know") for one in system.ask_all(calls)]
-    system.world.things.put(Asked("Looking at the usage", [one.answer for one in tried]))
-    system.world.things.put(RefusalAttempt("Looking at the usage", tried))
+    tried = [
+        InvalidRequest("the usage", one, "usage was shown that nobody could know") for one in system.ask_all(calls)
+    ]
+    system.world.things.put(RequestBatch("Looking at the usage", [one.answer for one in tried]))
+    system.world.things.put(InvalidRequests("Looking at the usage", tried))

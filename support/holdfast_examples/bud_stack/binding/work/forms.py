@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import secrets
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from hamcrest import has_length
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.clients.http import Answer, Call
+from holdfast import Deadline, HttpRequest, HttpResponse
 from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.records import Person, Work
 from holdfast_examples.bud_stack.binding.work.targets import Target
@@ -25,7 +25,9 @@ _STEPS = {CLOUD: 6, CLUSTER: 3, MODEL: 6}  # of each form
 _OFFERED_S = 15.0  # seconds until the catalogue has what the model service offers: three comparisons
 
 
-def cluster_step(system: Platform, who: Person, fields: Mapping[str, Any], file: tuple[str, str] | None = None) -> Call:
+def cluster_step(
+    system: Platform, who: Person, fields: Mapping[str, Any], file: tuple[str, str] | None = None
+) -> HttpRequest:
     """One step of the form for a cluster; `file` is name and text of an access file."""
     boundary = secrets.token_hex(16)  # bytes: in no file by chance
     parts = [f'name="{name}"\r\n\r\n{value}' for name, value in fields.items()]
@@ -56,7 +58,7 @@ def begin_cluster(system: Platform) -> Work:
     return work
 
 
-def giving_access(system: Platform, work: Work, text: str, name: str = "cluster.yaml") -> Call:
+def giving_access(system: Platform, work: Work, text: str, name: str = "cluster.yaml") -> HttpRequest:
     """The second step."""
     fields = step(work, 2, name=work.name, icon="cluster", ingress_url="https://cluster.example.com")
     return cluster_step(system, system.operator, fields, (name, text))
@@ -104,14 +106,14 @@ def begin_model(system: Platform, owner: Person, uri: str = ORDINARY, by: Person
     return work
 
 
-def wishing(system: Platform, work: Work, users: int = 1, name: str | None = None, **wishes: Any) -> Call:
+def wishing(system: Platform, work: Work, users: int = 1, name: str | None = None, **wishes: Any) -> HttpRequest:
     """The third step: its name, and for how many users it is."""
     settings = {"concurrent_requests": users, "avg_sequence_length": 16, "avg_context_length": 16}  # tokens: short ones
     told = step(work, 3, endpoint_name=work.name if name is None else name, deploy_config=settings | wishes)
     return system.by(system.operator, DEPLOYING, told)
 
 
-def choosing(system: Platform, work: Work, cluster: str) -> Call:
+def choosing(system: Platform, work: Work, cluster: str) -> HttpRequest:
     """The fifth step, with what the cluster service calls the cluster."""
     return system.by(system.operator, DEPLOYING, step(work, 5, cluster_id=cluster))
 
@@ -141,9 +143,9 @@ def for_removal(system: Platform, deployed: Work) -> Work:
     return Work(REMOVAL, deployed.name, button=button, place=deployed.target, owner=deployed.owner)
 
 
-def press(system: Platform, works: Sequence[Work], times: int = 1) -> list[Answer]:
+def press(system: Platform, works: Sequence[Work], times: int = 1) -> list[HttpResponse]:
     """All buttons at the same moment, each so many times. They are "the work" from now on."""
-    begun = SYSTEM_CLOCK.now()
+    begun = time.monotonic()
     answers = system.ask_all([work.button for work in works for _ in range(times)])
     for place, work in enumerate(works):
         work.pressed, work.changed = answers[place * times : (place + 1) * times], begun

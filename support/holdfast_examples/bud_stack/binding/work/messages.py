@@ -8,9 +8,8 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.base.waiting import Broken, Deadline, Unknown
-from holdfast.scenario.judging.refusals import RefusalAttempt
-from holdfast.scenario.world import World
+from holdfast import Broken, Deadline, Unknown, World
+from holdfast.plugin.checks import InvalidRequests
 from holdfast_examples.bud_stack.binding import stored
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
@@ -78,8 +77,8 @@ def _deliver(make: Callable[[Platform, Work], list[dict[str, Any]]]) -> Callable
         try:
             system.world.eventually(look, nothing_wrong("all handled"), _HANDLED_S, "Messages must arrive", pause=often)
         except Broken as broken:
-            raise Unknown(str(broken)) from broken  # what has not arrived cannot have been passed over
-        system.world.things.put(RefusalAttempt("A message that does not count", (), changes))
+            raise Unknown(broken.explanation) from broken  # what has not arrived cannot have been passed over
+        system.world.things.put(InvalidRequests("A message that does not count", (), changes))
 
     return deliver
 
@@ -97,7 +96,7 @@ def _unreadable(system: Platform) -> None:
     mark, changes = system.unique(), stored.watch(system)
     _send(system, map(json.dumps, [told(work.id, "results", f"{mark}?"), {"id": mark, "data": '{"payl'}]))
     system.world.things.put(Unreadable(mark))
-    system.world.things.put(RefusalAttempt("An unreadable message", (), changes))
+    system.world.things.put(InvalidRequests("An unreadable message", (), changes))
 
 
 MESSAGES: Mapping[str, Callable[[Platform], None]] = {

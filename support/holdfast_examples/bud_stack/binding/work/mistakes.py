@@ -8,26 +8,25 @@ from typing import Any
 
 import yaml
 
-from holdfast.clients.http import Call
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
-from holdfast.scenario.world import World
+from holdfast import HttpRequest, World
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress, targets, troubles
 from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.former_cells import reworded
+from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
 
 ACCEPTED = "invalid input was accepted"
-Mistake = tuple[Callable[[Platform, Work], Call], str]  # the step that has it, and what its refusal must name
+Mistake = tuple[Callable[[Platform, Work], HttpRequest], str]  # the step that has it, and what its refusal must name
 
 
 def _wish(named: str, **wrong: Any) -> Mistake:
     return lambda system, work: forms.wishing(system, work, **wrong), named
 
 
-def _cluster_away(system: Platform, work: Work) -> Call:
+def _cluster_away(system: Platform, work: Work) -> HttpRequest:
     troubles.lock_out(system.world)
     troubles.demand_shown(system.world, troubles.STATES["the cluster is shown as not available"], progress.USUAL_S)
     return forms.choosing(system, work, forms.shown_cluster(system, orders.the_cluster(system))["cluster_id"])
@@ -73,7 +72,7 @@ def _good_file() -> str:
 
 
 def _file(named: str, text: str | None = None, name: str = "cluster.yaml", without: str = "") -> Mistake:
-    def step(system: Platform, work: Work) -> Call:
+    def step(system: Platform, work: Work) -> HttpRequest:
         rest = {key: value for key, value in yaml.safe_load(_good_file()).items() if key != without}
         return forms.giving_access(system, work, yaml.safe_dump(rest) if text is None else text, name)
 
@@ -89,7 +88,7 @@ _OF_CLUSTERS: Mapping[str, Mistake] = {
 }
 
 
-def _try(system: Platform, work: Work, known: Mapping[str, Mistake], table: Any, good: Call) -> RefusalAttempt:
+def _try(system: Platform, work: Work, known: Mapping[str, Mistake], table: Any, good: HttpRequest) -> InvalidRequests:
     calls = {name: known[name][0](system, work) for name in mistakes_of(reworded(table, _FORMERLY), known)}
     changes, answers = stored.watch(system), system.ask_all(list(calls.values()), 1)
     tried = [
@@ -100,7 +99,7 @@ def _try(system: Platform, work: Work, known: Mapping[str, Mistake], table: Any,
     return attempted(system.world, "A form with a mistake", tried, changes)
 
 
-def in_model_form(world: World, table: Any) -> RefusalAttempt:
+def in_model_form(world: World, table: Any) -> InvalidRequests:
     """Each mistake of the table, in the same form."""
     demand_open(world.installation.profile, "refusal_codes")
     system = platform_of(world)
@@ -108,7 +107,7 @@ def in_model_form(world: World, table: Any) -> RefusalAttempt:
     return _try(system, work, _OF_MODELS, table, forms.wishing(system, work))
 
 
-def in_cluster_form(world: World, table: Any) -> RefusalAttempt:
+def in_cluster_form(world: World, table: Any) -> InvalidRequests:
     """Each mistake of the table, in the same form."""
     system = platform_of(world)
     work = forms.begin_cluster(system)
@@ -119,15 +118,17 @@ def go_on_as_stranger(system: Platform) -> None:
     """Another customer sends the next step of a form."""
     work = forms.begin_model(system, system.customer, by=system.customer)
     call, changes = system.by(system.new_customer(), forms.DEPLOYING, forms.step(work, 2)), stored.watch(system)
-    tried = Tried("the step", system.ask(call), "a stranger could read or change what belongs to another customer")
+    tried = InvalidRequest(
+        "the step", system.ask(call), "a stranger could read or change what belongs to another customer"
+    )
     attempted(system.world, "The step of a stranger", [tried], changes)
     own = system.by(system.customer, forms.DEPLOYING, forms.step(work, 2))
     checks.allow(system.world, checks.OWNER, lambda: not_accepted([system.ask(own)]))
 
 
-def choose_anyway(system: Platform) -> RefusalAttempt:
+def choose_anyway(system: Platform) -> InvalidRequests:
     """The operator chooses the cluster for another model, however it is."""
     work, cluster = forms.begin_model(system, system.customer), forms.shown_cluster(system, orders.the_cluster(system))
     system.surely(forms.wishing(system, work))
     answer = system.ask(forms.choosing(system, work, cluster["cluster_id"]))
-    return RefusalAttempt("Choosing the cluster", [Tried("the choice", answer)])
+    return InvalidRequests("Choosing the cluster", [InvalidRequest("the choice", answer)])

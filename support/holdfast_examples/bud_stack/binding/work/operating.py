@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
-from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform
@@ -26,14 +26,16 @@ def _start(order: orders.Order, system: Platform) -> None:
 
 def _press(times: int, system: Platform) -> None:
     answers = forms.press(system, progress.the_work(system), times)
-    system.world.things.put(Asked("Starting the work", answers))
-    system.world.things.put(RefusalAttempt("Starting the work", [Tried("it", one, SWALLOWED) for one in answers]))
+    system.world.things.put(RequestBatch("Starting the work", answers))
+    system.world.things.put(
+        InvalidRequests("Starting the work", [InvalidRequest("it", one, SWALLOWED) for one in answers])
+    )
 
 
 def _choose_again(system: Platform) -> None:
     (work,) = progress.the_work(system)
     changes, answer = stored.watch(system), system.ask(forms.choosing(system, work, work.entered["cluster_id"]))
-    attempted(system.world, "Choosing the cluster", [Tried("the choice", answer, SWALLOWED)], changes)
+    attempted(system.world, "Choosing the cluster", [InvalidRequest("the choice", answer, SWALLOWED)], changes)
 
 
 def cancel(system: Platform, who: Person | None = None) -> None:
@@ -41,8 +43,8 @@ def cancel(system: Platform, who: Person | None = None) -> None:
     (work,) = progress.the_work(system)
     call = system.by(who or system.operator, forms.CANCELLING[work.kind], {"workflow_id": work.id})
     # While it goes on it changes by itself, and there is no time to lose.
-    changes, begun = stored.watch(system) if work.now.status != progress.GOING else None, SYSTEM_CLOCK.now()
-    attempt = RefusalAttempt("The cancellation", [Tried("the cancellation", answer := system.ask(call))])
+    changes, begun = stored.watch(system) if work.now.status != progress.GOING else None, time.monotonic()
+    attempt = InvalidRequests("The cancellation", [InvalidRequest("the cancellation", answer := system.ask(call))])
     system.world.things.put(replace(attempt, changes=changes) if changes else attempt)
     if answer.status == 200:
         work.changed, work.cancelled = begun, True
@@ -61,7 +63,7 @@ def _remove(system: Platform) -> None:
 def _remove_again(system: Platform) -> None:
     progress.complete(system, progress.the_work(system))
     changes, answer = stored.watch(system), system.ask(progress.the_work(system)[0].button)
-    attempted(system.world, "A second removal", [Tried("a second removal", answer)], changes)
+    attempted(system.world, "A second removal", [InvalidRequest("a second removal", answer)], changes)
 
 
 def _remove_used(system: Platform) -> None:
@@ -74,7 +76,9 @@ def _remove_used(system: Platform) -> None:
     }
     calls, changes = [system.by(operator, removing) for removing, _ in removals.values()], stored.watch(system)
     tried = [
-        Tried(f"removing the {what}", answer, f"something finished or still in use was changed: the {what} was removed")
+        InvalidRequest(
+            f"removing the {what}", answer, f"something finished or still in use was changed: the {what} was removed"
+        )
         for what, answer in zip(removals, system.ask_all(calls, 1), strict=True)
     ]
     attempted(system.world, "Removing what is in use", tried, changes)
@@ -84,7 +88,7 @@ def _remove_used(system: Platform) -> None:
         if refused := not_accepted(answers := system.ask_all(calls, 1)):
             return refused
         going = Work(
-            "cluster_deletion", "", answers[0].told("workflow_id"), pressed=answers[:1], changed=SYSTEM_CLOCK.now()
+            "cluster_deletion", "", answers[0].told("workflow_id"), pressed=answers[:1], changed=time.monotonic()
         )
         progress.complete(system, [going])
         looks = system.ask_all([system.by(operator, looking) for _, looking in removals.values()])

@@ -5,7 +5,7 @@ from __future__ import annotations
 import secrets
 from collections.abc import Callable, Mapping, Sequence
 
-from holdfast.base.waiting import Unknown
+from holdfast import Unknown
 from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, progress, targets

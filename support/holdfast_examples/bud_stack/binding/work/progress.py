@@ -6,11 +6,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from holdfast.base.english import plainly
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, Deadline, Unknown, World, expect, format_value, without_complaints
 from holdfast_examples.bud_stack.binding.checks import left, not_accepted, nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import GATEWAY, Platform, bearing, platform_of
 from holdfast_examples.bud_stack.binding.records import Sight, Work
@@ -187,7 +183,7 @@ def has_failed(cause: Cause, limit: float) -> ComplaintMatcher[Work]:
             return [f"it was shown after {end.at - work.changed:.1f} s"] if end.at - work.changed > limit else []
         step = cause.step or next((name for name, status in end.steps.items() if status == cause.end), "")
         if end.steps.get(step) != cause.end or cause.words not in end.said[step]:
-            return [f"{step or 'no step'} is not shown as {cause.end} with the cause: {plainly(end.steps)}"]
+            return [f"{step or 'no step'} is not shown as {cause.end} with the cause: {format_value(end.steps)}"]
         order = STEPS[work.kind]
         found = [f"{went_on}: {name} was begun" for name in order[order.index(step) + 1 :] if name in end.steps]
         begun = max(work.changed, next(one.at for one in work.sights if step in one.steps))

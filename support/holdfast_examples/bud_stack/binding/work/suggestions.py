@@ -7,10 +7,8 @@ from dataclasses import dataclass, field
 from math import ceil
 from typing import Any
 
-from holdfast.base.english import plainly
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.refusals import Tried
+from holdfast import ComplaintMatcher, HttpResponse, format_value, without_complaints
+from holdfast.plugin.checks import InvalidRequest
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform
@@ -42,7 +40,7 @@ WISHES = {
 class Suggested:
     """What the operator was told, and what follows from the clusters of the scenario."""
 
-    answer: Answer
+    answer: HttpResponse
     own: Sequence[str]  # the names of all of them
     fitting: Sequence[str]  # the cheapest first
     instances: int  # that so many users need
@@ -77,16 +75,16 @@ def are_right(limit: float) -> ComplaintMatcher[Suggested]:
         own, costs = [one for one in offers if one["name"] in seen.own], [one["cost_per_token"] for one in offers]
         named, sizes = [one["name"] for one in own], {one["benchmarks"]["replicas"] for one in own}
         found = (
-            [f"{IGNORED}: it has {plainly(named)} instead of {plainly(seen.fitting)}"]
+            [f"{IGNORED}: it has {format_value(named)} instead of {format_value(seen.fitting)}"]
             if named != list(seen.fitting)
             else []
         )
         found += (
-            [f"{IGNORED}: {plainly(sorted(sizes))} instances instead of {seen.instances}"]
+            [f"{IGNORED}: {format_value(sorted(sizes))} instances instead of {seen.instances}"]
             if sizes - {seen.instances}
             else []
         )
-        found += [f"the prices are in this order: {plainly(costs)}"] if costs != sorted(costs) else []
+        found += [f"the prices are in this order: {format_value(costs)}"] if costs != sorted(costs) else []
         found += [f'the reason is "{reason}"'] if not seen.fitting and (offers or seen.why_none not in reason) else []
         return found + ([f"it took {seen.answer.seconds:.1f} s"] if seen.answer.seconds > limit else [])
 
@@ -100,6 +98,8 @@ def overfill(system: Platform) -> None:
     choice = forms.choosing(system, work, forms.shown_cluster(system, added)["cluster_id"])
     system.surely(forms.wishing(system, work, most + 1))
     changes = stored.watch(system)
-    checks.attempted(system.world, "A cluster that is too small", [Tried("it", system.ask(choice), IGNORED)], changes)
+    checks.attempted(
+        system.world, "A cluster that is too small", [InvalidRequest("it", system.ask(choice), IGNORED)], changes
+    )
     fewer = [forms.wishing(system, work, most), choice]
     checks.allow(system.world, checks.FEWER, lambda: not_accepted(system.ask_all(fewer, 1)))

@@ -1,21 +1,26 @@
-"""Clusters for the platform: each is a namespace with a quota, and an access file that opens nothing else."""
+"""Clusters for the platform: each is a namespace with a quota, and an access file that opens nothing else.
+
+Uses holdfast's internal modules to make namespaces that holdfast removes after a killed run, and to read and kill their
+pods.
+"""
 
 from __future__ import annotations
 
 import base64
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
 from typing import Any, Protocol
 
 import yaml
 
-from holdfast.base.waiting import Unknown
-from holdfast.checks.quota.usage import quantity
-from holdfast.kube import Cluster, Json
+from holdfast import Cluster, Pod, Unknown, World
+from holdfast.faults.crashes import PodsKilled
+from holdfast.kube.workloads import is_ready
 from holdfast.observer.probe_pods import ProbePods, remove_left
-from holdfast.scenario.platform.workloads import Pod, read_pod
-from holdfast.scenario.world import World
+from holdfast.plugin.discovery import Json, amount
+from holdfast.plugin.faults import Fault
+from holdfast.scenario.platform.workloads import read_pod
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
 from holdfast_examples.bud_stack.binding.settings import Own
 from holdfast_examples.common.binding.doors import demand_open
@@ -65,6 +70,13 @@ class Target:
         """Those of a model that are ready and stay."""
         return [pod for pod in map(read_pod, self.listed("pods", model)) if pod.ready and not pod.leaving]
 
+    def prepare_kill(self, pod: Pod, image: str) -> Fault:
+        """Return a fault that is ready to kill a pod of this cluster. `image` is that of the observer."""
+        fault = PodsKilled(self.namespace, [pod.name])
+        fault.precheck(self.cluster)
+        fault.arm(self.cluster, image)
+        return fault
+
     def marked_as(self) -> str:
         """The id that the platform has left in it; empty when there is none."""
         found = self.cluster.list("configmaps", self.namespace, fields=f"metadata.name={MARK}")
@@ -78,16 +90,19 @@ class Target:
         """How many more instances of a model of the catalogue it can carry."""
         quota, cores, memory = self.quota(), f"{model['need_cpu_m']}m", f"{model['need_memory_mi']}Mi"
         free: dict[str, Decimal] = {
-            key: quantity(most) - quantity(quota["used"][key]) for key, most in quota["hard"].items()
+            key: amount(most) - amount(quota["used"][key]) for key, most in quota["hard"].items()
         }
-        return int(
-            min(free["requests.cpu"] // quantity(cores), free["requests.memory"] // quantity(memory), free["pods"])
-        )
+        return int(min(free["requests.cpu"] // amount(cores), free["requests.memory"] // amount(memory), free["pods"]))
 
     def remove(self) -> None:
         """With everything in it, and the rights that belong to it."""
         for action in self.undo:
             action()
+
+
+def count_ready(nodes: Iterable[Json]) -> int:
+    """Return how many of these nodes are Ready."""
+    return sum(is_ready(node) for node in nodes)
 
 
 def access_file(server: str, namespace: str, authority: str, token: str) -> str:

@@ -3,23 +3,18 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping, Sequence
+import time
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
-from holdfast.checks.workloads.replacement import Deletion
-from holdfast.faults.crashes import PodsKilled
-from holdfast.scenario import incident
-from holdfast.scenario.injection.injector import after_a_loss, injector, warm_up
-from holdfast.scenario.traffic.guard import guard_of
-from holdfast.scenario.world import World
+from holdfast import Deadline, ScenarioFaults, Unknown, World, expect
 from holdfast_examples.bud_stack.binding.checks import await_moment, left, not_accepted, nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import ANSWER_S, CLUSTER_SERVICE, GATEWAY, Platform, platform_of
 from holdfast_examples.bud_stack.binding.questions import asking
 from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress
 from holdfast_examples.bud_stack.binding.work.forms import CLOUD
+from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.common.binding.doors import demand_open
 
 _UNANSWERED = {502: "model_error", 504: "model_timeout"}  # how the gateway says that a model has not answered
@@ -35,16 +30,15 @@ class Hit:
 
 def await_rest(world: World) -> None:
     """Everything that comes before a fault is done now, so that the fault itself comes at once."""
-    if world.find_traffic():
-        warm_up(world)
-    injector(world)
-    guard_of(world).let_fail()  # the faults below do not pass the injector
+    shared_faults.prepare_direct_fault(world)
 
 
 def sit_out(world: World) -> None:
     """Until what was broken has lasted as long as was said, also where no customer is watching."""
-    await_moment(world, max((one.until for one in after_a_loss(world).open), default=0.0))
-    incident.end_failures(world)
+    faults = ScenarioFaults(world)
+    faults.require_injected()
+    await_moment(world, max((injection.until for injection in faults.active()), default=0.0))
+    faults.wait_for_end()
 
 
 # These happen in a namespace of the scenario's own, which goes with it: there is nothing to guard or to mend.
@@ -55,17 +49,15 @@ def kill_instance(world: World) -> None:
     deployed = orders.the_model(platform_of(world))
     if not (pods := deployed.target.instances(deployed.name)):
         raise Unknown("no instance of the model is ready that could be killed")
-    fault, cluster = PodsKilled(deployed.target.namespace, [pods[0].name]), deployed.target.cluster
-    fault.precheck(cluster)
-    fault.arm(cluster, world.suite.profile.observer.image)
-    world.things.put(Hit(SYSTEM_CLOCK.now(), pods[0].name))
-    fault.inject(cluster)
+    fault = deployed.target.prepare_kill(pods[0], world.suite.profile.observer.image)
+    world.things.put(Hit(time.monotonic(), pods[0].name))
+    fault.inject(deployed.target.cluster)
 
 
 def delete_workload(world: World) -> None:
     """As somebody does who tidies up in the cluster."""
     deployed = orders.the_model(platform_of(world))
-    world.things.put(Hit(SYSTEM_CLOCK.now()))
+    world.things.put(Hit(time.monotonic()))
     for one in deployed.target.listed("deployments", deployed.name):
         deployed.target.cluster.delete("deployments", one["metadata"]["name"], deployed.target.namespace)
     deployed.removed = True
@@ -74,7 +66,7 @@ def delete_workload(world: World) -> None:
 def lock_out(world: World) -> None:
     """The first cluster takes the platform's rights away, until the scenario ends at the latest."""
     target = orders.the_cluster(platform_of(world)).target
-    world.things.put(Hit(SYSTEM_CLOCK.now()))
+    world.things.put(Hit(time.monotonic()))
     world.register("let the platform into its cluster again", lambda: let_in(world), keepable=False)
     target.lock_out()
 
@@ -82,7 +74,7 @@ def lock_out(world: World) -> None:
 def let_in(world: World) -> None:
     """It gives them back."""
     target = orders.the_cluster(platform_of(world)).target
-    world.things.put(Hit(SYSTEM_CLOCK.now()))
+    world.things.put(Hit(time.monotonic()))
     target.lock_out()  # they may be there already
     target.let_in()
 
@@ -138,9 +130,9 @@ def demand_back(world: World, limit: float) -> None:
     world.eventually(lambda _: still_down(system, hit.instance), back, left(limit, hit.at), reason, pause=often)
 
 
-def steps_since(system: Platform, lost: Deletion) -> list[tuple[str, str]]:
+def steps_since(system: Platform, earlier_uids: Collection[str]) -> list[tuple[str, str]]:
     """Workflow and name of each step that the successor of a lost cluster service has begun, by its log."""
-    pods = [pod for pod in system.parts.ready_pods(CLUSTER_SERVICE) if pod.uid not in lost.others]
+    pods = [pod for pod in system.parts.ready_pods(CLUSTER_SERVICE) if pod.uid not in earlier_uids]
     container = system.profile.entry(CLUSTER_SERVICE).container
     lines = [line for pod in pods for line in system.cluster.logs(system.namespace, pod.name, container).splitlines()]
     events = [json.loads(line) for line in lines if '"step_started"' in line]
@@ -156,14 +148,14 @@ def repeated(begun: Sequence[tuple[str, str]], finished: Mapping[str, Sequence[s
 
 def demand_resumed(world: World, limit: float) -> None:
     """Raises Broken unless another cluster service goes on in time, and begins nothing again that was finished."""
-    system, lost = platform_of(world), world.things.get(Deletion)
+    system, lost = platform_of(world), shared_faults.latest_deletion(world)
     (work,) = progress.the_work(system)
     ends = (progress.COMPLETED, progress.FAILED)
     finished = {one.id: [name for name, status in one.now.steps.items() if status in ends] for one in system.ordered}
 
     def look(_: Deadline) -> list[str]:
         progress.look_at(system, [work])
-        if any(workflow == work.id for workflow, _ in steps_since(system, lost)):
+        if any(workflow == work.id for workflow, _ in steps_since(system, lost.others)):
             return []
         if work.now.status != progress.GOING:  # without a sight, whoever waits calls it unknown
             ended.append(work)
@@ -179,7 +171,7 @@ def demand_resumed(world: World, limit: float) -> None:
             raise Unknown("the work was over before the cluster service was lost") from broken
         raise
     progress.follow(system, [work], progress.USUAL_S, "The work does not end")
-    found = repeated(steps_since(system, lost), finished)
+    found = repeated(steps_since(system, lost.others), finished)
     expect(found, nothing_wrong("no finished step again"), "Work was done twice after the crash")
 
 
@@ -207,7 +199,7 @@ def going_on(system: Platform) -> list[str]:
 def demand_going_on(world: World, limit: float) -> None:
     """Raises Broken unless the order is accepted in time after the failure, and is then completed."""
     system = platform_of(world)
-    incident.end_failures(world)
+    ScenarioFaults(world).wait_for_end()
     reason = f"The operator could not go on within {limit:g} s after the failure"
     world.eventually(lambda _: going_on(system), nothing_wrong("an order that is accepted"), limit, reason)
     progress.complete(system, progress.the_work(system))

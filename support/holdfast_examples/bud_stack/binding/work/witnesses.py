@@ -3,21 +3,14 @@
 from __future__ import annotations
 
 import json
+import time
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from math import ceil
 from typing import Any
 
-from holdfast.base.english import plainly
-from holdfast.base.expect import expect
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
-from holdfast.checks.quota.usage import quantity
-from holdfast.clients.answers import answered
-from holdfast.clients.http import Call
-from holdfast.kube import Json
-from holdfast.kube.workloads import is_ready
-from holdfast.scenario.judging.comparison import differences
-from holdfast.scenario.world import World
+from holdfast import Deadline, HttpRequest, Unknown, World, expect, format_value
+from holdfast.plugin.discovery import Json, amount
 from holdfast_examples.bud_stack.binding.checks import left, nothing_wrong
 from holdfast_examples.bud_stack.binding.platform import (
     CLUSTER_SERVICE,
@@ -29,6 +22,9 @@ from holdfast_examples.bud_stack.binding.platform import (
 from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, progress, targets
 from holdfast_examples.bud_stack.binding.work.forms import CLOUD, CLUSTER, MODEL
+from holdfast_examples.bud_stack.binding.work.targets import count_ready
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import differences
 
 UNKNOWN_THERE = "it is shown as available or running, and the cluster knows nothing of it"
 _ANSWERED_S = 30.0  # seconds until an order whose answer was lost has been sent again, several times over
@@ -39,7 +35,7 @@ _JOBS = """SELECT job.id, function_name AS step FROM job JOIN dbos.workflow_stat
 
 def in_catalogue(system: Platform, uri: str) -> Mapping[str, Any]:
     """What the model service says that a model needs and can do."""
-    answer = system.inside(MODEL_SERVICE).ask(system.as_service(Call("GET", "/model-info/catalogue")))
+    answer = system.inside(MODEL_SERVICE).ask(system.as_service(HttpRequest("GET", "/model-info/catalogue")))
     expect(answer, answered(200), "The model service does not tell what it offers")
     return dict(next(one for one in answer.told("models") if one["uri"] == uri))
 
@@ -62,7 +58,7 @@ def _cloud_model(system: Platform, work: Work) -> Iterator[str]:
 def _size(node: Json) -> tuple[str, int, int]:
     """Name, millicores and MiB."""
     has = node["status"]["allocatable"]
-    return node["metadata"]["name"], int(quantity(has["cpu"]) * 1000), int(quantity(has["memory"]) / quantity("1Mi"))
+    return node["metadata"]["name"], int(amount(has["cpu"]) * 1000), int(amount(has["memory"]) / amount("1Mi"))
 
 
 def _cluster(system: Platform, work: Work) -> Iterator[str]:
@@ -71,14 +67,19 @@ def _cluster(system: Platform, work: Work) -> Iterator[str]:
         yield f"{UNKNOWN_THERE}: the platform has left no mark in it"
     sizes = sorted(map(_size, nodes))
     real = {"name": work.name, "status": "available", "cpu_count": sum(cores for _, cores, _ in sizes) // 1000}
-    real |= {"total_nodes": len(nodes), "available_nodes": sum(map(is_ready, nodes))}
+    real |= {"total_nodes": len(nodes), "available_nodes": count_ready(nodes)}
     yield from _once("the list", [shown], real)
     yield from _once("the database", system.rows("SELECT * FROM cluster WHERE name = %s", work.name), real)
     kept = system.rows("SELECT namespace FROM cluster WHERE name = %s", work.name, database=OF_CLUSTERS)
     yield from _once("the database of the cluster service", kept, {"namespace": work.target.namespace})
-    told = system.inside(CLUSTER_SERVICE).ask(system.as_service(Call("GET", f"/cluster/{shown['cluster_id']}/nodes")))
+    told = system.inside(CLUSTER_SERVICE).ask(
+        system.as_service(HttpRequest("GET", f"/cluster/{shown['cluster_id']}/nodes"))
+    )
     if (known := sorted((one["name"], one["cpu_m"], one["memory_mi"]) for one in told.told("nodes") or ())) != sizes:
-        yield f"its machines are shown with these millicores and MiB: {plainly(known)}, and have {plainly(sizes)}"
+        yield (
+            f"its machines are shown with these millicores and MiB: {format_value(known)}, "
+            f"and have {format_value(sizes)}"
+        )
 
 
 def _model(system: Platform, work: Work) -> Iterator[str]:
@@ -197,7 +198,7 @@ def demand_agreement(world: World, limit: float) -> None:
     system = platform_of(world)
     started = [work for work in system.ordered if any(one.status == 200 for one in work.pressed)]
     progress.follow(system, started, progress.USUAL_S, "The work does not end")
-    agreed, since = nothing_wrong("a row, a route and a workload for each model, or none of them"), SYSTEM_CLOCK.now()
+    agreed, since = nothing_wrong("a row, a route and a workload for each model, or none of them"), time.monotonic()
     reason = "Application, database, gateway and cluster do not agree which models run"
     world.eventually(lambda _: disagreements(system), agreed, left(limit, since), reason)
     _demand_sight(system)

@@ -1,4 +1,7 @@
-"""Kills one child process of a background worker."""
+"""Kills one child process of a background worker.
+
+Uses holdfast's internal modules to build a new kind of fault on holdfast's scripts for processes.
+"""
 
 from __future__ import annotations
 
@@ -6,12 +9,11 @@ from dataclasses import dataclass, field
 
 from hamcrest import equal_to
 
-from holdfast.base.waiting import Deadline
+from holdfast import Cluster, Deadline
 from holdfast.faults import scripts
-from holdfast.faults.base import NothingToRevert
 from holdfast.faults.processes import ContainerState, ExecFault, Place, container_state, output_of
-from holdfast.faults.proof import FaultFailed, seen
-from holdfast.kube.client import Cluster
+from holdfast.faults.proof import seen
+from holdfast.plugin.faults import FaultFailed, NothingToRevert
 
 
 @dataclass(slots=True)

@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
-from holdfast.clients.answers import answered
-from holdfast.kube import ApiError
-from holdfast.scenario.world import World
+from holdfast import ApiError, ComplaintMatcher, Deadline, Unknown, World, expect, without_complaints
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.background.valuations import (
     WORKER,
     LostWorker,
@@ -97,7 +94,7 @@ def demand_finished(world: World, limit: float) -> None:
         causes = value_each_kind_once().complaints(stored_lines(system, valuation)) if wrong else []
         return Outcome(seen, workers, causes)
 
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - valuation.since))
+    left = max(0.0, limit - (time.monotonic() - valuation.since))
     reason = f"A valuation was not finished with the right sum within {limit:g} s"
     outcome = world.eventually(look, matcher, left, reason)
     if not valuation.lost:

@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, throughout
-from holdfast.checks.workloads.replacement import Deletion
-from holdfast.clients.answers import cause_of
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, Deadline, Unknown, World, throughout, without_complaints
+from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.jewelry_shop.binding.sales.receipts import missing_hands
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
@@ -50,7 +48,7 @@ def ask(system: Shop, store: Store, limit: float) -> Price:
     if answer.status == 404:  # no price yet
         return Price(float("inf"), "", "the shop knows no gold price", missing_hands(system))
     if answer.status != 200:
-        raise Unknown(f"the shop does not tell the gold price: {cause_of(answer)}")
+        raise Unknown(f"the shop does not tell the gold price: {answer.describe_error()}")
     age = float(answer.told("age_s"))
     return Price(age, str(answer.told("period_start")), "", missing_hands(system) if age > limit else ())
 
@@ -79,13 +77,13 @@ def demand_young(world: World, limit: float) -> None:
 
 def demand_refreshed(world: World, limit: float) -> None:
     """Raises Broken unless there is a price of a later period `limit` s after the scheduler was deleted."""
-    deletion, system, store = world.things.get(Deletion), shop_of(world), world.things.get(Store)
+    deletion, system, store = shared_faults.latest_deletion(world), shop_of(world), world.things.get(Store)
     matcher = is_younger_than(limit, _moment(deletion.latest_work))
 
     def look(_: Deadline) -> Price:
         return ask(system, store, limit)
 
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - deletion.at))
+    left = max(0.0, limit - (time.monotonic() - deletion.at))
     reason = f"The gold price was not refreshed within {limit:g} s after the scheduler was lost"
     world.eventually(look, matcher, left, reason)
 
@@ -148,7 +146,7 @@ def watched_periods(world: World, seconds: float) -> Periods:
 
 def periods_around_loss(world: World) -> Periods:
     """The periods since the last one before the scheduler was gone."""
-    return periods(shop_of(world), _moment(world.things.get(Deletion).latest_work))
+    return periods(shop_of(world), _moment(shared_faults.latest_deletion(world).latest_work))
 
 
 def _now(system: Shop) -> datetime:

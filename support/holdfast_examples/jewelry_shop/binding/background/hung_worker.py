@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+import time
 from datetime import datetime, timedelta
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
-from holdfast.checks.workloads.liveness import HungProcess
-from holdfast.scenario.world import World
+from holdfast import Deadline, Unknown, World
+from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.jewelry_shop.binding.background import stored_jobs
 from holdfast_examples.jewelry_shop.binding.background.jobs import JobsMeanwhile, go_on
 from holdfast_examples.jewelry_shop.binding.customers import store_of
@@ -19,9 +19,9 @@ _SHARE = 0.5  # of the orders that were planned: fewer accepted ones say nothing
 
 def demand_others_went_on(world: World) -> None:
     """Raises Broken unless the other workers went on until now; ends the orders and waits for all that was ordered."""
-    hung, system, store = world.things.get(HungProcess), shop_of(world), store_of(world.traffic)
+    hung, system, store = shared_faults.latest_hang(world), shop_of(world), store_of(world.traffic)
     until = datetime.fromisoformat(stored_jobs.now(system))  # the database's clock, as in what is stored of each job
-    since = until - timedelta(seconds=SYSTEM_CLOCK.now() - hung.at)
+    since = until - timedelta(seconds=time.monotonic() - hung.at)
     attempts = world.traffic.stop().attempts(world.traffic.leading)
     accepted = sum(one.ok for one in attempts)
     if accepted < _SHARE * len(attempts) or not attempts:

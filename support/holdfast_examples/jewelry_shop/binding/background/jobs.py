@@ -7,9 +7,8 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import pairwise
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.verdicts.attempts import Attempt
+from holdfast import ComplaintMatcher, Unknown, without_complaints
+from holdfast.plugin.traffic import Attempt
 
 _NEEDED_AFTER = 20  # jobs accepted after the fault without which nothing is said: ten seconds of two a second
 

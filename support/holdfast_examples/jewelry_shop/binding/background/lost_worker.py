@@ -3,16 +3,13 @@
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.faults.base import Fault
-from holdfast.faults.crashes import PodsKilled
-from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.platform.workloads import Pod, Workload
-from holdfast.scenario.world import World
+from holdfast import Pod, ScenarioFaults, Unknown, Workload, World
+from holdfast.plugin.faults import Fault
 from holdfast_examples.jewelry_shop.binding.background.child_killed import ChildKilled
 from holdfast_examples.jewelry_shop.binding.background.valuations import (
     WORKER,
@@ -32,15 +29,16 @@ def lose(world: World, what: str) -> Valuation:
 
     Returns the valuation, which knows of it now. Raises Unknown when the work was finished before.
     """
-    valuation, system, ready = world.things.get(Valuation), shop_of(world), injector(world)
+    valuation, system, faults = world.things.get(Valuation), shop_of(world), ScenarioFaults(world)
+    faults.prepare()
     pod = worker_named(system, progress(valuation))
-    place = system.the(Workload, WORKER).place(pod)
-    fault: Fault = PodsKilled(place.namespace, [place.pod])
+    workers = system.the(Workload, WORKER)
+    fault: Fault = workers.lost(pod, "deleted")
     if what == "process":
         pid = working_process(_active(system, pod), pod.name, valuation.id)
-        fault = ChildKilled(place, pid)
-    before, at = progress(valuation), SYSTEM_CLOCK.now()
-    ready.once(fault, [pod])
+        fault = ChildKilled(workers.place(pod), pid)
+    before, at = progress(valuation), time.monotonic()
+    faults.inject_once(fault, [pod])
     if before.status != "RUNNING" or before.worker != pod.name:
         raise Unknown(f"the valuation was not in progress any more when its worker was lost: {before}")
     return replace(valuation, lost=LostWorker(what, pod, at, before))

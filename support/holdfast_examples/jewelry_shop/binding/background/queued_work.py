@@ -1,18 +1,17 @@
-"""Valuations that were accepted while the cache, which has their queue, changed its master."""
+"""Valuations that were accepted while the cache, which has their queue, changed its master.
+
+Uses holdfast's internal modules to read the record of a Redis failover.
+"""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Unknown
-from holdfast.report.attach import attach_table
-from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.traffic.guard import begin
-from holdfast.scenario.world import World
+from holdfast import Broken, ComplaintMatcher, Unknown, World, attach_table, without_complaints
+from holdfast.plugin.store import RecoveryBudget, budget
+from holdfast.plugin.traffic import Traffic, start_traffic
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.view import CacheView
-from holdfast.verdicts import recovery_budget
 from holdfast_examples.jewelry_shop.binding.background import stored_jobs
 from holdfast_examples.jewelry_shop.binding.background.jobs import AcceptedJobs, is_finished_once
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER
@@ -36,7 +35,7 @@ def keep_ordering(world: World, company: str) -> None:
     Raises Broken unless the accepted ones are finished, some by each worker, before anything is broken.
     """
     system = shop_of(world)
-    begin(world, order_valuations(system, company))
+    start_traffic(world, order_valuations(system, company))
     traffic, workers = world.traffic, [pod.name for pod in system.parts.ready_pods(WORKER)]
 
     def complaints(seen: AcceptedJobs) -> list[str]:
@@ -50,8 +49,7 @@ def keep_ordering(world: World, company: str) -> None:
     try:
         world.eventually(lambda _: _read(system, traffic, stored_jobs.ALWAYS), working, within, reason)
     except Broken as broken:
-        causes = cache_causes(system)
-        raise Broken("\n".join([str(broken).splitlines()[0], *causes, str(broken)]), broken.timeline) from broken
+        raise Broken(replace(broken.explanation, causes=cache_causes(system)), broken.timeline) from broken
     world.things.put(MomentBefore(stored_jobs.now(system)))
 
 
@@ -83,13 +81,13 @@ def demand_other_master(story: MasterFailover, view: CacheView) -> None:
         raise Unknown(f"the cache did not change its master while work was accepted: {view}")
 
 
-def _bar(system: Shop) -> recovery_budget.RecoveryBudget:
+def _bar(system: Shop) -> RecoveryBudget:
     """What the live settings allow."""
     settings = system.cluster.get("configmaps", system.own.settings, system.namespace).get("data", {})
     after, every = float(settings.get("JOB_RESEND_AFTER_S", 10)), float(settings.get("JOB_RESEND_EVERY_S", 5))
     resend = [("broker reconnect", 5.0), ("JOB_RESEND_AFTER_S", after), ("JOB_RESEND_EVERY_S", every)]
     takeover = ("cache takeover", system.cache.takeover().seconds)
-    return recovery_budget.budget("queue after cache failover", takeover, *resend, ("backlog", 15))
+    return budget("queue after cache failover", takeover, *resend, ("backlog", 15))
 
 
 def _read(system: Shop, traffic: Traffic, moment: str) -> AcceptedJobs:

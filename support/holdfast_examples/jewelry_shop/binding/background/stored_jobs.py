@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from datetime import datetime
 
-from holdfast.clients.sql import Row
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.background.jobs import StoredJob
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store

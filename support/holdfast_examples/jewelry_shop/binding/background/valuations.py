@@ -2,19 +2,15 @@
 
 from __future__ import annotations
 
+import time
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.clients.answers import answered
-from holdfast.clients.http import Answer
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, HttpResponse, Pod, Unknown, World, expect, without_complaints
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 
@@ -62,7 +58,7 @@ class Valuation:
     """A valuation that was asked for."""
 
     store: Store
-    answer: Answer
+    answer: HttpResponse
     at: float  # when it was asked for, on the suite's clock
     lost: LostWorker | None = None  # whoever was at work on it, when that was lost
 
@@ -92,7 +88,7 @@ def worth(store: Store) -> Decimal:
 
 def ask(store: Store, pace_ms: int = 0) -> Valuation:
     """One attempt of the owner to have the stock valued."""
-    at = SYSTEM_CLOCK.now()
+    at = time.monotonic()
     return Valuation(store, store.owner.value_stock(pace_ms), at)
 
 

@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from decimal import ROUND_HALF_UP, Decimal
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import Row
+from holdfast import ComplaintMatcher, without_complaints
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.stored_rows import Truth
 
 _CENT = Decimal("0.01")

@@ -6,11 +6,8 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, HttpResponse, World, expect, without_complaints
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.sales import ConcurrentSales
 from holdfast_examples.jewelry_shop.binding.sales.books import Books
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
@@ -26,7 +23,7 @@ class Rush(ConcurrentSales):
 
     store: Store
     piece: Piece
-    answers: Sequence[Answer]
+    answers: Sequence[HttpResponse]
 
     @property
     def stock(self) -> int:
@@ -41,14 +38,14 @@ class Rush(ConcurrentSales):
     @property
     def causes(self) -> Sequence[str]:
         """See ConcurrentSales."""
-        return [cause_of(answer) for answer in self._refused]
+        return [answer.describe_error() for answer in self._refused]
 
     def misled(self, world: World) -> Sequence[str]:
         """See ConcurrentSales."""
         found = []
         for answer in self._refused:
             if answer.status != 400 or not _tells_what_is_left(answer):
-                found.append(f"a refusal was answered {answer.status}: {cause_of(answer)}")
+                found.append(f"a refusal was answered {answer.status}: {answer.describe_error()}")
         truth, shop, confirmed = shop_of(world).truth, self.store.shop.tenant_id, len(self.numbers)
         sales, lines = (truth.count(table, shop, self.piece.id) for table in ("sales", "sale_items"))
         if sales != confirmed or lines != confirmed:
@@ -56,11 +53,11 @@ class Rush(ConcurrentSales):
         return found
 
     @property
-    def _refused(self) -> list[Answer]:
+    def _refused(self) -> list[HttpResponse]:
         return [answer for answer in self.answers if answer.status != 201]
 
 
-def _tells_what_is_left(answer: Answer) -> bool:
+def _tells_what_is_left(answer: HttpResponse) -> bool:
     """In fields, or as the published shop does, in its sentence."""
     if answer.told("code") is None:
         return _LEFT_IN_WORDS.search(answer.text) is not None

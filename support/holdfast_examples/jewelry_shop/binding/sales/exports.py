@@ -7,15 +7,7 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, field
 from threading import Event
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
-from holdfast.kube import ApiError
-from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.observer.observer import ObserverError
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast import ApiError, ComplaintMatcher, HttpResponse, ObserverError, Pod, Unknown, World, without_complaints
 from holdfast_examples.jewelry_shop.binding.customers import store_of
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
@@ -23,10 +15,7 @@ from holdfast_examples.jewelry_shop.binding.store import Store
 _PACE_S = 8  # seconds that one long request takes: as long as an entrance lets it
 _WITHIN_S = 20.0  # seconds until it must have ended
 _PATH = f"/api/inventory/export/?pace_s={_PACE_S}"
-_NEVER_SENT = (
-    NetworkFailure.REFUSED,
-    NetworkFailure.DROPPED,
-)  # such a request has not begun: there was nobody any more
+_NEVER_SENT = ("refused", "dropped")  # such a request has not begun: there was nobody any more
 
 
 @dataclass(slots=True)
@@ -36,7 +25,7 @@ class LongRequests:
     system: Shop
     store: Store
     pods: Sequence[Pod]
-    answers: dict[str, list[Answer]] = field(default_factory=dict)  # by instance, in their order
+    answers: dict[str, list[HttpResponse]] = field(default_factory=dict)  # by instance, in their order
     errors: list[str] = field(default_factory=list)
     _stop: Event = field(default_factory=Event)
     _running: list[Future[None]] = field(default_factory=list)
@@ -79,7 +68,7 @@ def begin(world: World) -> LongRequests:
 class Ended:
     """How the long requests of each instance ended; those that never began are left out."""
 
-    answers: dict[str, list[Answer]]
+    answers: dict[str, list[HttpResponse]]
     goods: int  # lines that each of them must have
 
     def __str__(self) -> str:
@@ -96,7 +85,7 @@ def ended(world: World) -> Ended:
     return Ended(begun, len(requests.store.pieces))
 
 
-def _has_begun(answer: Answer) -> bool:
+def _has_begun(answer: HttpResponse) -> bool:
     """One that was turned away because of too many others has lost nothing: nobody had begun to answer it."""
     return answer.failure not in _NEVER_SENT and answer.told("error") != "busy"
 
@@ -116,14 +105,16 @@ def end_well() -> ComplaintMatcher[Ended]:
     return without_complaints("every long request answered to its end", complaints)
 
 
-def _cut(answers: Sequence[Answer], goods: int) -> list[str]:
+def _cut(answers: Sequence[HttpResponse], goods: int) -> list[str]:
     end = f"# end {goods}"
     bad = [one for one in answers if one.status != 200 or not one.text.rstrip().endswith(end)]
     return [f"after {one.seconds:.1f} s {_how(one)}" for one in bad]
 
 
-def _how(answer: Answer) -> str:
+def _how(answer: HttpResponse) -> str:
     if answer.error:
         return answer.error
-    told = f" ({cause_of(answer)})" if answer.status != 200 else ""  # the status of a listing, even of half a one
+    told = (
+        f" ({answer.describe_error()})" if answer.status != 200 else ""
+    )  # the status of a listing, even of half a one
     return f"answered {answer.status}, not to its end{told}"

@@ -6,14 +6,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.comparison import Compared, differences
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, expect, without_complaints
+from holdfast.plugin.checks import Comparison, InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
@@ -35,9 +31,9 @@ class Adding:
 
     store: Store
     sent: Mapping[str, Any]
-    answer: Answer
+    answer: HttpResponse
 
-    def beside_stored(self, world: World) -> Compared:
+    def beside_stored(self, world: World) -> Comparison:
         """The row of a new piece has the values that were sent."""
         expect(self.answer, answered(201), "The ring was not taken into stock")
         return stored_piece(shop_of(world), self)
@@ -70,13 +66,13 @@ def add_own(store: Store) -> Adding:
     return Adding(store, sent, store.owner.add_item(sent))
 
 
-def add_mistaken(system: Shop, store: Store, mistake: str) -> RefusalAttempt:
+def add_mistaken(system: Shop, store: Store, mistake: str) -> InvalidRequests:
     """The owner takes a ring into stock that must be refused."""
     sent = store.description("RING", "750.00", 1)
     sent |= {"sku": store.pieces[0].sku} if mistake == "duplicate" else {"cost_price": "750.01"}
     changes = watch(system.truth, store.shop.tenant_id, "a refused ring")
-    tried = Tried("a ring with a mistake", store.owner.add_item(sent))
-    return RefusalAttempt("Taking a ring with a mistake into stock", [tried], changes)
+    tried = InvalidRequest("a ring with a mistake", store.owner.add_item(sent))
+    return InvalidRequests("Taking a ring with a mistake into stock", [tried], changes)
 
 
 def _searches(sku: str) -> dict[str, str]:
@@ -87,7 +83,7 @@ def _searches(sku: str) -> dict[str, str]:
 class Search:
     """What a colleague found, and the seconds that the slowest way took."""
 
-    compared: Compared
+    compared: Comparison
     seconds: float
 
 
@@ -111,12 +107,12 @@ def found_by_colleague(adding: Adding) -> Search:
         answer = till.send("GET", path)
         slowest = max(slowest, answer.seconds)
         found += [f"{name}: {text}" for text in _piece_differences(adding.sent, item, answer)]
-    return Search(Compared("what the colleague finds", found), slowest)
+    return Search(Comparison("what the colleague finds", found), slowest)
 
 
-def _piece_differences(sent: Mapping[str, Any], item: str, answer: Answer) -> list[str]:
+def _piece_differences(sent: Mapping[str, Any], item: str, answer: HttpResponse) -> list[str]:
     if answer.status != 200:
-        return [cause_of(answer)]
+        return [answer.describe_error()]
     rows = answer.body.get("results", [answer.body])
     matching = [row for row in rows if str(row["id"]) == item]
     if len(matching) != 1 or len(rows) != 1:
@@ -125,8 +121,8 @@ def _piece_differences(sent: Mapping[str, Any], item: str, answer: Answer) -> li
     return differences(sent, matching[0], [name for name in _VALUES if not (at_till and name == "cost_price")])
 
 
-def stored_piece(system: Shop, adding: Adding) -> Compared:
+def stored_piece(system: Shop, adding: Adding) -> Comparison:
     """The row of a new piece has the values that were sent."""
     rows = system.truth.item(adding.store.id_of(adding.sent, adding.answer))
     found = differences(adding.sent, rows[0], _VALUES) if len(rows) == 1 else [f"{len(rows)} rows"]
-    return Compared("the ring", found)
+    return Comparison("the ring", found)

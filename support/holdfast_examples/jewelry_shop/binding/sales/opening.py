@@ -5,14 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.english import plainly
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.comparison import Compared, differences
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, Unknown, World, expect, format_value
+from holdfast.plugin.checks import Comparison, InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.jewelry_shop.binding.api import OpenShop
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 
@@ -23,17 +19,17 @@ _MIGRATIONS = "SELECT app || '.' || name AS name FROM django_migrations"
 class Opening:
     """An attempt to open a shop."""
 
-    answer: Answer
+    answer: HttpResponse
     opened: OpenShop | None
 
     @property
     def shop(self) -> OpenShop:
         """The opened shop. Raises Unknown when it was refused: another step judges that."""
         if self.opened is None:
-            raise Unknown(f"there is no shop to look at: {cause_of(self.answer)}")
+            raise Unknown(f"there is no shop to look at: {self.answer.describe_error()}")
         return self.opened
 
-    def beside_stored(self, world: World) -> Compared:
+    def beside_stored(self, world: World) -> Comparison:
         """Exactly the opened shop with its one branch and till is stored."""
         expect(self.answer, answered(201), "The shop could not be opened")
         return stored_shop(shop_of(world), self.shop)
@@ -44,36 +40,38 @@ def create(world: World, company: str) -> None:
     world.things.put(Opening(*shop_of(world).request_shop(company)))
 
 
-def open_second(system: Shop, company: str, first: OpenShop) -> RefusalAttempt:
+def open_second(system: Shop, company: str, first: OpenShop) -> InvalidRequests:
     """One attempt to open a shop under the short name of the first."""
     answer, _ = system.shops.request(company, first.slug)
-    tried = Tried("a second shop under the same short name", answer)
-    return RefusalAttempt(
+    tried = InvalidRequest("a second shop under the same short name", answer)
+    return InvalidRequests(
         "Opening a shop under a name that is taken", [tried], lambda: left_of_second_shop(system, first)
     )
 
 
-def stored_shop(system: Shop, shop: OpenShop) -> Compared:
+def stored_shop(system: Shop, shop: OpenShop) -> Comparison:
     """The ids that were confirmed are the stored ones, and there are no others."""
     rows = system.truth.shops(shop.slug)
     if len(rows) != 1:
-        return Compared("the shop", [f"{len(rows)} shops are stored under the short name"])
+        return Comparison("the shop", [f"{len(rows)} shops are stored under the short name"])
     wanted = {"id": shop.tenant_id, "company_name": shop.company_name, "status": "ACTIVE"}
     found = differences(wanted, rows[0], list(wanted))
     for table, id_wanted in (("branches", shop.branch_id), ("sales_terminals", shop.terminal_id)):
         stored = system.truth.ids(table, shop.tenant_id)
-        found += [] if stored == {id_wanted} else [f"{table}: stored {plainly(sorted(stored))} instead of {id_wanted}"]
-    return Compared("the shop", found)
+        found += (
+            [] if stored == {id_wanted} else [f"{table}: stored {format_value(sorted(stored))} instead of {id_wanted}"]
+        )
+    return Comparison("the shop", found)
 
 
-def seen_by_owner(system: Shop, shop: OpenShop) -> Compared:
+def seen_by_owner(system: Shop, shop: OpenShop) -> Comparison:
     """The owner of a new shop lists exactly its one branch and its one till."""
     session = system.shops.session(shop.owner)
     found = []
     for path, id_wanted in (("/api/branches/", shop.branch_id), ("/api/terminals/", shop.terminal_id)):
         listed = [str(row["id"]) for row in session.rows(path)]
-        found += [] if listed == [id_wanted] else [f"{path} lists {plainly(listed)} instead of {id_wanted}"]
-    return Compared("what the owner sees", found)
+        found += [] if listed == [id_wanted] else [f"{path} lists {format_value(listed)} instead of {id_wanted}"]
+    return Comparison("what the owner sees", found)
 
 
 def left_of_second_shop(system: Shop, first: OpenShop) -> list[str]:
@@ -88,15 +86,15 @@ def left_of_second_shop(system: Shop, first: OpenShop) -> list[str]:
     return found + ([] if people == wanted["users"] else [f"{people} people are stored instead of {wanted['users']}"])
 
 
-def readiness(system: Shop) -> Compared:
+def readiness(system: Shop) -> Comparison:
     """Every instance of the application says that it is ready, and its database has the layout that it needs."""
     pods = system.parts.ready_pods("application")
     found = [] if pods else ["no instance of the application is ready"]
     for pod in pods:
         answer = system.instance(pod).send("GET", "/health/ready/")
         if answer.status != 200 or answer.told("status") != "ready":
-            found.append(f"{pod.name}: {cause_of(answer)}")
-    return Compared("the application", found or migrations(system))
+            found.append(f"{pod.name}: {answer.describe_error()}")
+    return Comparison("the application", found or migrations(system))
 
 
 def migrations(system: Shop) -> list[str]:

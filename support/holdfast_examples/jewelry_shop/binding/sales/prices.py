@@ -9,11 +9,8 @@ from dataclasses import dataclass
 from decimal import Decimal
 from fractions import Fraction
 
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
-from holdfast.clients.sql import Row
-from holdfast.scenario.judging.comparison import differences
+from holdfast import HttpResponse, Unknown
+from holdfast_examples.common.binding.rows import Row, differences
 from holdfast_examples.common.binding.sales import PricedSale
 from holdfast_examples.jewelry_shop.binding.api import order, spelt_alike
 from holdfast_examples.jewelry_shop.binding.shop import Shop
@@ -93,8 +90,8 @@ class Priced(PricedSale):
     goods: Sequence[Line]
     rate: Decimal
     sums: Sums
-    preview: Answer
-    confirmation: Answer
+    preview: HttpResponse
+    confirmation: HttpResponse
     stored: Sequence[Row]
     lines: Sequence[Row]
 
@@ -122,9 +119,9 @@ def price_and_sell(system: Shop, store: Store, goods: Sequence[Line], reduction:
     return Priced(goods, rate, compute(goods, reduction, rate), preview, confirmation, stored, lines)
 
 
-def _told(place: str, priced: Priced, answer: Answer, status: int, tax: str) -> list[str]:
+def _told(place: str, priced: Priced, answer: HttpResponse, status: int, tax: str) -> list[str]:
     if answer.status != status or not isinstance(answer.body, dict):
-        return [f"{place}: answered {answer.status}: {cause_of(answer)}"]
+        return [f"{place}: answered {answer.status}: {answer.describe_error()}"]
     return _wrong(place, priced, spelt_alike(answer.body, discount_amount="discount"), tax)
 
 

@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from decimal import Decimal
 from typing import Any
 
-from holdfast.base.english import plainly
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, throughout
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.sql import QuestionFailed
-from holdfast.scenario.world import World
+from holdfast import (
+    ComplaintMatcher,
+    Deadline,
+    SqlError,
+    Unknown,
+    World,
+    expect,
+    format_value,
+    throughout,
+    without_complaints,
+)
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.sales.opening import migrations
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
@@ -51,7 +57,7 @@ def make_sales(store: Store, number: int) -> Round:
         answer = store.sell((store.pieces[0], index % _MOST + 1), tax=_RATES[index % len(_RATES)])
         expect(answer, answered(201), "A sale was not completed")
         confirmed[str(answer.told("id"))] = Decimal(str(answer.told("total")))
-    return Round(store, confirmed, SYSTEM_CLOCK.now())
+    return Round(store, confirmed, time.monotonic())
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,7 +73,7 @@ class Slips:
 
     def __str__(self) -> str:
         with_one = sum(row["receipts"] == 1 for row in self.sales)
-        return f"{with_one} of {len(self.sales)} sales with one receipt; the report tells {plainly(self.days)}"
+        return f"{with_one} of {len(self.sales)} sales with one receipt; the report tells {format_value(self.days)}"
 
 
 def read(system: Shop, sold: Round) -> Slips:
@@ -76,7 +82,7 @@ def read(system: Shop, sold: Round) -> Slips:
     try:
         rows = system.truth.ask(_SALES, [shop])
         loose = int(system.truth.ask(_LOOSE, [shop])[0]["number"])
-    except QuestionFailed as failed:
+    except SqlError as failed:
         if failed.sqlstate != _NO_TABLE:
             raise
         causes = migrations(system)
@@ -88,7 +94,7 @@ def read(system: Shop, sold: Round) -> Slips:
 def _report(store: Store, day: str) -> Mapping[str, Any]:
     answer = store.owner.day(day)
     if answer.status != 200 or not isinstance(answer.body, dict):
-        raise Unknown(f"the shop does not tell the figures of {day}: {cause_of(answer)}")
+        raise Unknown(f"the shop does not tell the figures of {day}: {answer.describe_error()}")
     return answer.body
 
 
@@ -152,7 +158,7 @@ def _demand(world: World, matcher: ComplaintMatcher[Slips], limit: float, reason
         return seen if matcher.matches(seen) else replace(seen, causes=[*seen.causes, *missing_hands(system)])
 
     named: ComplaintMatcher[Slips] = without_complaints(str(matcher), complaints)
-    world.eventually(look, named, max(0.0, limit - (SYSTEM_CLOCK.now() - sold.at)), reason)
+    world.eventually(look, named, max(0.0, limit - (time.monotonic() - sold.at)), reason)
 
 
 def missing_hands(system: Shop) -> list[str]:

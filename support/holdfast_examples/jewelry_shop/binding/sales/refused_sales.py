@@ -7,8 +7,9 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried, mistakes_of
-from holdfast.scenario.world import World
+from holdfast import World
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding.former_cells import mistakes_of
 from holdfast_examples.jewelry_shop.binding.api import Body, order
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
@@ -58,12 +59,12 @@ _MISTAKES: Mapping[str, Callable[[_Counter], Body]] = {
 }
 
 
-def enter_mistakes(world: World, table: Any) -> RefusalAttempt:
+def enter_mistakes(world: World, table: Any) -> InvalidRequests:
     """The mistakes of the table, in the scenario's shop."""
     return try_impossible_sales(shop_of(world), world.things.get(Store), mistakes_of(table, _MISTAKES))
 
 
-def try_impossible_sales(system: Shop, store: Store, names: Sequence[str]) -> RefusalAttempt:
+def try_impossible_sales(system: Shop, store: Store, names: Sequence[str]) -> InvalidRequests:
     """Tries each sale once, through the public entrance, in a shop with two kinds of goods.
 
     What is stored is looked at after each of them, so that a trace is known by its mistake, and once more later.
@@ -73,6 +74,6 @@ def try_impossible_sales(system: Shop, store: Store, names: Sequence[str]) -> Re
     tried = []
     for name in names:
         since = watch(system.truth, store.shop.tenant_id, _CULPRIT)
-        tried.append(Tried(f"a sale with {name}", store.till.place(_MISTAKES[name](counter))))
+        tried.append(InvalidRequest(f"a sale with {name}", store.till.place(_MISTAKES[name](counter))))
         traces += [f"{name}: {text}" for text in since()]
-    return RefusalAttempt("A sale with a mistake", tried, lambda: [*traces, *since_all()], _SWEPT_S)
+    return InvalidRequests("A sale with a mistake", tried, lambda: [*traces, *since_all()], _SWEPT_S)

@@ -9,14 +9,10 @@ from datetime import datetime
 from decimal import Decimal
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.comparison import Compared, differences
-from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, HttpResponse, Installation, Unknown, World, expect, without_complaints
+from holdfast.plugin.checks import Comparison
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.common.binding.sales import Remaining, Sale, leaves
 from holdfast_examples.jewelry_shop.binding.answers import answered_within, tells
 from holdfast_examples.jewelry_shop.binding.api import spelt_alike
@@ -36,9 +32,9 @@ class Selling(Sale):
     store: Store
     piece: Piece
     quantity: int
-    answer: Answer
+    answer: HttpResponse
 
-    def beside_stored(self, world: World) -> Compared:
+    def beside_stored(self, world: World) -> Comparison:
         """The sale as it was confirmed, beside the database and what every instance of the application shows."""
         expect(self.answer, answered(201), "The sale was not confirmed")
         return same_everywhere(shop_of(world), self)
@@ -59,7 +55,7 @@ def demand_completed(selling: Selling, limit: float, table: Any) -> None:
     expect(selling.answer, tells(status="COMPLETED", **sums), "The sums of the sale are wrong")
 
 
-def number_of(system: Shop, selling: Selling) -> Compared:
+def number_of(system: Shop, selling: Selling) -> Comparison:
     """The sale's number has the agreed form, with the day, and occurs once in the shop."""
     number = str(selling.answer.told("sale_number"))
     shop = selling.store.shop.tenant_id
@@ -69,7 +65,7 @@ def number_of(system: Shop, selling: Selling) -> Compared:
         found.append(f"{number} is not of the form SALE-YYYYMMDD-NNNNNN")
     elif abs((system.cluster.now().date() - datetime.strptime(number[5:13], "%Y%m%d").date()).days) > 1:
         found.append(f"{number} names another day")  # one day off is midnight passing by
-    return Compared("the number", found)
+    return Comparison("the number", found)
 
 
 def copies_of(system: Installation, selling: Selling) -> ReplicaVisibility:
@@ -90,22 +86,22 @@ def rings_left(world: World) -> Remaining:
     return remaining(shop_of(world), world.things.get(Store), world.things.get(Piece))
 
 
-def stored_sale(system: Shop, selling: Selling) -> Compared:
+def stored_sale(system: Shop, selling: Selling) -> Comparison:
     """Sale and lines are stored exactly once and equal what the customer was told, field by field."""
     told = spelt_alike(selling.answer.body, discount_amount="discount")
     rows, lines = system.truth.sale(told["id"]), system.truth.lines(told["id"])
     if len(rows) != 1 or len(lines) != len(told["items"]):
-        return Compared("the sale", [f"confirmed sale is stored {len(rows)} times, with {len(lines)} lines"])
+        return Comparison("the sale", [f"confirmed sale is stored {len(rows)} times, with {len(lines)} lines"])
     found = differences(told, rows[0], [*_VALUES_OF_A_SALE, "discount_amount", "tax"])
     ids = {"tenant_id": selling.store.shop.tenant_id, "terminal_id": told["terminal"], "branch_id": told["branch"]}
     found += differences({**ids, "employee_id": told["employee"]}, rows[0], [*ids, "employee_id"])
     for line, row in zip(told["items"], lines, strict=True):
         found += differences(line, row, _VALUES_OF_A_LINE)
         found += differences({"inventory_item_id": line["inventory_item"]}, row, ["inventory_item_id"])
-    return Compared("the sale", found)
+    return Comparison("the sale", found)
 
 
-def same_everywhere(system: Shop, selling: Selling) -> Compared:
+def same_everywhere(system: Shop, selling: Selling) -> Comparison:
     """The database has the sale as it was confirmed, and every instance of the application shows it so.
 
     Where instances may not be asked one by one, the public entrance is.
@@ -118,10 +114,10 @@ def same_everywhere(system: Shop, selling: Selling) -> Compared:
     found = list(stored_sale(system, selling).found)
     for name, shown in everywhere.items():
         if shown.status != 200:
-            found.append(f"{name}: {cause_of(shown)}")
+            found.append(f"{name}: {shown.describe_error()}")
         else:
             found += [f"{name}: {text}" for text in differences(told, shown.body, _VALUES_OF_A_SALE)]
-    return Compared("the sale", found)
+    return Comparison("the sale", found)
 
 
 @dataclass(frozen=True, slots=True)

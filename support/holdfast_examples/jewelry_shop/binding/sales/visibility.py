@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.scenario.platform.installation import Installation
-from holdfast.stores.postgres.cluster import postgres_of
-from holdfast.stores.postgres.replication_at_rest import finds
+from holdfast import ComplaintMatcher, Installation, without_complaints
+from holdfast_examples.common.binding import stores
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,8 +21,8 @@ class ReplicaVisibility:
 
 
 def copies_of(system: Installation, query: str, *parameters: object) -> ReplicaVisibility:
-    pods = postgres_of(system).followers()
-    found = [pod.name for pod in pods if finds(system, pod, query, *parameters)]
+    pods = stores.postgres(system).followers()
+    found = stores.replicas_with_rows(system, pods, query, *parameters)
     return ReplicaVisibility([pod.name for pod in pods], found)
 
 

@@ -6,16 +6,10 @@ import secrets
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.errors import Skipped
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients import jwt
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer, Way
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
-from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Session, Visitor, order
+from holdfast import ComplaintMatcher, HttpResponse, Pod, Skipped, Unknown, World, without_complaints
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding import jwt
+from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Sender, Session, Visitor, order
 from holdfast_examples.jewelry_shop.binding.reasons import SALE, SIGN_IN
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
@@ -32,7 +26,7 @@ class Honoured:
 
     made_at: str
     used_at: str
-    answer: Answer
+    answer: HttpResponse
     recognised: bool
 
 
@@ -87,7 +81,7 @@ def are_valid_everywhere() -> ComplaintMatcher[SignInsEverywhere]:
         if not pairs:
             return []
         found = [
-            f"made at {made}, used at {used}: answered {one.answer.status}: {cause_of(one.answer)}"
+            f"made at {made}, used at {used}: answered {one.answer.status}: {one.answer.describe_error()}"
             for (made, used), one in pairs.items()
         ]
         strangers = all(made != used for made, used in pairs)
@@ -116,21 +110,21 @@ def _as(shop: OpenShop, password: str) -> Body:
 PRETENCES = (*_CREDENTIALS, *jwt.FORGERIES)
 
 
-def pretend(world: World, what: str) -> RefusalAttempt:
+def pretend(world: World, what: str) -> InvalidRequests:
     """Signs in with wrong credentials, or uses the scenario's shop with a sign-in that is not genuine."""
     return (sign_in_with if what in _CREDENTIALS else come_with)(shop_of(world), world.things.get(Store), what)
 
 
-def sign_in_with(system: Shop, store: Store, what: str) -> RefusalAttempt:
+def sign_in_with(system: Shop, store: Store, what: str) -> InvalidRequests:
     """One attempt to sign in as the owner, with something wrong."""
     if "colleague" in what and store.shop.employee.password == store.shop.owner.password:
         raise Skipped("needs a salesperson with another password than the owner's (profile key own.shops)")
     changes = watch(system.truth, store.shop.tenant_id, _CULPRIT)
     answer = system.way.send("POST", SIGN_IN, _CREDENTIALS[what](store.shop))
-    return RefusalAttempt(f"Signing in with {what}", [Tried(f"sign-in with {what}", answer)], changes)
+    return InvalidRequests(f"Signing in with {what}", [InvalidRequest(f"sign-in with {what}", answer)], changes)
 
 
-def come_with(system: Shop, store: Store, what: str) -> RefusalAttempt:
+def come_with(system: Shop, store: Store, what: str) -> InvalidRequests:
     """Looks, sells and takes goods into stock with a forged sign-in.
 
     Raises Unknown when a sign-in that the suite has made by the same means is refused, too: then nothing is proved.
@@ -148,11 +142,11 @@ def come_with(system: Shop, store: Store, what: str) -> RefusalAttempt:
     else:
         answers = _calls(system.way, store, Session(system.way, forge(access, key, now)).authorization)
         answers.append(system.way.send("POST", "/api/auth/refresh/", {"refresh": forge(refresh, key, now)}))
-    tried = [Tried(f"{answer.method} {answer.path} with {what}", answer) for answer in answers]
-    return RefusalAttempt(f"Using the shop with {what}", tried, changes)
+    tried = [InvalidRequest(f"{answer.method} {answer.path} with {what}", answer) for answer in answers]
+    return InvalidRequests(f"Using the shop with {what}", tried, changes)
 
 
-def _calls(way: Way, store: Store, headers: Mapping[str, str]) -> list[Answer]:
+def _calls(way: Sender, store: Store, headers: Mapping[str, str]) -> list[HttpResponse]:
     piece = store.pieces[0]
     sale = order(store.shop.terminal_id, [{"inventory_item_id": piece.id, "quantity": 1}])
     change = {"adjustment_type": "SET", "quantity": 0, "reason": "stocktaking"}

@@ -5,10 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, cause_of
-from holdfast.stores.redis.durability import Value
+from holdfast import Unknown, expect
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.sign_in.web_session import COOKIE, sign_in
 from holdfast_examples.jewelry_shop.binding.store import Store
@@ -19,13 +17,21 @@ _KEPT_S = 600  # seconds that a basket is kept: the longest that the shop allows
 
 
 @dataclass(frozen=True, slots=True)
+class Basket:
+    """A parked basket."""
+
+    name: str
+    content: str
+
+
+@dataclass(frozen=True, slots=True)
 class Keepsakes:
     """A stored sign-in and a parked basket."""
 
     store: Store
     signed_in: str  # the name of the person
     cookie: str
-    basket: Value
+    basket: Basket
 
 
 def leave(system: Shop, store: Store | None) -> Keepsakes:
@@ -34,7 +40,7 @@ def leave(system: Shop, store: Store | None) -> Keepsakes:
         raise Unknown("there is no shop whose people could leave something")
     person = store.shop.employee
     cookie = sign_in(system, person)
-    basket = Value(f"basket-{store.shop.slug[-4:]}", f"two rings for {store.shop.slug}")  # four letters of its own
+    basket = Basket(f"basket-{store.shop.slug[-4:]}", f"two rings for {store.shop.slug}")  # four letters of its own
     answer = store.till.park_basket(basket.name, basket.content, _KEPT_S)
     expect(answer, answered(200), "A basket could not be parked")
     if not answer.told("copies"):
@@ -72,7 +78,9 @@ def look(system: Shop, kept: Keepsakes) -> LostFromCache:
     basket = kept.store.till.send("GET", f"/api/pos/drafts/{kept.basket.name}/")
     missing = {}
     if page.status != 200 or kept.signed_in not in page.text:
-        missing[SIGN_IN] = f"the sign-in is not known any more ({page.status}: {cause_of(page)})"[:200]  # its beginning
+        missing[SIGN_IN] = f"the sign-in is not known any more ({page.status}: {page.describe_error()})"[
+            :200
+        ]  # its beginning
     if basket.status != 200 or basket.told("content") != kept.basket.content:
-        missing[BASKET] = f"the basket is gone ({basket.status}: {cause_of(basket)})"[:200]  # says it all
+        missing[BASKET] = f"the basket is gone ({basket.status}: {basket.describe_error()})"[:200]  # says it all
     return LostFromCache(missing, 2)

@@ -6,23 +6,23 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer, IngressClient
-from holdfast.kube import NotFound
-from holdfast.observer.observer import ObserverError, RespError
-from holdfast.report.attach import attach_table
-from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.incident import incident_of
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic.guard import begin
-from holdfast.scenario.world import World
-from holdfast.stores.redis.view import CacheView
-from holdfast.verdicts.attempts import Attempt
+from holdfast import (
+    ComplaintMatcher,
+    HttpResponse,
+    NotFound,
+    Pod,
+    Unknown,
+    World,
+    attach_table,
+    expect,
+    mask_secrets,
+    without_complaints,
+)
+from holdfast.plugin.traffic import Attempt, Incident, start_traffic
+from holdfast_examples.common.binding import stores
 from holdfast_examples.jewelry_shop.binding.api import Person, Visitor
 from holdfast_examples.jewelry_shop.binding.customers import open_dashboards
+from holdfast_examples.jewelry_shop.binding.rate_limits import Entrance
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.sign_in import people
 
@@ -66,7 +66,7 @@ def demand_common_sign_in(world: World) -> None:
         raise Unknown("no instance of the application is ready")
     session = Visitor(system.instance(pods[0])).session(people.person_of(world, people.ADMINISTRATOR))
     answers = system.every_instance(lambda pod: system.at_instance(session, pod).profile())
-    wrong = {name: "" if answer.status == 200 else cause_of(answer) for name, answer in answers.items()}
+    wrong = {name: "" if answer.status == 200 else answer.describe_error() for name, answer in answers.items()}
     expect(Welcome(wrong, _key_causes(system)), is_welcome(), "A sign-in is not valid on every instance")
 
 
@@ -105,14 +105,14 @@ def arrive(world: World, company: str) -> SignedIn:
     expect(Welcome(told, cache_causes(system)), is_welcome(), "A visitor who has just signed in is not known")
     key, content = _stored(system, cookie)
     visiting = open_dashboards(system, pods, f"{COOKIE}={cookie}", store.shop.owner.username)
-    begin(world, visiting)
+    start_traffic(world, visiting)
     return SignedIn(store.shop.owner.username, cookie, key, content)
 
 
 def sign_in(system: Shop, person: Person) -> str:
     """The cookie that the shop gives to whoever fills in its form. Raises Broken with the cause when it gives none."""
     entrance = system.profile.site
-    way = IngressClient(entrance.scheme, system.entrance_addresses[0], entrance.host, system.run)
+    way = Entrance(entrance.scheme, system.entrance_addresses[0], entrance.host, system.run)
     try:
         form = way.send("GET", _SIGN_IN)
         token = _FORM_TOKEN.search(form.text)
@@ -123,7 +123,7 @@ def sign_in(system: Shop, person: Person) -> str:
     finally:
         way.close()
     given = re.search(rf"{COOKIE}=([^;,\s]+)", answer.headers.get("set-cookie", ""))
-    REDACTOR.register(given[1] if given else "-no-cookie-")
+    mask_secrets(given[1] if given else "-no-cookie-")
     causes = [] if given else cache_causes(system)
     expect(SignInPage(answer, bool(given), causes), lets_in(), "A visitor cannot sign in")
     return given[1] if given else ""
@@ -133,7 +133,7 @@ def sign_in(system: Shop, person: Person) -> str:
 class SignInPage:
     """What the sign-in page has answered."""
 
-    answer: Answer
+    answer: HttpResponse
     cookie: bool
     causes: Sequence[str]
 
@@ -145,17 +145,17 @@ def lets_in() -> ComplaintMatcher[SignInPage]:
         leads = page.answer.headers.get("location", "")
         if page.answer.status == _SIGNED_OUT and leads == _DASHBOARD and page.cookie:
             return []
-        return [*page.causes, f"the sign-in page answered {page.answer.status}: {cause_of(page.answer)}"]
+        return [*page.causes, f"the sign-in page answered {page.answer.status}: {page.answer.describe_error()}"]
 
     return without_complaints("the way to the dashboard, and a cookie", complaints)
 
 
-def _cookies(answer: Answer) -> str:
+def _cookies(answer: HttpResponse) -> str:
     """The cookies of an answer as a browser sends them back."""
     return "; ".join(f"{name}={value}" for name, value in re.findall(r"(?:^|, )(\w+)=([^;,]+)", _set(answer)))
 
 
-def _set(answer: Answer) -> str:
+def _set(answer: HttpResponse) -> str:
     return answer.headers.get("set-cookie", "")
 
 
@@ -164,7 +164,7 @@ def _opened(system: Shop, pod: Pod, cookie: str, username: str) -> str:
     answer = system.instance(pod).send("GET", _DASHBOARD, headers=headers, within=_ANSWER_S)
     if answer.status == 200 and answer.told("user") == username:
         return ""
-    return "it leads to the sign-in page" if answer.status == _SIGNED_OUT else cause_of(answer)
+    return "it leads to the sign-in page" if answer.status == _SIGNED_OUT else answer.describe_error()
 
 
 def _stored(system: Shop, cookie: str) -> tuple[str, str]:
@@ -175,20 +175,20 @@ def _stored(system: Shop, cookie: str) -> tuple[str, str]:
     try:
         keys = system.cache.keys_of(view.master.pod, f"*{cookie}*")
         values = system.cache.ask_server(view.master.pod, *(["GET", key] for key in keys))
-    except (ObserverError, RespError) as error:
+    except stores.REDIS_ERRORS as error:
         raise Unknown(f"the stored sign-in cannot be read: {error}") from error
     return (keys[0], str(values[0])) if len(keys) == 1 else ("", f"{len(keys)} stored sign-ins")
 
 
 def cache_causes(system: Shop) -> list[str]:
     """Whether instances of the application are not connected to the master that the watchers name."""
-    view: CacheView = system.cache.view()
+    view = system.cache.view()
     if view.master is None:
         return [f"the cache has no master: {view}"]
     pods = [pod for part in _FOLLOWING for pod in system.parts.pods(part) if not pod.leaving]
     try:
         clients = str(system.cache.ask_server(view.master.pod, ["CLIENT", "LIST"])[0])
-    except (ObserverError, RespError) as error:
+    except stores.REDIS_ERRORS as error:
         return [f"the master {view.master.pod.name} does not answer: {error}"]
     return strangers(view.master.pod.name, pods, clients)
 
@@ -233,7 +233,7 @@ def visits(world: World) -> Visits:
     known = world.things.find(Visits)
     if known:  # the visitor has gone home
         return known
-    story, signed_in = incident_of(world), world.things.get(SignedIn)
+    story, signed_in = Incident.of(world), world.things.get(SignedIn)
     traffic = world.traffic
     story.await_end()
     causes = cache_causes(shop_of(world))
@@ -241,7 +241,7 @@ def visits(world: World) -> Visits:
     if journal.interrupted:
         raise Unknown(f"the visitor was interrupted: {journal.end_reason}")
     names = list(journal.rates)
-    pages = {pod: journal.attempts(name) for pod, name in zip(traffic.instances, names, strict=True)}
+    pages = {pod: journal.attempts(name) for pod, name in zip(traffic.probes.addressed_pods, names, strict=True)}
     over = story.fault + story.injection.fault.seconds
     after = _stored(shop_of(world), signed_in.cookie)
     seen = Visits(pages, story.fault, story.in_effect, over, signed_in, after, causes)

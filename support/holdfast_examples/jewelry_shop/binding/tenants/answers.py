@@ -7,9 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.http import Answer
+from holdfast import ComplaintMatcher, HttpResponse, Unknown, without_complaints
 
 ID = re.compile(r"[0-9a-f]{8}-(?:[0-9a-f]{4}-){3}[0-9a-f]{12}")
 
@@ -37,17 +35,17 @@ class TenantAnswers:
     """Everything that one tenant was answered."""
 
     tenant: str
-    answers: Sequence[Answer]
+    answers: Sequence[HttpResponse]
     own: Belongings
     foreign: Belongings
     form: AnswerForm
 
     @property
-    def served(self) -> list[Answer]:
+    def served(self) -> list[HttpResponse]:
         """The answers that must have something of the caller's in them; a refusal need not."""
         return [answer for answer in self.answers if _is_done(answer)]
 
-    def foreign_in(self, answer: Answer) -> list[str]:
+    def foreign_in(self, answer: HttpResponse) -> list[str]:
         """What an answer carries that is not the caller's; a refusal may have ids that belong to no tenant."""
         told = set(ID.findall(answer.text))
         ids = told - self.own.ids if _is_done(answer) else told & self.foreign.ids
@@ -55,7 +53,7 @@ class TenantAnswers:
         found += [f'"{word}"' for word in sorted(self.foreign.words) if word in answer.text]
         return found + [f"person {one}" for one in sorted(_people(answer.body, self.form.person) - self.own.people)]
 
-    def is_empty(self, answer: Answer) -> bool:
+    def is_empty(self, answer: HttpResponse) -> bool:
         """Whether an answer that should carry something of the caller's carries nothing."""
         if answer.method == "PUT":  # what was put somewhere is confirmed without being told again
             return False
@@ -88,7 +86,7 @@ class SideBySide:
         return ", ".join(f"{one.tenant} {len(one.served)} answers" for one in self.tenants)
 
 
-def _is_done(answer: Answer) -> bool:
+def _is_done(answer: HttpResponse) -> bool:
     return 200 <= answer.status < 300  # the statuses that mean "done"
 
 

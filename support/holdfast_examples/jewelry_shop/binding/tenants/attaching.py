@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.clients.sql import Row
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.row_snapshot import watch
@@ -15,7 +15,7 @@ _CONCERNED = ("inventory_items", "stock_adjustments", "inventory_categories", "b
 _ITEM = "SELECT tenant_id, branch_id, category_id FROM inventory_items WHERE sku = %s"
 
 
-def attach(system: Shop, intruder: Store, victim: Store, what: str, owner: Store) -> RefusalAttempt:
+def attach(system: Shop, intruder: Store, victim: Store, what: str, owner: Store) -> InvalidRequests:
     """The intruder takes a piece into stock with the victim's branch, category or both, in the name of `owner`."""
     parts = {"branch": victim.shop.branch_id, "category": victim.category()}
     foreign = parts if what == "both" else {what: parts[what]}
@@ -35,8 +35,8 @@ def attach(system: Shop, intruder: Store, victim: Store, what: str, owner: Store
     def changes() -> list[str]:
         return [*attached(), *(f"{name}: {text}" for name, changed in watches for text in changed())]
 
-    tried = Tried("a ring of another shop's branch or category", answer, "; ".join(attached()))
-    return RefusalAttempt("Attaching a ring to another shop", [tried], changes)
+    tried = InvalidRequest("a ring of another shop's branch or category", answer, "; ".join(attached()))
+    return InvalidRequests("Attaching a ring to another shop", [tried], changes)
 
 
 def stored(row: Row, foreign: Mapping[str, str]) -> list[str]:

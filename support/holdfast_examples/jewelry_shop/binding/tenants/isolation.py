@@ -7,12 +7,10 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.answers import answered
-from holdfast.clients.sql import Row
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, World, expect, without_complaints
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store, unique
 
@@ -143,7 +141,7 @@ def protect_every_table() -> ComplaintMatcher[RowSecurity]:
     return without_complaints("row security forced on every table, the application's role bound by it", complaints)
 
 
-def intrude(system: Shop, intruder: Store, victim: Store, attempt: str) -> RefusalAttempt:
+def intrude(system: Shop, intruder: Store, victim: Store, attempt: str) -> InvalidRequests:
     """Tries to read, sell or adjust the first piece of another shop, whose number is known."""
     piece = victim.pieces[0].id
     before = stored_about(system, victim)
@@ -154,9 +152,9 @@ def intrude(system: Shop, intruder: Store, victim: Store, attempt: str) -> Refus
     }
     answer = calls[attempt]()
     returned = f"rows of another shop were returned: the attempt to {attempt} was answered {answer.status}"
-    tried = Tried(f"the attempt to {attempt}", answer, returned)
+    tried = InvalidRequest(f"the attempt to {attempt}", answer, returned)
     what = f"The attempt to {attempt} a ring of another shop"
-    return RefusalAttempt(what, [tried], lambda: changed(before, stored_about(system, victim)))
+    return InvalidRequests(what, [tried], lambda: changed(before, stored_about(system, victim)))
 
 
 def stored_about(system: Shop, victim: Store) -> Mapping[str, Any]:

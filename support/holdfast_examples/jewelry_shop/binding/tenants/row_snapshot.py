@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.base.waiting import Unknown
+from holdfast import Unknown
 from holdfast_examples.jewelry_shop.binding.stored_rows import THROUGH_PARENT, Truth, of_shop
 
 # Every table with rows of shops, whatever there will be one day.

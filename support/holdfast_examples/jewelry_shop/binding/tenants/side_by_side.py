@@ -6,10 +6,8 @@ import secrets
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import SYSTEM_CLOCK, Clock, Deadline, Unknown
-from holdfast.clients.http import Answer
-from holdfast.scenario.world import World
+from holdfast import Deadline, HttpResponse, Unknown, World, expect
+from holdfast_examples.common.binding.waiting import REAL_CLOCK, Clock
 from holdfast_examples.jewelry_shop.binding.api import Body, order
 from holdfast_examples.jewelry_shop.binding.settings import Own
 from holdfast_examples.jewelry_shop.binding.shop import Shop
@@ -39,12 +37,12 @@ Call = tuple[str, str, Body | None]
 
 
 def work_side_by_side(
-    system: Shop, stores: Sequence[Store], seconds: float = _LASTS_S, clock: Clock = SYSTEM_CLOCK
+    system: Shop, stores: Sequence[Store], seconds: float = _LASTS_S, clock: Clock = REAL_CLOCK
 ) -> SideBySide:
     """Both shops make the same mixture of calls at the same time, round after round."""
     baskets = {store.shop.slug: f"basket of {store.shop.slug} {secrets.token_hex(4)}" for store in stores}
     plans = {store.shop.slug: _calls(store, baskets[store.shop.slug], system.own) for store in stores}
-    answers: dict[str, list[Answer]] = {store.shop.slug: [] for store in stores}
+    answers: dict[str, list[HttpResponse]] = {store.shop.slug: [] for store in stores}
     deadline = Deadline(seconds, clock)
     with ThreadPoolExecutor(max_workers=sum(map(len, plans.values()))) as pool:
         while not deadline.over:
@@ -93,7 +91,7 @@ def _belongings(system: Shop, store: Store, basket: str) -> Belongings:
     return Belongings(frozenset(ids), frozenset(int(row["id"]) for row in people.values()), frozenset(words))
 
 
-def _heard(store: Store, answers: Mapping[str, list[Answer]], known: Mapping[str, Belongings]) -> TenantAnswers:
+def _heard(store: Store, answers: Mapping[str, list[HttpResponse]], known: Mapping[str, Belongings]) -> TenantAnswers:
     slug = store.shop.slug
     others = [belongings for name, belongings in known.items() if name != slug]
     foreign = Belongings(
@@ -104,7 +102,7 @@ def _heard(store: Store, answers: Mapping[str, list[Answer]], known: Mapping[str
     return TenantAnswers(store.shop.company_name, answers[slug], known[slug], foreign, _FORM)
 
 
-def _demand_common_instances(able: Own, answers: Mapping[str, list[Answer]]) -> None:
+def _demand_common_instances(able: Own, answers: Mapping[str, list[HttpResponse]]) -> None:
     if not able.served_by_header:
         return
     served = [{answer.headers.get("x-served-by", "") for answer in told} - {""} for told in answers.values()]

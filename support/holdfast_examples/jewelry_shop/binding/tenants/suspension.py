@@ -5,13 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
-from holdfast.scenario.world import World
+from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, expect, without_complaints
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.api import Body, Session, order
 from holdfast_examples.jewelry_shop.binding.reasons import SALE
 from holdfast_examples.jewelry_shop.binding.settings import Own
@@ -30,7 +26,7 @@ class PlacedAnswer:
     """What one call was told, and where."""
 
     place: str
-    answer: Answer
+    answer: HttpResponse
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,18 +59,18 @@ def decide(word: str, world: World, company: str) -> None:
     expect(answer, answered(200), f'The platform administrator cannot {word} "{company}"')
 
 
-def try_everything(system: Shop, store: Store) -> RefusalAttempt:
+def try_everything(system: Shop, store: Store) -> InvalidRequests:
     """Every call that the people of a suspended shop can make, at every instance and through the entrance."""
     company = store.shop.company_name
     told = _everywhere(system, store.owner, [_sale_of(store), *_calls(store, system.own)])
-    return RefusalAttempt(f"Working in {company}", [tried(company, one) for one in told])
+    return InvalidRequests(f"Working in {company}", [tried(company, one) for one in told])
 
 
-def tried(company: str, one: PlacedAnswer) -> Tried:
+def tried(company: str, one: PlacedAnswer) -> InvalidRequest:
     """One call of a suspended shop, as it is told when it is not refused."""
     sold = one.answer.path == SALE and one.answer.status == 201
     consequence = f"suspended shop can still sell: {company} at {one.place}" if sold else ""
-    return Tried(f"{one.answer.method} {one.answer.path} at {one.place}", one.answer, consequence)
+    return InvalidRequest(f"{one.answer.method} {one.answer.path} at {one.place}", one.answer, consequence)
 
 
 def work(system: Shop, store: Store) -> CallsEverywhere:
@@ -85,7 +81,7 @@ def work(system: Shop, store: Store) -> CallsEverywhere:
 
 
 def _everywhere(system: Shop, session: Session, calls: Sequence[Call]) -> list[PlacedAnswer]:
-    def ask(way: Session) -> list[Answer]:
+    def ask(way: Session) -> list[HttpResponse]:
         return [way.send(*call) for call in calls]
 
     told = {_ENTRANCE: ask(session), **system.every_instance(lambda pod: ask(system.at_instance(session, pod)))}
@@ -133,7 +129,7 @@ def are_all_served() -> ComplaintMatcher[CallsEverywhere]:
 
     def complaints(calls: CallsEverywhere) -> list[str]:
         wrong = [one for one in calls.told if not 200 <= one.answer.status < 300]  # the statuses that mean "done"
-        found = [f"{one.place} answered {one.answer.status}: {cause_of(one.answer)}" for one in wrong]
+        found = [f"{one.place} answered {one.answer.status}: {one.answer.describe_error()}" for one in wrong]
         return found if calls.told else ["nobody called"]
 
     return without_complaints("every call served", complaints)

@@ -12,11 +12,8 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
-from holdfast.clients.http import Answer
-from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.scenario.judging.inspection_results import Agreement
-from holdfast.scenario.judging.refusals import RefusalAttempt
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, World
+from holdfast.plugin.checks import Inspection, InvalidRequests
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
@@ -60,12 +57,12 @@ CREDENTIALS: Mapping[str, tuple[Callable[[Cloud], dict[str, str]], str]] = {
 }
 
 
-def _order(world: World, what: str, way: Way, refuser: Refuser | None) -> RefusalAttempt:
+def _order(world: World, what: str, way: Way, refuser: Refuser | None) -> InvalidRequests:
     """An order on this way, and the same through the gateway with a customer's certificate."""
     cloud = cloud_of(world)
     body = kinds.plain(cloud)
 
-    def passed_on(answers: Sequence[Answer]) -> list[str]:
+    def passed_on(answers: Sequence[HttpResponse]) -> list[str]:
         reached = refuser and refuser.part == GATEWAY and answers[0].sent_id in cloud.log_of(SCHEDULER)
         return ["the refused request has reached a scheduler"] if reached else []
 
@@ -80,21 +77,21 @@ def _showing(cloud: Cloud, way: Way, credentials: str) -> Way:
     return Way(way.base, cloud.demanding(way.tls["name"]) | CREDENTIALS[credentials][0](cloud))
 
 
-def _at_the_gateway(world: World, credentials: str) -> RefusalAttempt:
+def _at_the_gateway(world: World, credentials: str) -> InvalidRequests:
     cloud, refuser = cloud_of(world), Refuser(GATEWAY, [CREDENTIALS[credentials][1]])
     return _order(
         world, f"An order at the gateway with {credentials}", _showing(cloud, cloud.gateway, credentials), refuser
     )
 
 
-def _at_a_scheduler(world: World, credentials: str) -> RefusalAttempt:
+def _at_a_scheduler(world: World, credentials: str) -> InvalidRequests:
     cloud, refuser = cloud_of(world), Refuser(SCHEDULER, [CREDENTIALS[credentials][1]])
     return _order(
         world, f"An order past the gateway with {credentials}", _showing(cloud, cloud.schedulers, credentials), refuser
     )
 
 
-def _at_the_open_ports(world: World, _credentials: str) -> RefusalAttempt:
+def _at_the_open_ports(world: World, _credentials: str) -> InvalidRequests:
     return _order(world, "An order at the open port of a scheduler", cloud_of(world).plain(SCHEDULER), None)
 
 
@@ -136,11 +133,13 @@ def demand_real_name(world: World) -> None:
 
 
 @dataclass(frozen=True, slots=True)
-class Shown(Agreement):
+class Shown(Inspection):
     """What came of calling each instance, of a caller who demands its own name or another one."""
 
     broken: ClassVar[str] = "The certificate of a gateway or scheduler is not for its own name alone"
-    calls: Sequence[tuple[str, str, bool, Answer]]  # instance, the name demanded, whether that is its own, the answer
+    calls: Sequence[
+        tuple[str, str, bool, HttpResponse]
+    ]  # instance, the name demanded, whether that is its own, the answer
 
     def differences(self) -> Sequence[str]:
         """See Agreement."""
@@ -152,7 +151,7 @@ class Shown(Agreement):
         found += [
             f"{pod} is not refused for its certificate as {name}"
             for pod, name, own, answer in self.calls
-            if not own and answer.failure != NetworkFailure.UNTRUSTED
+            if not own and answer.failure != "untrusted"
         ]
         return found if self.calls else ["nobody was called"]
 

@@ -6,9 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from holdfast.base.waiting import Broken, Unknown
-from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.world import World
+from holdfast import Broken, ScenarioFaults, Unknown, World
 from holdfast_examples.persys_cloud.binding.access.certificates import made_up
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, cloud_of
@@ -65,7 +63,7 @@ def for_another_name(cloud: Cloud) -> Mapping[str, str]:
 def announce(world: World, tls: Mapping[str, str]) -> None:
     """Service discovery names a false scheduler, until the gateways have come to it. Raises Unknown if they do not."""
     cloud = cloud_of(world)
-    injector(world)  # it refuses where nothing may be broken
+    ScenarioFaults(world).prepare()  # it refuses where nothing may be broken
     decoy, key = listen(world, {}, tls), f"{entries_of(cloud)}{cloud.prefix}false"
     world.clean_ups.add("withdraw the false scheduler", lambda: _withdraw(cloud, key))
     cloud.records.put(key, {"host": decoy.address, "port": decoy.port, "ttl": 1}, ANNOUNCED_S)
@@ -76,7 +74,7 @@ def announce(world: World, tls: Mapping[str, str]) -> None:
     try:
         check.soon(world, lambda: [] if look(world).greetings >= gateways else ["not all have called"])
     except Broken as broken:
-        raise Unknown(str(broken)) from broken  # then nothing is known of what they would have sent
+        raise Unknown(broken.explanation) from broken  # then nothing is known of what they would have sent
 
 
 def _withdraw(cloud: Cloud, key: str) -> None:

@@ -3,26 +3,20 @@
 from __future__ import annotations
 
 import secrets
+import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Any, ClassVar
 from urllib.parse import parse_qsl, urlencode, urlsplit
 
-from holdfast.base.english import plainly
-from holdfast.base.expect import expect
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.checks.web.secrets_in_logs import all_secrets
-from holdfast.clients import jwt
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Answer, request_id
-from holdfast.report.redaction import REDACTOR, spellings
-from holdfast.scenario.incident import wait_until
-from holdfast.scenario.judging.inspection_results import Requests
-from holdfast.scenario.judging.refusals import RefusalAttempt, mistakes_of
-from holdfast.scenario.world import World
+from holdfast import HttpRequest, HttpResponse, Unknown, World, expect, format_value, mask_secrets
+from holdfast.plugin.checks import HttpResponses, InvalidRequests
+from holdfast_examples.common.binding import jwt, telemetry
 from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.former_cells import reworded
+from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.waiting import wait_until
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, cloud_of
@@ -41,11 +35,11 @@ _NO_SECRET = Check("no key of the platform and no token of GitHub", "An answer h
 
 
 @dataclass(frozen=True, slots=True)
-class SignedIn(Requests):
+class SignedIn(HttpResponses):
     """The three answers on the way from the link to the platform's token, all asked for under one number."""
 
     unserved: ClassVar[str] = "Signing in took too long"
-    answers: Sequence[Answer] = field(repr=False)
+    answers: Sequence[HttpResponse] = field(repr=False)
 
     @property
     def token(self) -> str:
@@ -58,10 +52,10 @@ class SignedIn(Requests):
         return [f"the whole sign-in took {took:.2f} s"] if took > limit else []
 
 
-def _to_github(cloud: Cloud, number: str = "") -> tuple[dict[str, str], list[Answer]]:
+def _to_github(cloud: Cloud, number: str = "") -> tuple[dict[str, str], list[HttpResponse]]:
     """A person follows the link and agrees; the code and state with which GitHub sends the person back."""
     demand_open(cloud.profile, "github_standin")
-    numbered = {"X-Request-ID": number or request_id(cloud.run)}
+    numbered = {"X-Request-ID": number or HttpRequest.new_id(cloud.run)}
     link = cloud.ask(cloud.plain(GATEWAY).to("GET", "/auth/login", headers=numbered))
     expect(link, answered(200), "Nobody gets a link to sign in with GitHub")
     place = urlsplit(str(link.told("URL")))
@@ -78,11 +72,11 @@ def _back(cloud: Cloud, query: Mapping[str, str], number: str = "") -> Request:
 
 def sign_in(cloud: Cloud) -> SignedIn:
     """Raises Broken when the person gets no token."""
-    query, answers = _to_github(cloud, number := request_id(cloud.run))
+    query, answers = _to_github(cloud, number := HttpRequest.new_id(cloud.run))
     back = cloud.ask(_back(cloud, query, number))
-    refused = [] if back.told("token") else [f"somebody who comes back from GitHub is refused: {cause_of(back)}"]
+    refused = [] if back.told("token") else [f"somebody who comes back from GitHub is refused: {back.describe_error()}"]
     Check("a token of the platform", "Nobody can sign in with GitHub").now(refused)
-    REDACTOR.register(str(back.told("token")))
+    mask_secrets(str(back.told("token")))
     return SignedIn([*answers, back])
 
 
@@ -96,15 +90,15 @@ def look_at_lists(world: World) -> tuple[Any, Any]:
     kept = cloud.records.texts(_GITHUB_TOKENS).get(signed_in.answers[-1].told("user.login"), "")
     there = cloud.aside(cloud.plain(GITHUB).to("GET", "/user/repos", headers={"Authorization": f"Bearer {kept}"}))
     if there.status != 200 or not there.body:
-        raise Unknown(f"GitHub itself lists nothing for this person: {plainly(there)}")
+        raise Unknown(f"GitHub itself lists nothing for this person: {format_value(there)}")
     listed = cloud.ask(_list(cloud, signed_in.token))
-    return listed.told("repos") or cause_of(listed), there.body
+    return listed.told("repos") or listed.describe_error(), there.body
 
 
 def demand_repositories(world: World) -> None:
     """Raises Broken unless both lists are the same."""
     listed, there = look_at_lists(world)
-    _LISTED.now([] if listed == there else [f"the gateway lists {plainly(listed)}, GitHub {plainly(there)}"])
+    _LISTED.now([] if listed == there else [f"the gateway lists {format_value(listed)}, GitHub {format_value(there)}"])
 
 
 def look_at_calls(world: World) -> list[str]:
@@ -120,21 +114,19 @@ def demand_asked_once(world: World) -> None:
 
 def secrets_of(cloud: Cloud) -> Mapping[str, str]:
     """Everything that nobody outside may learn -> what it is."""
-    return all_secrets(cloud, dict.fromkeys(cloud.records.texts(_GITHUB_TOKENS).values(), "token of GitHub"))
+    return telemetry.secrets_with(cloud, cloud.records.texts(_GITHUB_TOKENS).values(), "token of GitHub")
 
 
 @dataclass(frozen=True, slots=True)
 class Told:
     """All answers of a scenario, and the secrets."""
 
-    answers: Sequence[Answer] = field(repr=False)
+    answers: Sequence[HttpResponse] = field(repr=False)
     secrets: Mapping[str, str] = field(repr=False)
 
     def complaints(self) -> Iterator[str]:
         """Which answer holds what, in any spelling. Raises Unknown without an answer or a secret."""
-        forms = {
-            form: what for value, what in self.secrets.items() for form in spellings(value) if len(form) >= _SHORTEST
-        }
+        forms = telemetry.encoded_secrets(self.secrets, _SHORTEST)
         if not (forms and self.answers):
             raise Unknown("there is no answer, or no secret is known")
         for answer in self.answers:
@@ -167,7 +159,7 @@ def _expired(world: World, good: Mapping[str, str]) -> Mapping[str, str]:
     lasts = max(float(page.told("settings.oauth_state_ttl_s") or 0) for page in pages)
     if not lasts:
         raise Unknown("the gateway does not tell for how long the state of a sign-in is good")
-    wait_until(world, SYSTEM_CLOCK.now() + lasts + _LEASE_S, "The state does not end")
+    wait_until(world, time.monotonic() + lasts + _LEASE_S, "The state does not end")
     return good
 
 
@@ -188,12 +180,12 @@ _FORMERLY = {
 }
 
 
-def come_back_wrongly(world: World, table: Any) -> RefusalAttempt:
+def come_back_wrongly(world: World, table: Any) -> InvalidRequests:
     """Each mistake in a return from GitHub that is good without it; then a good one."""
     cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMERLY), _RETURNS)
     requests = [_back(cloud, _RETURNS[name][0](world, _to_github(cloud)[0])) for name in names]
 
-    def tokens_made(answers: Sequence[Answer]) -> list[str]:
+    def tokens_made(answers: Sequence[HttpResponse]) -> list[str]:
         return ["a refused sign-in has got a token" for one in answers if one.told("token")]
 
     return attempt(
@@ -212,7 +204,7 @@ def _of_another_issuer(token: str, key: str, _now: datetime) -> str:
     return jwt.signed({**jwt.claims_of(token), "iss": "somebody-else"}, key)
 
 
-def ask_with(world: World, credentials: str) -> RefusalAttempt:
+def ask_with(world: World, credentials: str) -> InvalidRequests:
     """For the repositories, with a token that is made of a genuine one; then with that one."""
     cloud = cloud_of(world)
     genuine, forge = sign_in(cloud).token, {**jwt.FORGERIES, OTHER_ISSUER: _of_another_issuer}[credentials]
@@ -220,7 +212,7 @@ def ask_with(world: World, credentials: str) -> RefusalAttempt:
         forge(genuine, cloud.secret(cloud.own.token_key), datetime.fromtimestamp(cloud.now(), UTC)) if forge else ""
     )
 
-    def passed_on(answers: Sequence[Answer]) -> list[str]:
+    def passed_on(answers: Sequence[HttpResponse]) -> list[str]:
         return [f"GitHub was asked for {path}" for path in cloud.calls_at_github(answers[0].sent_id)]
 
     return attempt(

@@ -7,20 +7,18 @@ import hashlib
 import hmac
 import json
 import secrets
+import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from typing import Any
 
-from holdfast.base.expect import expect
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.clients.answers import answered
-from holdfast.scenario.incident import wait_until
-from holdfast.scenario.judging.refusals import RefusalAttempt, mistakes_of
-from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.world import World
+from holdfast import Pod, Unknown, World, expect
+from holdfast.plugin.checks import InvalidRequests
 from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.former_cells import reworded
+from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.waiting import wait_until
 from holdfast_examples.persys_cloud.binding.access import decoys
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, TurnedDown, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
@@ -136,8 +134,8 @@ _FORMERLY = {
 }
 
 
-def _forge(what: str, part: str, make: Callable[[Cloud], Message]) -> Callable[[World, Any], RefusalAttempt]:
-    def send(world: World, table: Any) -> RefusalAttempt:
+def _forge(what: str, part: str, make: Callable[[Cloud], Message]) -> Callable[[World, Any], InvalidRequests]:
+    def send(world: World, table: Any) -> InvalidRequests:
         cloud, names = cloud_of(world), mistakes_of(reworded(table, _FORMERLY), _FORGERIES)
         right, *wrong = (make(cloud) for _ in range(len(names) + 1))
         return attempt(
@@ -161,7 +159,7 @@ _IMPOSSIBLE: Mapping[str, Mapping[str, Any]] = {
 }
 
 
-def register_wrongly(world: World, table: Any) -> RefusalAttempt:
+def register_wrongly(world: World, table: Any) -> InvalidRequests:
     """Each mistake in a registration that is rightly signed; then a good one."""
     cloud, names = cloud_of(world), mistakes_of(table, _IMPOSSIBLE)
     wrong = [_registration(cloud, **_IMPOSSIBLE[name]) for name in names]
@@ -169,14 +167,14 @@ def register_wrongly(world: World, table: Any) -> RefusalAttempt:
     return attempt(world, "A registration", requests, [one.about for one in wrong], beside=beside, titles=names)
 
 
-def unknown_heartbeat(world: World) -> RefusalAttempt:
+def unknown_heartbeat(world: World) -> InvalidRequests:
     """Rightly signed, of a server that has never registered."""
     cloud = cloud_of(world)
     beside, message = [_heartbeat(cloud).signed()], _of_a_server(cloud, HEARTBEAT, STAND_IN + cloud.new_id(), {})
     return attempt(world, "The heartbeat of an unknown server", [message.signed()], [message.about], beside=beside)
 
 
-def repeat_command(world: World) -> RefusalAttempt:
+def repeat_command(world: World) -> InvalidRequests:
     """The very same bytes, after the first have been obeyed."""
     cloud = cloud_of(world)
     message = _command(cloud)
@@ -188,13 +186,13 @@ def repeat_command(world: World) -> RefusalAttempt:
     return made
 
 
-def command_out_of_time(world: World, ahead: int) -> RefusalAttempt:
+def command_out_of_time(world: World, ahead: int) -> InvalidRequests:
     """Signed just outside of the window, and beside it just inside; `ahead` is 1 for the future, -1 for the past."""
     cloud = cloud_of(world)
     late, right = _command(cloud), _command(cloud)
     # An agent refuses what was signed before its start: it must have run for a whole window.
     wait_until(
-        world, SYSTEM_CLOCK.now() + moment_of(_agent(cloud).ready_since) + WINDOW_S - cloud.now(), "The agent is new"
+        world, time.monotonic() + moment_of(_agent(cloud).ready_since) + WINDOW_S - cloud.now(), "The agent is new"
     )
 
     def at_its_moment(message: Message, off_s: float) -> Request:
@@ -212,7 +210,7 @@ def command_out_of_time(world: World, ahead: int) -> RefusalAttempt:
     )
 
 
-def command_from_before(world: World) -> RefusalAttempt:
+def command_from_before(world: World) -> InvalidRequests:
     """Signed a second before the agent of this server was started again, which has forgotten what it had got."""
     cloud = cloud_of(world)
     old, right = _command(cloud), _command(cloud)
@@ -285,12 +283,12 @@ def demand_valid(world: World) -> None:
     _VALID.soon(world, lambda: look(world).complaints())
 
 
-FORGED: Mapping[str, Callable[[World, Any], RefusalAttempt]] = {
+FORGED: Mapping[str, Callable[[World, Any], InvalidRequests]] = {
     "a caller sends one command to an agent": _forge("A command", AGENT, _command),
     "a caller sends one registration to a scheduler": _forge("A registration", SCHEDULER, _registration),
     "a caller sends one heartbeat to a scheduler": _forge("A heartbeat", SCHEDULER, _heartbeat),
 }
-SENT: Mapping[str, Callable[[World], RefusalAttempt]] = {
+SENT: Mapping[str, Callable[[World], InvalidRequests]] = {
     "a command that was obeyed before": repeat_command,
     "a command that was signed more than 10 seconds ago": lambda world: command_out_of_time(world, -1),
     "a command that was signed more than 10 seconds ahead": lambda world: command_out_of_time(world, 1),

@@ -7,12 +7,8 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.inspection_results import Requests
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, Unknown, World
+from holdfast.plugin.checks import HttpResponses, InvalidRequest, InvalidRequests
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating import counts
@@ -38,12 +34,12 @@ class Refuser:
 
 
 @dataclass(frozen=True, slots=True)
-class TurnedDown(Requests):
+class TurnedDown(HttpResponses):
     """The answers to what must be refused. That none comes may be the refusal, so only time counts here."""
 
     unserved: ClassVar[str] = "A refusal did not come in time"
-    answers: Sequence[Answer]
-    beside: Sequence[Answer] = ()
+    answers: Sequence[HttpResponse]
+    beside: Sequence[HttpResponse] = ()
     undone: Callable[[], Sequence[str]] = list  # what the correct requests have not brought about yet
     refuser: Refuser | None = None
     counted_before: Mapping[str, float] = field(default_factory=dict)
@@ -69,8 +65,8 @@ def attempt(
     refuser: Refuser | None = None,
     titles: Sequence[str] = (),
     in_turn: bool = False,
-    also_changed: Callable[[Sequence[Answer]], Sequence[str]] = lambda _: (),
-) -> RefusalAttempt:
+    also_changed: Callable[[Sequence[HttpResponse]], Sequence[str]] = lambda _: (),
+) -> InvalidRequests:
     """Sends what must be refused, then what must not. `names`: the workloads and servers that the former are about."""
     cloud = cloud_of(world)
     stored = _stored(cloud, names)
@@ -90,7 +86,9 @@ def attempt(
         ]
 
     told = [f"{what} with {title}" for title in titles] or [what] * len(answers)
-    made = RefusalAttempt(what, [Tried(*pair) for pair in zip(told, answers, strict=True)], changes, _SETTLES_S)
+    made = InvalidRequests(
+        what, [InvalidRequest(*pair) for pair in zip(told, answers, strict=True)], changes, _SETTLES_S
+    )
     world.things.put(made)
     return made
 
@@ -120,7 +118,7 @@ def demand_correct_accepted(world: World) -> None:
         raise Unknown("no correct request was made")
     refused = [one for one in seen.beside if not 200 <= one.status < 300]  # the statuses that mean "done"
     away = [OUT_OF_SERVICE] if any(one.told("error.code") == "scheduler_unavailable" for one in refused) else []
-    _BESIDE.now([*away, *(f"{one.method} {one.path}: {cause_of(one)}" for one in refused)])
+    _BESIDE.now([*away, *(f"{one.method} {one.path}: {one.describe_error()}" for one in refused)])
     _BESIDE.soon(world, seen.undone)
 
 

@@ -7,12 +7,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from urllib.parse import urlsplit
 
-from holdfast.base.english import plainly
-from holdfast.base.waiting import Deadline, Unknown
-from holdfast.clients.http import Answer
-from holdfast.scenario.injection.injector import after_a_loss
-from holdfast.scenario.platform.workloads import Workload
-from holdfast.scenario.world import World
+from holdfast import Deadline, HttpResponse, ScenarioFaults, Unknown, Workload, World, format_value
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
@@ -119,8 +114,8 @@ def demand_listed(world: World, limit: float) -> None:
 class InUse:
     """What each gateway says and was answered; with service discovery also whom that names, and who has asked it."""
 
-    pages: Mapping[str, Answer]
-    orders: Mapping[str, Answer]
+    pages: Mapping[str, HttpResponse]
+    orders: Mapping[str, HttpResponse]
     named: Mapping[str, str]
     have_asked: Collection[str]
 
@@ -136,8 +131,8 @@ class InUse:
             elif source != DISCOVERED:
                 continue
             elif listed != set(self.named.values()) or page.told("prow_scheduler") not in listed:
-                uses = f"{page.told('prow_scheduler')} of {plainly(sorted(listed))}"
-                yield f"{name} uses {uses}, announced are {plainly(self.named)}"
+                uses = f"{page.told('prow_scheduler')} of {format_value(sorted(listed))}"
+                yield f"{name} uses {uses}, announced are {format_value(self.named)}"
             elif order.headers.get("x-instance") not in self.named:
                 yield f"an order at {name} was answered by {order.headers.get('x-instance')}, who is not announced"
             elif name not in self.have_asked:
@@ -177,7 +172,9 @@ def demand_source(world: World, source: str, limit: float) -> None:
 
 def restore_dns(world: World) -> None:
     """Ends the failure; the next limits count from the moment at which the DNS server is there again."""
-    after_a_loss(world).end_all()
+    faults = ScenarioFaults(world)
+    faults.require_injected()
+    faults.end_all()
     back = Check("the DNS server as it was, ready", "The DNS server does not come back")
     back.soon(world, lambda: world.the(Workload, DNS).problems(Deadline(_ASK_S)), world.suite.limits.settle)
     count_from_now(world)

@@ -6,9 +6,8 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from holdfast.base.waiting import Unknown
-from holdfast.checks.web.metrics import Reading, labels_of, read_series
-from holdfast.scenario.world import World
+from holdfast import Unknown, World
+from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import RUNNING, Cloud, cloud_of
@@ -29,15 +28,13 @@ _BOUNDED = Check("no series for a single workload", "The figures grow with every
 class Figures:
     """Part and instance -> its figures; `slowest` is the longest wait for them, in seconds."""
 
-    pages: Mapping[tuple[str, str], Reading] = field(repr=False)
+    pages: Mapping[tuple[str, str], telemetry.Series] = field(repr=False)
     slowest: float = 0.0
 
     def series(self, part: str, name: str, *words: str) -> list[tuple[Mapping[str, str], float]]:
         """Labels and value of each series of a figure that has all these words among its labels."""
         pages = (page for (of, _), page in self.pages.items() if of == part)
-        found = [
-            (labels_of(labels), value) for page in pages for (called, labels), value in page.items() if called == name
-        ]
+        found = telemetry.samples_of(name, pages)
         return [(labels, value) for labels, value in found if set(words) <= set(labels.values())]
 
     def total(self, part: str, name: str, *words: str) -> float:
@@ -60,7 +57,7 @@ def read(cloud: Cloud, parts: Sequence[str]) -> Figures:
     answers = cloud.ask_all([way.to("GET", "/metrics") for way in ways])
     if silent := [f"{pod.name}: {one}" for (_, pod), one in zip(pods, answers, strict=True) if one.status != 200]:
         raise Unknown(f"figures cannot be read: {silent[0]}")
-    pages = {(part, pod.name): read_series(one.text) for (part, pod), one in zip(pods, answers, strict=True)}
+    pages = {(part, pod.name): telemetry.series_in(one) for (part, pod), one in zip(pods, answers, strict=True)}
     return Figures(pages, max((one.seconds for one in answers), default=0.0))
 
 

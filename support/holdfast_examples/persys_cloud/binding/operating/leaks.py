@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from itertools import pairwise
 from statistics import median
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.report.attach import attach_table
-from holdfast.scenario.world import World
+from holdfast import Unknown, World, attach_table
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import RUNNING, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.operating import counts
@@ -83,7 +82,7 @@ class Rounds:
 def _sample(world: World) -> Sample:
     pages = counts.read(cloud_of(world), [*PROGRAMS, DATABASE]).pages
     told = {pod: {name: page[name, ""] for name in _TOLD if (name, "") in page} for (_, pod), page in pages.items()}
-    return Sample(SYSTEM_CLOCK.now(), told)
+    return Sample(time.monotonic(), told)
 
 
 def level(world: World) -> Level:
@@ -99,7 +98,7 @@ def _round(world: World, samples: list[Sample]) -> list[Order]:
 
     def until(wrong: Callable[[Record | None], bool]) -> None:
         def look() -> list[str]:
-            if not samples or SYSTEM_CLOCK.now() - samples[-1].at > _SAMPLED_S:
+            if not samples or time.monotonic() - samples[-1].at > _SAMPLED_S:
                 samples.append(_sample(world))
             records = cloud.records.read(WORKLOADS + cloud.prefix)
             return [one.id for one in orders if wrong(records.get(one.id))]

@@ -6,10 +6,8 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.waiting import Unknown
-from holdfast.scenario.incident import incident_of
-from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt
+from holdfast import Unknown, World
+from holdfast.plugin.traffic import Attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_the_end
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.engines import Container
@@ -86,7 +84,7 @@ def demand_as_told(world: World) -> None:
 
 def look_at_answers(world: World) -> list[Attempt]:
     """Every order that has ended, from the failure on; that has its whole time first."""
-    incident = incident_of(world)
+    incident = world.incident
     incident.await_end()
     found = [one for one in world.traffic.attempts(world.traffic.leading) if incident.fault <= one.end < float("inf")]
     if not found:

@@ -5,12 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.expect import expect
-from holdfast.clients.answers import answered
-from holdfast.observer.plan import HttpProbe, ProbePlan, Sign, WriteProbe
-from holdfast.scenario.traffic import LONGEST_S, Traffic
-from holdfast.verdicts.attempts import Attempt
+from holdfast import expect
+from holdfast.plugin.traffic import (
+    LONGEST_S,
+    Attempt,
+    HttpProbe,
+    ProbePlan,
+    ResponsePattern,
+    Traffic,
+    TrafficSpec,
+    WriteProbe,
+)
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Cloud
 from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S
@@ -25,7 +32,7 @@ _NEW = 130  # orders, which two servers have room for; then the first ones are s
 _ON_NEW, _ON_KEPT, _ON_SLOW, _SENDING_S = 10.0, 35.0, 5.0, 1.0
 # What surely was not carried out; any other failure leaves it open.
 _SURE = ("store_unavailable", "scheduler_unavailable", "no_nodes", "starting")
-_REFUSED = (Sign(400, 499), *(Sign(503, 503, "error.code", code) for code in _SURE))
+_REFUSED = (ResponsePattern(400, 499), *(ResponsePattern(503, 503, "error.code", code) for code in _SURE))
 _TITLES = {"orders": "orders", "new": "new connections", "kept": "kept connections", "slow": "orders on slow lines"}
 
 
@@ -74,9 +81,8 @@ def _order(cloud: Cloud) -> Traffic:
         tls=way.tls,
     )
     run = cloud.observer.start(ProbePlan([probe], LONGEST_S, spares="always"))
-    return Orders(
-        run, "", probe.name, titles=_TITLES, written="orders", ids=ids, needed=_NEEDED, needed_in_failure=_NEEDED
-    )
+    spec = TrafficSpec(titles=_TITLES, writes_noun="orders", min_successes=_NEEDED, min_requests_since_fault=_NEEDED)
+    return Orders(run, "", probe.name, spec=spec, ids=ids)
 
 
 def _use(cloud: Cloud) -> Traffic:
@@ -89,7 +95,8 @@ def _use(cloud: Cloud) -> Traffic:
         HttpProbe("slow", _ON_SLOW, [way.base + ORDER], method="POST", json=body, sending_s=_SENDING_S, tls=way.tls),
     ]
     run = cloud.observer.start(ProbePlan(probes, LONGEST_S, spares="always"))
-    return Traffic(run, "", probes[0].name, titles=_TITLES, needed=_NEEDED, needed_in_release=_IN_RELEASE)
+    spec = TrafficSpec(titles=_TITLES, min_successes=_NEEDED, min_requests_in_release=_IN_RELEASE)
+    return Traffic(run, "", probes[0].name, spec=spec)
 
 
 DOING: Mapping[str, Callable[[Cloud], Traffic]] = {

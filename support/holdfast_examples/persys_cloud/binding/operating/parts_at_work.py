@@ -3,17 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import time
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.checks.workloads import readiness
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.inspection_results import Agreement, Answers
-from holdfast.scenario.platform.workloads import Pod, are_complete
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, Pod, Unknown, World
+from holdfast.plugin.checks import Inspection, TimedResponses
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_the_end
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
@@ -28,19 +24,23 @@ _READY = Check("every part there and ready", "A part is not ready again although
 
 
 @dataclass(frozen=True, slots=True)
-class AtWork(Answers, Agreement):
+class AtWork(TimedResponses, Inspection):
     """Each instance's own word and a real answer of it; the seconds of DNS, whom it names; the defects that are on."""
 
     unserved: ClassVar[str] = "A part does not answer"
     broken: ClassVar[str] = "A deliberate defect is switched on"
-    answers: Sequence[tuple[str, Answer]]
+    answers: Sequence[tuple[str, HttpResponse]]
     dns_s: float
     named: Sequence[str]
     defects: Sequence[str]
 
     def trouble(self, limit: float) -> Sequence[str]:
         """See Answers."""
-        found = [f"{pod} does not answer {one.path}: {cause_of(one)}" for pod, one in self.answers if one.status != 200]
+        found = [
+            f"{pod} does not answer {one.path}: {one.describe_error()}"
+            for pod, one in self.answers
+            if one.status != 200
+        ]
         found += [f"{pod} took {one.seconds:.1f} s for {one.path}" for pod, one in self.answers if one.seconds > limit]
         return found + ([] if self.named and self.dns_s <= limit else ["the DNS server names no scheduler in time"])
 
@@ -65,10 +65,10 @@ def look_up(world: World) -> AtWork:
     answers = [(pod.name, one) for (pod, _), one in zip(asked, cloud.ask_all([one for _, one in asked]), strict=True)]
     for part, way in ((GATEWAY, cloud.gateway), (SCHEDULER, cloud.schedulers)):
         answers.append((f"the {part} at its address {way.base}", cloud.ask(way.to("GET", "/workloads"))))
-    begun, named = SYSTEM_CLOCK.now(), list[str]()
+    begun, named = time.monotonic(), list[str]()
     with contextlib.suppress(announced.Silent):
         named += announced.named(cloud)
-    took = SYSTEM_CLOCK.now() - begun
+    took = time.monotonic() - begun
     if not cloud.own.cloud_telemetry:  # only the example has defects to switch on
         return AtWork(answers, took, named, [])
     figures = counts.read(cloud, PROGRAMS)
@@ -91,7 +91,7 @@ class Before:
 class Readiness:
     """Instances that cannot work, each with its own word, and those that ran before and must stay ready."""
 
-    unable: Sequence[tuple[Pod, Answer]]
+    unable: Sequence[tuple[Pod, HttpResponse]]
     others: Sequence[Pod]
 
     def complaints(self, missing: str) -> Iterator[str]:
@@ -137,7 +137,13 @@ def demand_unready(world: World, who: tuple[str, str]) -> None:
 
 def look_at_parts(world: World) -> Sequence[str]:
     """What is missing of any part."""
-    return are_complete().complaints(readiness.read(world.installation).states)
+    states = world.installation.parts.states()
+    if not states:
+        return ["no part at all was found"]
+    problems: list[str] = []
+    for state in states:
+        problems.extend(state.complaints())
+    return problems
 
 
 def demand_ready_again(world: World, limit: float) -> None:

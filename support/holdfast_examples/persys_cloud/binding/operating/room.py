@@ -6,11 +6,8 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.english import plainly
-from holdfast.base.waiting import Unknown
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.refusals import RefusalAttempt, Tried
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, Unknown, World, format_value
+from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
@@ -33,7 +30,7 @@ _WITHIN = Check("no more than its size on any server, at any change", "A server 
 class Lacking:
     """Refusals, and server -> what each of them must say that it lacks."""
 
-    answers: Sequence[Answer]
+    answers: Sequence[HttpResponse]
     lacks: Mapping[str, Collection[str]]
 
     def complaints(self) -> Iterator[str]:
@@ -67,7 +64,7 @@ def order_taken_port(world: World) -> None:
     ordering.place(world, [kinds.web_server(cloud, port)])
 
 
-def _refused(world: World, labels: Mapping[str, str], lacks: Mapping[str, Collection[str]]) -> RefusalAttempt:
+def _refused(world: World, labels: Mapping[str, str], lacks: Mapping[str, Collection[str]]) -> InvalidRequests:
     cloud = cloud_of(world)
     body = kinds.plain(cloud, labels=labels)
     made = attempt(world, "An order that no server can take", [cloud.gateway.to("POST", ORDER, body)], [body["id"]])
@@ -75,12 +72,12 @@ def _refused(world: World, labels: Mapping[str, str], lacks: Mapping[str, Collec
     return made
 
 
-def order_unknown_label(world: World) -> RefusalAttempt:
+def order_unknown_label(world: World) -> InvalidRequests:
     """For a label that no server has."""
     return _refused(world, {"region": "nowhere"}, dict.fromkeys(_active(cloud_of(world)), ("label_mismatch",)))
 
 
-def order_for_this_server(world: World) -> RefusalAttempt:
+def order_for_this_server(world: World) -> InvalidRequests:
     """For the label of a server that is away."""
     cloud = cloud_of(world)
     lacks = dict.fromkeys(_active(cloud), ("label_mismatch",)) | {cloud.server: ("inactive",)}
@@ -110,7 +107,9 @@ def demand_fitting(world: World) -> None:
     def complaints() -> list[str]:
         named, fits = look_at_choice(world)
         return [
-            f"by {who} it is on {plainly(them)}, but only {fits} fits" for who, them in named.items() if them != [fits]
+            f"by {who} it is on {format_value(them)}, but only {fits} fits"
+            for who, them in named.items()
+            if them != [fits]
         ]
 
     _CHOSEN.soon(world, complaints)
@@ -123,7 +122,7 @@ class Rush:
     got: Mapping[str, int]
 
 
-def order_large_ones(world: World) -> RefusalAttempt:
+def order_large_ones(world: World) -> InvalidRequests:
     """All at the same moment, in turn at each scheduler. Raises Unknown where the servers have not the same room."""
     demand_open(world.installation.profile, "reserved_capacity")
     cloud = cloud_of(world)
@@ -135,7 +134,7 @@ def order_large_ones(world: World) -> RefusalAttempt:
     if len(servers) * _FIT >= _LARGE or any(
         one >= (_FIT + 1) * cpu or other >= (_FIT + 1) * memory for one, other in free
     ):
-        raise Unknown(f"the servers are too many, or have not the same room: {plainly(free)}")
+        raise Unknown(f"the servers are too many, or have not the same room: {format_value(free)}")
     orders = [
         Order(kinds.plain(cloud, resources={"cpu_usage": round(cpu, 2), "memory_usage": int(memory)}))
         for _ in range(_LARGE)
@@ -146,7 +145,9 @@ def order_large_ones(world: World) -> RefusalAttempt:
     refused = [one.answers[0] for one in orders if one not in cloud.meant]
     world.things.put(Rush({name: sum(one.server == name for one in cloud.meant) for name in servers}))
     world.things.put(Lacking(refused, dict.fromkeys(servers, ("cpu_insufficient", "memory_insufficient"))))
-    return RefusalAttempt("An order for which there is no room", [Tried("A large order", one) for one in refused])
+    return InvalidRequests(
+        "An order for which there is no room", [InvalidRequest("A large order", one) for one in refused]
+    )
 
 
 def demand_as_many_as_fit(world: World) -> None:

@@ -7,11 +7,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import ClassVar
 
-from holdfast.base.english import plainly
-from holdfast.base.waiting import Unknown
-from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.judging.inspection_results import Agreement
-from holdfast.scenario.world import World
+from holdfast import ScenarioFaults, Unknown, World, format_value
+from holdfast.plugin.checks import Inspection
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import started_at
@@ -35,7 +32,7 @@ _MOVED = Check(
 
 
 @dataclass(frozen=True, slots=True)
-class Servers(Agreement):
+class Servers(Inspection):
     """The platform's list, beside what each agent was told and the address to which its name leads."""
 
     broken: ClassVar[str] = "The servers are not listed as they are"
@@ -67,7 +64,7 @@ class Servers(Agreement):
             yield f"its name leads to {self.found[name] or 'no address'}"
 
     def __str__(self) -> str:
-        return "\n".join(f"{name}: {plainly(told)}" for name, told in self.told.items())
+        return "\n".join(f"{name}: {format_value(told)}" for name, told in self.told.items())
 
 
 def _told(cloud: Cloud, name: str, address: str) -> Record:
@@ -159,7 +156,7 @@ def keep_busy(world: World) -> None:
     for order in (*running, *fetched):
         order.body["labels"], order.hit = kinds.only_on(cloud.server), True
     ordering.have(world, running)
-    injector(world)  # its look at everything would take seconds of those in which they are being fetched
+    ScenarioFaults(world).prepare()  # now, or its checks would use up the seconds in which they are being fetched
     ordering.place(world, fetched)
 
 

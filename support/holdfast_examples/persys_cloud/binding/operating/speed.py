@@ -8,13 +8,9 @@ from dataclasses import dataclass, field, replace
 from itertools import cycle, islice
 from math import ceil
 
-from holdfast.base.waiting import Unknown
-from holdfast.observer.plan import HttpProbe, ProbePlan
-from holdfast.report.attach import attach_table
-from holdfast.report.metrics import Answers
-from holdfast.scenario.traffic import answers_of
-from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt
+from holdfast import Unknown, World, attach_table
+from holdfast.plugin.traffic import Attempt, HttpProbe, ProbePlan
+from holdfast_examples.persys_cloud.binding import figures
 from holdfast_examples.persys_cloud.binding.access import github
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import RUNNING, Cloud, Order, cloud_of
@@ -56,7 +52,7 @@ def order_steadily(world: World, each_minute: int, seconds: float) -> Stream:
         _make_room(cloud, stream)
     count_from_now(world)
     lengths = (one.answers[0].seconds if one in cloud.orders else None for one in orders)
-    Answers.of("orders of every kind", _UNDER_LOAD, cloud.now() - begun, lengths).attach()
+    figures.report_durations("orders of every kind", _UNDER_LOAD, cloud.now() - begun, lengths)
     return stream
 
 
@@ -180,7 +176,7 @@ def ask_every_page(world: World, number: int) -> Pages:
     if journal.interrupted or len(journal.attempts()) < number:
         raise Unknown(f"only {len(journal.attempts())} of {number} requests were made")
     for probe in probes:
-        answers_of(f"page {probe.name}", _UNDER_LOAD, journal.attempts(probe.name)).attach()
+        figures.report_attempts(f"page {probe.name}", _UNDER_LOAD, journal.attempts(probe.name))
     return Pages({probe.name: journal.attempts(probe.name) for probe in probes})
 
 

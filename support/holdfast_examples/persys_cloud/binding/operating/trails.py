@@ -6,10 +6,8 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.checks.web.logs import LogFormat, LoggedDay, LoggedRequest
-from holdfast.clients.http import trace_id
-from holdfast.scenario.judging.refusals import Asked
-from holdfast.scenario.world import World
+from holdfast import HttpRequest, World
+from holdfast.plugin.checks import ExpectedLogs, LogFormat, LoggedRequest, RequestBatch
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.persys_cloud.binding.access import certificates, github, signatures
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now, moment_of
@@ -41,7 +39,7 @@ _UNUSABLE = "a number with spaces, and $igns"
 _IN_ORDER = Check("each step after the one before, and no error", "The logs do not tell what has happened to an order")
 
 
-def order_three_ways(world: World) -> LoggedDay:
+def order_three_ways(world: World) -> ExpectedLogs:
     """One order is accepted, one is refused, and one is lost on its server and repaired."""
     demand_open(world.installation.profile, "cloud_telemetry")
     cloud = cloud_of(world)
@@ -58,7 +56,7 @@ def order_three_ways(world: World) -> LoggedDay:
         ),
         "a repaired order": LoggedRequest(repaired.answers[0].sent_id, PROGRAMS, {SCHEDULER: frozenset({"repair"})}),
     }
-    return LoggedDay(_FORMAT, requests, trace_id(refused.sent_id), {}, dict.fromkeys(PROGRAMS, ""))
+    return ExpectedLogs(_FORMAT, requests, HttpRequest.trace_id_for(refused.sent_id), {}, dict.fromkeys(PROGRAMS, ""))
 
 
 @dataclass(frozen=True, slots=True)
@@ -95,17 +93,17 @@ def demand_in_order(world: World, limit: float) -> None:
     _IN_ORDER.within(world, limit, lambda: look(world).complaints())
 
 
-def ask_with_unusable_number(world: World) -> Asked:
+def ask_with_unusable_number(world: World) -> RequestBatch:
     """For the list of workloads."""
     demand_open(world.installation.profile, "cloud_telemetry")
     cloud = cloud_of(world)
     numbers = dict.fromkeys(("X-Request-ID", "X-Correlation-ID"), _UNUSABLE)
-    return Asked(
+    return RequestBatch(
         "A request with an unusable number", [cloud.ask(cloud.gateway.to("GET", "/workloads", headers=numbers))]
     )
 
 
-def use_every_secret(world: World) -> LoggedDay:
+def use_every_secret(world: World) -> ExpectedLogs:
     """A customer's secret reaches a container, a person signs in, and somebody is refused in each way."""
     cloud = cloud_of(world)
     ordering.have(world, [order := kinds.with_every_setting(cloud)])
@@ -117,4 +115,4 @@ def use_every_secret(world: World) -> LoggedDay:
     certificates.PRETENCES["orders directly at a scheduler"](world, certificates.OF_A_CUSTOMER)
     for send in signatures.FORGED.values() if cloud.own.signed_messages else ():
         send(world, [{"mistake": "no signature"}, {"mistake": "a wrong key"}])
-    return LoggedDay(_FORMAT, {}, "", used | dict(github.secrets_of(cloud)))
+    return ExpectedLogs(_FORMAT, {}, "", used | dict(github.secrets_of(cloud)))

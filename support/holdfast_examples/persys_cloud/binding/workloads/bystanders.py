@@ -6,9 +6,7 @@ import contextlib
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.waiting import Unknown
-from holdfast.scenario.injection.injector import fault_lasts
-from holdfast.scenario.world import World
+from holdfast import ScenarioFaults, Unknown, World
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import GONE, RUNNING, STOPPED, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.engines import Container, Event
@@ -84,7 +82,7 @@ def look(world: World) -> Bystanders:
     if not orders:
         raise Unknown("there is no other workload")
     records = None
-    with contextlib.suppress(Unknown) if fault_lasts(world) else contextlib.nullcontext():
+    with contextlib.suppress(Unknown) if ScenarioFaults(world).is_ongoing() else contextlib.nullcontext():
         records = cloud.records.read(WORKLOADS + cloud.prefix)
     return Bystanders(
         orders,

@@ -6,9 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from holdfast.base.english import plainly
-from holdfast.clients.http import Answer
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, World, format_value
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
@@ -58,7 +56,7 @@ class Details:
             "further rights": ([*(host["CapAdd"] or ()), *(["all"] if host["Privileged"] else ())], []),
         }
         yield from (
-            f"the container has the {name} {plainly(has)}, not {plainly(wanted)}"
+            f"the container has the {name} {format_value(has)}, not {format_value(wanted)}"
             for name, (has, wanted) in pairs.items()
             if has != wanted
         )
@@ -72,7 +70,7 @@ class Details:
             yield "its server lacks the ordered labels"
 
 
-def page_of(cloud: Cloud, order: Order, path: str) -> Answer:
+def page_of(cloud: Cloud, order: Order, path: str) -> HttpResponse:
     """A page of a web server, wherever it runs."""
     server = container_of(cloud, order).server
     (address,) = (pod.ip for pod in cloud.parts.pods(AGENT) if pod.name == server)

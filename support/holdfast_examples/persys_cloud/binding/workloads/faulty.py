@@ -9,13 +9,12 @@ from dataclasses import dataclass
 from statistics import median
 from typing import Any
 
-from holdfast.base.waiting import Unknown
-from holdfast.clients.http import Answer
-from holdfast.observer.plan import HttpProbe, ProbePlan
-from holdfast.scenario.judging.refusals import RefusalAttempt, mistakes_of
-from holdfast.scenario.traffic import answers_of
-from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt as Asked
+from holdfast import HttpResponse, Unknown, World
+from holdfast.plugin.checks import InvalidRequests
+from holdfast.plugin.traffic import Attempt as Asked
+from holdfast.plugin.traffic import HttpProbe, ProbePlan
+from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.persys_cloud.binding import figures
 from holdfast_examples.persys_cloud.binding.access.turned_down import OUT_OF_SERVICE, TurnedDown, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Order, cloud_of
@@ -62,7 +61,7 @@ class Mistaken:
     fields: Sequence[str]
 
 
-def send_mistakes(world: World, table: Any) -> RefusalAttempt:
+def send_mistakes(world: World, table: Any) -> InvalidRequests:
     """Each in an order that is good without it; then that order itself.
 
     They are sent in turn: sent together, each answer's time would include the TLS handshakes of all the others.
@@ -78,7 +77,7 @@ def send_mistakes(world: World, table: Any) -> RefusalAttempt:
     return attempt(world, "A faulty order", requests, ids, beside=beside, titles=names, in_turn=True)
 
 
-def unclear(answer: Answer, field: str) -> Iterator[str]:
+def unclear(answer: HttpResponse, field: str) -> Iterator[str]:
     """Why a customer does not learn from a refusal where the mistake is, or learns too much."""
     named = [str(one.get("field")) for one in answer.told("error.details.fields") or ()]
     if field not in (name.partition(".")[0] for name in named):
@@ -126,7 +125,7 @@ def flood(world: World, seconds: float) -> Flood:
     faulty = HttpProbe("faulty", _FAULTY, urls, method="POST", json=wrong, expect_status=(422,), tls=tls)
     before = cloud.observer.start(ProbePlan([good], _BEFORE_S)).wait_end(_BEFORE_S + patience)
     both = cloud.observer.start(ProbePlan([good, faulty], seconds)).wait_end(seconds + patience)
-    answers_of("orders", "beside faulty ones", both.attempts("good")).attach()
+    figures.report_attempts("orders", "beside faulty ones", both.attempts("good"))
     return Flood(before.attempts("good"), both.attempts("good"), both.attempts("faulty"))
 
 

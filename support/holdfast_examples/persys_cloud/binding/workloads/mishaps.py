@@ -5,16 +5,11 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from functools import partial
 from statistics import mean
 
-from holdfast.base.waiting import Unknown
-from holdfast.observer.plan import HttpProbe, ProbePlan
-from holdfast.observer.run import ProbeRun
-from holdfast.report.attach import attach_table
-from holdfast.report.outages import PublishedOutage
-from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt, newest_row
+from holdfast import Unknown, World, attach_table
+from holdfast.plugin.traffic import Attempt, HttpProbe, ProbePlan
+from holdfast_examples.persys_cloud.binding import figures
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now, count_from_the_end
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.engines import Container, Engines
@@ -43,7 +38,7 @@ class Mishap:
 
     order: Order
     repair: str
-    run: ProbeRun
+    attempts: Callable[[], Sequence[Attempt]]
     at: float
 
 
@@ -56,22 +51,22 @@ def happen(world: World, what: str, order: Order | None = None) -> None:
     port, path, words = order.pages[0]
     probe = HttpProbe("port", _RATE, [f"http://{address}:{port}{path}"], expect_words=words, within=_PAGE_S)
     run = cloud.observer.start(ProbePlan([probe], _WATCHED_S))
-    world.clean_ups.add("stop asking its port", partial(_stop, run))
-    order.hit, mishap = True, Mishap(order, repair, run, run.mark("lost"))
+
+    def stop() -> None:
+        run.stop()
+
+    world.clean_ups.add("stop asking its port", stop)
+    order.hit, mishap = True, Mishap(order, repair, run.attempts, run.mark("lost"))
     count_from_now(world)
     deed(cloud.engines, container)
     world.things.put(mishap, order.id)
     counts.done(world).repairs[repair] += 1
 
 
-def _stop(run: ProbeRun) -> None:
-    run.stop()
-
-
 def look_at_port(world: World) -> tuple[Sequence[Attempt], float]:
     """The questions to the port since the loss, and its moment."""
     mishap = world.things.get(Mishap)
-    return [one for one in mishap.run.attempts() if one.start >= mishap.at], mishap.at
+    return [one for one in mishap.attempts() if one.start >= mishap.at], mishap.at
 
 
 def demand_port_back(world: World, limit: float) -> None:
@@ -79,18 +74,18 @@ def demand_port_back(world: World, limit: float) -> None:
 
     def silent() -> list[str]:
         attempts, _ = look_at_port(world)
-        return [] if newest_row(attempts).held >= _HOLDS_S else ["it does not answer yet"]
+        return [] if figures.stable_for(attempts) >= _HOLDS_S else ["it does not answer yet"]
 
     check = Check(
         f"answers that hold, {limit:g} s after the loss", "The port of a workload did not answer again in time"
     )
     check.within(world, limit + 2 * _HOLDS_S, silent)
     attempts, lost = look_at_port(world)
-    failed, back = [one.start for one in attempts if one.outcome == "fail"], newest_row(attempts).since
+    failed, back = [one.start for one in attempts if one.outcome == "fail"], figures.recovered_at(attempts)
     if not failed:
         raise Unknown("the port has answered all the time: nobody has seen the loss")
     back = min(one.start for one in attempts if one.ok and one.start >= back)
-    PublishedOutage("pages of a workload", failed[-1] - failed[0], back - lost, float(limit), len(attempts)).attach()
+    figures.report_outage("pages of a workload", failed[-1] - failed[0], back - lost, float(limit), len(attempts))
     check.now([] if back - lost <= limit else [f"it answered again after {back - lost:.1f} s"])
 
 

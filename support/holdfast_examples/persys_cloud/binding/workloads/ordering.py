@@ -7,15 +7,10 @@ from dataclasses import dataclass, replace
 from itertools import cycle, islice
 from typing import ClassVar
 
-from holdfast.base.english import plainly
-from holdfast.base.expect import expect
-from holdfast.base.waiting import Unknown
-from holdfast.clients.answers import answered, cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.inspection_results import Requests
-from holdfast.scenario.judging.refusals import RefusalAttempt
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, Unknown, World, expect, format_value
+from holdfast.plugin.checks import HttpResponses, InvalidRequests
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import GONE, RUNNING, STOPPED, Cloud, Order, cloud_of
@@ -34,17 +29,19 @@ _ONCE = Check(
 
 
 @dataclass(frozen=True, slots=True)
-class Served(Requests):
+class Served(HttpResponses):
     """Requests that must all be carried out."""
 
     unserved: ClassVar[str] = "A customer was refused, or had to wait"
-    answers: Sequence[Answer]
+    answers: Sequence[HttpResponse]
 
     def trouble(self, limit: float) -> Sequence[str]:
         """See Answers."""
         late = [one for one in self.answers if one.seconds > limit]
         found = [f"the customer had to wait {one.seconds:.2f} s for {one.path} ({one.request_id})" for one in late]
-        found += [f"{one.method} {one.path}: {cause_of(one)}" for one in self.answers if not 200 <= one.status < 300]
+        found += [
+            f"{one.method} {one.path}: {one.describe_error()}" for one in self.answers if not 200 <= one.status < 300
+        ]
         return found if self.answers else ["nobody asked"]
 
 
@@ -60,9 +57,11 @@ def send(cloud: Cloud, orders: Sequence[Order], requests: Sequence[Request] = ()
     return list(accepted.values())
 
 
-def _why_not(answer: Answer) -> str:
+def _why_not(answer: HttpResponse) -> str:
     waited = f"the customer had to wait {answer.seconds:.1f} s in vain: " if answer.seconds > _FELT_S else ""
-    return waited + ("" if answer.status else "the gateway cannot be reached at its address: ") + cause_of(answer)
+    return (
+        waited + ("" if answer.status else "the gateway cannot be reached at its address: ") + answer.describe_error()
+    )
 
 
 def place(world: World, orders: Sequence[Order], at_once: int = 0, *, meant: bool = True) -> None:
@@ -137,7 +136,7 @@ def send_one_after_the_other(world: World) -> None:
 class Repeated:
     """The answers to one order, and how often an engine has started it."""
 
-    answers: Sequence[Answer]
+    answers: Sequence[HttpResponse]
     starts: int
 
     def complaints(self) -> Iterator[str]:
@@ -145,7 +144,7 @@ class Repeated:
         if (new := sum(one.told("repeated") is False for one in self.answers)) != 1:
             yield f"the same order was taken as a new one {new} times"
         if len(told := {(one.status, one.told("workloadId"), one.told("nodeId")) for one in self.answers}) != 1:
-            yield f"the answers differ: {plainly(sorted(map(str, told)))}"
+            yield f"the answers differ: {format_value(sorted(map(str, told)))}"
         if self.starts != 1:
             yield f"it was started {self.starts} times"
 
@@ -162,13 +161,13 @@ def demand_started_once(world: World) -> None:
     _ONCE.now(look_at_repeated(world).complaints())
 
 
-def _other_content(world: World) -> RefusalAttempt:
+def _other_content(world: World) -> InvalidRequests:
     cloud = cloud_of(world)
     other = cloud.it.body | {"envVars": {"OTHER": "content"}}
     return attempt(world, "Another order with the same id", [cloud.gateway.to("POST", ORDER, other)], [cloud.it.id])
 
 
-def _unknown_workload(world: World) -> RefusalAttempt:
+def _unknown_workload(world: World) -> InvalidRequests:
     """Also one that has been removed."""
     cloud = cloud_of(world)
     names = [cloud.new_id(), *(one.id for one in cloud.orders if one.goal == GONE)]

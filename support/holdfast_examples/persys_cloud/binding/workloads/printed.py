@@ -5,10 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from holdfast.base.english import plainly
-from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
-from holdfast.scenario.world import World
+from holdfast import HttpResponse, World, format_value
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import Order, cloud_of
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS
@@ -23,7 +20,7 @@ class Output:
     """The answer about one job, and the bytes of its record."""
 
     order: Order
-    answer: Answer
+    answer: HttpResponse
     record_size: int
 
     def complaints(self) -> Iterator[str]:
@@ -32,12 +29,12 @@ class Output:
         if self.record_size > _LARGEST_RECORD:
             yield f"the record grows with what a workload prints: it has {self.record_size} bytes"
         if lines is None:
-            yield cause_of(self.answer)
+            yield self.answer.describe_error()
             return
         printed = [f"line {number + 1}" for number in range(int(variables["PRINT_LINES"]))]
         shown, much = [line for line in lines if line != _WARNING], "PRINT_BYTES" in variables
         if (shown[-len(printed) :] if much else shown) != printed:
-            yield f"{len(shown)} lines are shown that end with {plainly(shown[-1:])}, {len(printed)} were printed"
+            yield f"{len(shown)} lines are shown that end with {format_value(shown[-1:])}, {len(printed)} were printed"
         if not much and lines.count(_WARNING) != 1:
             yield "what it has printed as an error is not shown once"
         if self.answer.told("truncated") is not much:

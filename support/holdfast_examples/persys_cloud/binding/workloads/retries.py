@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import pairwise
 
-from holdfast.scenario.world import World
+from holdfast import World
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 from holdfast_examples.persys_cloud.binding.settings import AGENT

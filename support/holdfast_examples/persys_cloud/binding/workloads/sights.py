@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.english import plainly
-from holdfast.base.waiting import Unknown
-from holdfast.scenario.world import World
+from holdfast import Unknown, World, format_value
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import (
     COMPLETED,
@@ -148,7 +146,7 @@ def _not_ended(seen: Sight, record: Record, goal: str) -> Iterator[str]:
     elif order.exit_code is not None:
         codes = [record.get("exitCode"), *(one.exit_code for one in seen.containers)]
         if codes != [order.exit_code] * (1 + order.services):
-            yield f"record and engine have the exit codes {plainly(codes)} instead of {order.exit_code}"
+            yield f"record and engine have the exit codes {format_value(codes)} instead of {order.exit_code}"
 
 
 def look_at_running(world: World) -> list[Sight]:

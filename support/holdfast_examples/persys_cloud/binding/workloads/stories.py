@@ -6,9 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby, pairwise
 
-from holdfast.base.waiting import Unknown
-from holdfast.report.attach import attach_table
-from holdfast.scenario.world import World
+from holdfast import Unknown, World, attach_table
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
 from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, RUNNING, STOPPED, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.engines import Event

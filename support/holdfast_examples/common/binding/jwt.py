@@ -22,7 +22,7 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
 )
 
-from holdfast.base.waiting import Unknown
+from holdfast import Unknown
 
 Claims = Mapping[str, Any]
 

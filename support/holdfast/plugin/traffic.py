@@ -1,0 +1,50 @@
+"""What a system needs to send traffic of its own, by which the shared steps judge downtime and lost writes.
+
+    class Bakery(Installation):
+        def customers(self, doing: str) -> Traffic:
+            probe = HttpProbe("shelf", 20, [self.website.base + "/shelf"], {"Host": self.website.host})
+            run = self.observer.start(ProbePlan([probe], LONGEST_S))
+            return Traffic(run, "", probe.name, spec=TrafficSpec(titles={"shelf": "looks at the shelf"}))
+
+The shared step "customers are ..." calls that hook. A `Given` of your own passes its traffic to `start_traffic`.
+Each request becomes an `Attempt`, and a fault under traffic becomes the scenario's `Incident`.
+
+To check writes, give a `WriteProbe` a ledger from `new_ledger`, and override `stored` or `listed` of `Traffic`.
+They return a `StoredRow` for each record that they find, made by `row_of_item`, or by `read_note` and `row_of_table`.
+
+Shared steps give three probe names a meaning: `DIRECT` writes to the primary of a store, "instances" addresses each
+pod in turn, and "through-<node>" passes the ingress controller on that node.
+"""
+
+from holdfast.observer.agent.ledger_ids import read_note
+from holdfast.observer.leftovers import Leftover
+from holdfast.observer.load import LoadPlan
+from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan, WriteProbe
+from holdfast.observer.plan import Sign as ResponsePattern
+from holdfast.scenario.incident import Incident
+from holdfast.scenario.traffic import DIRECT, Traffic, new_ledger
+from holdfast.scenario.traffic.guard import begin as start_traffic
+from holdfast.scenario.traffic.spec import TrafficSpec
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.ledger import StoredRow, row_of_item, row_of_table
+
+__all__ = [
+    "DIRECT",
+    "LONGEST_S",
+    "Attempt",
+    "HttpProbe",
+    "Incident",
+    "Leftover",
+    "LoadPlan",
+    "ProbePlan",
+    "ResponsePattern",
+    "StoredRow",
+    "Traffic",
+    "TrafficSpec",
+    "WriteProbe",
+    "new_ledger",
+    "read_note",
+    "row_of_item",
+    "row_of_table",
+    "start_traffic",
+]

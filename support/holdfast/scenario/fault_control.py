@@ -1,0 +1,59 @@
+"""The public handle by which a team's steps prepare and end the faults of their scenario."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from holdfast.faults.base import Fault, Injection
+from holdfast.scenario.incident import end_failures
+from holdfast.scenario.injection.injector import after_a_loss, fault_lasts, injector
+from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.world import World
+
+
+class ScenarioFaults:
+    """Controls the faults of one scenario, whichever step injected them. It has no state: make one where you need it.
+
+    Clean-up ends every fault, so a step needs this only to choose the moment.
+    """
+
+    def __init__(self, world: World) -> None:
+        self._world = world
+
+    def prepare(self) -> None:
+        """Run the checks that precede a first fault now, so that they do not delay the fault itself.
+
+        They take seconds, and refuse a scenario that may not inject faults.
+        """
+        injector(self._world)
+
+    def inject_once(self, fault: Fault, pods: Sequence[Pod], *, alongside: bool = False) -> None:
+        """Inject and end a fault that has no duration. Unlike `inject`, this starts no measurement of downtime.
+
+        `pods` may restart because of it. With `alongside`, the platform need not have recovered from an earlier fault.
+        """
+        injector(self._world).once(fault, pods, alongside=alongside)
+
+    def active(self) -> list[Injection]:
+        """Return the injections that have not been ended. Each has its `fault`, and its planned end in `until`."""
+        return list(injector(self._world).open)
+
+    def end(self, injection: Injection) -> None:
+        """End a fault now, given what `inject` returned."""
+        injector(self._world).end(injection)
+
+    def end_all(self) -> None:
+        """End every fault now, the latest first."""
+        injector(self._world).end_all()
+
+    def wait_for_end(self) -> None:
+        """End every fault once it has lasted as long as its step says. Raises Unknown if none was injected."""
+        end_failures(self._world)
+
+    def require_injected(self) -> None:
+        """Raise Unknown unless a fault was injected: without one, a check of the recovery would prove nothing."""
+        after_a_loss(self._world)
+
+    def is_ongoing(self) -> bool:
+        """Return whether a fault with a duration has been injected and not yet ended."""
+        return fault_lasts(self._world)

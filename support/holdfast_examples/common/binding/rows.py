@@ -1,0 +1,49 @@
+"""Compares records that come from SQL, from JSON and from the tables of a feature."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import date, datetime
+from decimal import Decimal
+from typing import Any
+
+from holdfast import ComplaintMatcher, without_complaints
+from holdfast.plugin.checks import Comparison
+
+Row = Mapping[str, Any]
+
+
+def differences(wanted: Row, seen: Row, names: Sequence[str]) -> list[str]:
+    """Describe each of these fields whose values differ. Notation does not count, so "1.50" equals 1.5."""
+    return [
+        f"{name} is {_describe(seen.get(name))} instead of {_describe(wanted.get(name))}"
+        for name in names
+        if plain(wanted.get(name)) != plain(seen.get(name))
+    ]
+
+
+def is_identical() -> ComplaintMatcher[Comparison]:
+    """Match a comparison that found no difference."""
+    return without_complaints("no difference", lambda comparison: comparison.found)
+
+
+def plain(value: Any) -> Any:
+    """Normalize a value for comparison: numbers and numeric text become a Decimal, and dates ISO text."""
+    if isinstance(value, bool) or value is None:
+        return value
+    if isinstance(value, (int, float, Decimal)):
+        return Decimal(str(value)).normalize()
+    if isinstance(value, (datetime, date)):
+        return value.isoformat()
+    text = str(value)
+    looks_numeric = text.replace(".", "", 1).replace("-", "", 1).isdigit()
+    try:
+        return Decimal(text).normalize() if looks_numeric else text
+    except ArithmeticError:  # such as "12-34"
+        return text
+
+
+def _describe(value: Any) -> str:
+    if value is None:
+        return "missing"
+    return str(value) or "empty"

@@ -1,0 +1,85 @@
+"""Connects the examples to the shared fault steps: aims them, and reads what they have recorded.
+
+Uses holdfast's internal modules, because the records and actions of those steps are not public.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from holdfast import Installation, Pod, ScenarioFaults, Workload, World
+from holdfast.checks import served
+from holdfast.checks.calls import proxy_faults
+from holdfast.checks.calls.proxy import proxy_of
+from holdfast.checks.workloads import liveness, replacement
+from holdfast.plugin.faults import Hit, Victim, Whom, means, remember
+from holdfast.plugin.traffic import Attempt, Incident
+from holdfast.scenario.injection.hits import calls_to
+from holdfast.scenario.injection.injector import warm_up
+from holdfast.scenario.traffic.guard import guard_of
+
+
+def aim_at(world: World, pod_name: str) -> None:
+    """Make the next step that deletes a pod of this pod's workload choose this one."""
+    world.things.put(replacement.Busy(pod_name))
+
+
+def latest_deletion(world: World) -> replacement.Deletion:
+    """Return which pod a step has deleted, and when. Raises Unknown if none has."""
+    return world.things.get(replacement.Deletion)
+
+
+def kill_all_pods(world: World, workloads: Sequence[Workload]) -> None:
+    """Kill every ready pod of these workloads in turn, then wait until all are replaced."""
+    targets: list[tuple[Workload, Pod]] = []
+    for workload in workloads:
+        targets.extend((workload, pod) for pod in workload.ready_pods())
+    for workload, pod in targets:
+        ScenarioFaults(world).inject_once(workload.lost(pod, "deleted"), [pod], alongside=True)
+    for workload in workloads:
+        replacement.await_full_number(world, workload.name)
+
+
+def hanging_victim(name: str, workload: str) -> Victim:
+    """Return the words for "<name> hangs", which freezes the main process of one pod of the workload."""
+    hit = Hit(means.FREEZE_PROCESS, Whom.ONE, workload, liveness.HANGS_S)
+    return Victim(name, {"hangs": remember(liveness.hang, workload).hitting(hit)})
+
+
+def latest_hang(world: World) -> liveness.HungProcess:
+    """Return which pod a step has frozen, and when. Raises Unknown if none has."""
+    return world.things.get(liveness.HungProcess)
+
+
+def prepare_direct_fault(world: World) -> None:
+    """Prepare for a fault that does not pass through `inject`, so that the traffic's failures are expected."""
+    if world.find_traffic():
+        warm_up(world)
+    ScenarioFaults(world).prepare()
+    guard_of(world).let_fail()
+
+
+def unconfirmed_writes(world: World) -> Sequence[Attempt]:
+    """Stop the traffic, and return the writes that failed since the fault. Raises Unknown if there are none."""
+    return served.refusals(Incident.of(world)).attempts
+
+
+@dataclass(frozen=True)
+class ProxiedCalls:
+    """The calls to one service that pass through the fault proxy."""
+
+    service: str
+
+    def hit(self, seconds: float = 0.0) -> Hit:
+        """Describe the fault that `disturb` injects."""
+        return calls_to(self.service, seconds)
+
+    def disturb(self, world: World, plan: str, seconds: float) -> None:
+        """Apply a plan of the proxy, such as "kind=status,arg=500", for this long."""
+        proxy_faults.disturb(world, self.service, plan, seconds)
+
+    def recorded(self, system: Installation) -> Sequence[Mapping[str, Any]]:
+        """Return the proxy's record of each call."""
+        return proxy_of(system).calls(self.service)

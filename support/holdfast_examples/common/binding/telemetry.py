@@ -1,0 +1,84 @@
+"""Reads the examples' logs and metrics.
+
+Uses holdfast's internal modules to read them exactly as the shared steps do.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from holdfast import Deadline, HttpResponse, Installation, Pod, World, throughout
+from holdfast.checks.web import logs, metrics, request_ids, request_logs, secrets_in_logs
+from holdfast.plugin.checks import LogFormat, TimedResponses
+from holdfast.report.redaction import spellings
+
+LOG_DELAY_S = logs.WRITTEN_S
+_ABSENT_S = 2.0  # for which a request must stay out of a log: its line would have been written by then
+
+Series = Mapping[tuple[str, str], float]  # the name of a metric and its labels as text -> its value
+
+
+def json_lines(text: str, containing: str = "") -> list[Mapping[str, Any]]:
+    """Parse the lines of a log that contain this text, and leave out those that are no JSON object."""
+    records = [logs.parsed(line) for line in text.splitlines() if containing in line]
+    return [record for record in records if record]
+
+
+def is_logged(system: Installation, log_format: LogFormat, workload: str, text: str) -> bool:
+    """Return whether any container of a workload has logged this text."""
+    return any(log.part == workload and text in log.text for log in logs.read_logs(system, log_format))
+
+
+def logged_ids(system: Installation, responses: TimedResponses, workload: str) -> frozenset[str]:
+    """Return the IDs of those requests that a ready pod of the workload has logged recently."""
+    return request_logs.read_request_logs(system, responses, [workload]).known_to(workload)
+
+
+def require_logged(world: World, workload: str) -> None:
+    """Raise Broken unless the workload logs each of the scenario's latest requests."""
+    request_ids.demand_logged(world, workload)
+
+
+def require_not_logged(system: Installation, responses: TimedResponses, workload: str, reason: str) -> None:
+    """Raise Broken if the workload logs one of these requests."""
+
+    def poll(_: Deadline) -> request_logs.RequestLogs:
+        return request_logs.read_request_logs(system, responses, [workload])
+
+    throughout(poll, request_logs.logged_no_request(), _ABSENT_S, reason, every=1.0)
+
+
+def secrets_with(system: Installation, values: Iterable[str], description: str) -> Mapping[str, str]:
+    """Map these values, and those of every Secret in the namespace, to their descriptions. All are masked."""
+    return secrets_in_logs.all_secrets(system, dict.fromkeys(values, description))
+
+
+def encoded_secrets(secrets: Mapping[str, str], min_length: int = 0) -> dict[str, str]:
+    """Map each encoding in which a secret could leak, such as in a URL or JSON, to the secret's description."""
+    descriptions = {}
+    for secret, description in secrets.items():
+        for encoded in spellings(secret):
+            if len(encoded) >= min_length:
+                descriptions[encoded] = description
+    return descriptions
+
+
+def metric_totals(system: Installation, workload: str, pod: Pod) -> Mapping[str, float]:
+    """Scrape a pod, and sum each metric over its labels. Raises Unknown if the scrape fails."""
+    return metrics.figures_of(system, workload, pod)
+
+
+def series_in(response: HttpResponse) -> Series:
+    """Parse the response of a metrics endpoint."""
+    return metrics.read_series(response.text)
+
+
+def samples_of(name: str, scrapes: Iterable[Series]) -> list[tuple[Mapping[str, str], float]]:
+    """Return the labels and the value of each sample of one metric."""
+    samples = []
+    for scrape in scrapes:
+        for (metric, labels), value in scrape.items():
+            if metric == name:
+                samples.append((metrics.labels_of(labels), value))
+    return samples
