@@ -14,7 +14,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks import served
 from holdfast.checks.web.visitors import Visitors
 from holdfast.failover import failover, failures, provider
-from holdfast.failover.base import any_store_of
+from holdfast.failover.base import any_store_of, begin_writing
 from holdfast.failover.provider import ProviderFailover
 from holdfast.faults import means
 from holdfast.kube import ApiError
@@ -22,10 +22,12 @@ from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import NO_PODS
 from holdfast.scenario.incident import Incident, Judged, incident_of
 from holdfast.scenario.injection.hits import Hit, Whom
-from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector, unexplained_restarts
+from holdfast.scenario.injection.injector import injector, unexplained_restarts
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.traffic import OUTSIDE, Traffic
 from holdfast.scenario.traffic.guard import guard_of
+from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast.scenario.world import World
 from holdfast.verdicts.downtime import Moment, downtime
 
@@ -71,7 +73,7 @@ def failover_of(system: Installation, name: str, noun: str) -> Hit:
 
 
 def crash(world: World, name: str = "", noun: str = "") -> None:
-    """The primary of a store that the scenario's website uses is killed, or a member of a leaderless one.
+    """Crash the primary of a store that the scenario's website uses, or any member if it has no leader.
 
     Without a name, the store is the only one that it uses.
     """
@@ -82,7 +84,7 @@ def crash(world: World, name: str = "", noun: str = "") -> None:
         raise Skipped(NO_PODS)
     _write_beside(world, entry.noun)
     lose = failures.lose_leader if entry.has_leader else failures.lose_member
-    world.incident = lose(world, entry.noun, "killed")
+    world.incident = lose(world, entry.noun, PodLoss.CRASH)
 
 
 def fail_over(world: World, name: str, noun: str) -> None:
@@ -99,7 +101,7 @@ def _write_beside(world: World, noun: str, event: str = "crashed") -> None:
     if (traffic := world.find_traffic()) and (traffic.run.read().is_slow or traffic.run.journal.is_ramping):
         guard_of(world).warm_up()  # first, because it may take longer than the writer runs
     with limit_writers(light=True):
-        writer = store.begin_writing()
+        writer = begin_writing(store)
     world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))
     guard_of(world).add_companion(writer, f'the store "{store.name}"')
     world.things.put(Dependency(noun, writer, event))

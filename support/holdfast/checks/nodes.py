@@ -14,6 +14,7 @@ from holdfast.checks.workloads.replacement import await_full_number
 from holdfast.failover import failures
 from holdfast.failover.store import Store
 from holdfast.faults import means
+from holdfast.faults.nodes import NodeFailure
 from holdfast.findings import rules
 from holdfast.kube import Json, control_plane
 from holdfast.kube.workloads import claims_of
@@ -260,7 +261,7 @@ def cut_power(world: World) -> LostNode:
     )
     incident = LostNode(world, traffic, leader, node, entrances=list(left))
     incident.causes = ["the primary of the database was on the lost node"] if with_leader else []
-    fault = node_lost(world, node.name, NODE_BACK_S, "power-off")
+    fault = node_lost(world, node.name, NODE_BACK_S, NodeFailure.POWER_OFF)
     return incident.strike(fault, bar, affected_by_loss_of(system, node.name))
 
 

@@ -16,7 +16,7 @@ from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import incident_of, let_happen
 from holdfast.scenario.injection import disturbances
-from holdfast.scenario.injection.disturbances import NAME_SERVICE
+from holdfast.scenario.injection.disturbances import CutFrom
 from holdfast.scenario.injection.hits import Hit, Whom, website
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
@@ -55,7 +55,8 @@ def silence_store(world: World, seconds: float, name: str = "", noun: str = "") 
 
 
 def silence_names(world: World, seconds: float) -> None:
-    _silence(world, NAME_SERVICE, NAME_SERVICE, seconds)
+    """Cut the website off from DNS."""
+    _silence(world, CutFrom.DNS, CutFrom.DNS.value, seconds)
 
 
 def _silence(world: World, whom: str, noun: str, seconds: float) -> None:
@@ -95,7 +96,7 @@ def demand_answers(world: World, limit: float) -> None:
     attach_table("Waiting for an answer", ["figure", "value"], [("requests", str(seen)), ("errors", str(failed))])
     expect(seen, are_answered_within(limit), f"Customers were left waiting for longer than {limit:g} s")
     if silent and not failed and all(one.seconds < _NOTICED_S for one in attempts):
-        if isinstance(traffic, Visitors) and silent.noun != NAME_SERVICE:
+        if isinstance(traffic, Visitors) and silent.noun != CutFrom.DNS:
             raise Skipped(f"its page was served without the {silent.noun}: name a `journey` or a `page` that needs it")
         if silent.address:  # only the profile says that the website goes there
             raise Skipped(

@@ -10,6 +10,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.checks import cold_start, dependencies, maintenance, nodes, places, silence
 from holdfast.checks.autoscaler import sizes
 from holdfast.checks.autoscaler.autoscaler import growing
+from holdfast.checks.autoscaler.sizes import WrongSize
 from holdfast.checks.completeness import WEBSITE
 from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.checks.workloads import hung_instance, replacement, rollout
@@ -23,7 +24,6 @@ from holdfast.scenario.injection.hits import Hit, Select, Whom, application, eve
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import (
     CRASHES,
-    LOSS_BY,
     REMOVED,
     SHUT_DOWN,
     Victim,
@@ -32,7 +32,7 @@ from holdfast.scenario.injection.victim import (
     run,
     strike,
 )
-from holdfast.scenario.platform.workloads import Workload
+from holdfast.scenario.platform.workloads import PodLoss, Workload
 from holdfast.scenario.world import World
 
 _STOPPED, _SILENT = "is stopped", "stops answering"
@@ -48,9 +48,9 @@ def general(parts: Iterable[str], nouns: Iterable[str] = (DATABASE, CACHE)) -> l
 
 
 def _instance_of(name: str, each: str | Select, last: str | Select, troubles: Mapping[str, VictimAction]) -> Victim:
-    """A pod can go, and another one takes its place; one that crashes would come back itself.
+    """Define "an instance of the website" and the like. It has no "crashes", since that pod would not be replaced.
 
-    Where several workloads have one name, `each` of them loses a pod, and the other faults hit only the `last`.
+    If the name stands for several workloads, `each` of them loses a pod, and the other faults hit only the `last`.
     """
     hang = Hit(means.FREEZE, Whom.ONE, last, hung_instance.HANGS_S)
     losses = {REMOVED: _action(means.KILL, Whom.ONE, each), SHUT_DOWN: _action(means.DELETE, Whom.ONE, each)}
@@ -63,6 +63,7 @@ def _instance_of(name: str, each: str | Select, last: str | Select, troubles: Ma
 
 
 def _all_of(name: str, each: str | Select, last: str | Select) -> Victim:
+    """Define "every instance of the website" and the like."""
     troubles = {_SILENT: _action(means.FREEZE, Whom.ALL, each), _STOPPED: _action(means.SCALE_DOWN, Whom.ALL, each)}
     return Victim(f"every instance of the {name}", {}, troubles, _action(means.DROP, Whom.ALL, last))
 
@@ -78,9 +79,10 @@ def _action(by: Means, whom: Whom, of: str | Select) -> VictimAction:
 
 
 def lose_pod(world: World, hit: Hit) -> None:
-    """Takes one pod of each workload away, one after the other."""
+    """Take down one pod of each workload in turn, by the means that the hit declares."""
+    loss = PodLoss.for_means(hit.means)
     for name in hit.workloads(world.installation):
-        world.things.put(replacement.lose_instance(world, name, LOSS_BY[hit.means]))
+        world.things.put(replacement.lose_instance(world, name, loss))
 
 
 def hang_pod(world: World, hit: Hit) -> hung_instance.Hanging:
@@ -131,7 +133,10 @@ _RESIZED = Hit(means.RESIZE, Whom.WORKLOAD, lambda system: [growing(system.profi
 _APPLICATION = [
     Victim(
         "the application",
-        {f"is set to one instance too {to}": remember(sizes.set_by_hand, to).hitting(_RESIZED) for to in sizes.SIDES},
+        {
+            "is set to one instance too few": remember(sizes.set_by_hand, WrongSize.TOO_FEW).hitting(_RESIZED),
+            "is set to one instance too many": remember(sizes.set_by_hand, WrongSize.TOO_MANY).hitting(_RESIZED),
+        },
         aim=_action(means.DROP, Whom.ALL, application),
     ),
     Victim("the release", {"is withdrawn": run(rollout.take_back).hitting()}),

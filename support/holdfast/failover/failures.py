@@ -1,9 +1,12 @@
-"""The faults of any store, each written once and aimed by role."""
+"""The faults that any store can suffer: first the words that features use, then the functions behind them.
+
+Most functions take three steps. `begin` checks the store, warms up the traffic and notes who the primary is. The store
+builds the fault, for example in `Workload.lost`. Then `Incident.strike` injects it.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Literal
 
 from holdfast.base.errors import Skipped
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -11,216 +14,442 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.failover.base import any_store_of
 from holdfast.failover.failover import Failover, SecondFailure, begin, begin_any
 from holdfast.failover.leaders import demand_one_leader
-from holdfast.failover.store import store_of
+from holdfast.failover.led import store_of, switchover_fault, synchronous_replicas
+from holdfast.faults import means
 from holdfast.faults.base import Fault
+from holdfast.faults.choice import FaultChoice, unknown_choice
 from holdfast.faults.crashes import PodsKilled
+from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
+from holdfast.faults.nodes import NodeFailure
 from holdfast.faults.pods import PodsDeleted
 from holdfast.faults.processes import ProcessesFrozen
 from holdfast.observer.placement import CONTROL_PLANE
-from holdfast.profiles.stores import DATABASE, member_of
+from holdfast.profiles.stores import CACHE, DATABASE, member_of
 from holdfast.scenario.incident import Incident, let_happen
 from holdfast.scenario.injection import disturbances
-from holdfast.scenario.injection.hits import Whom
-from holdfast.scenario.injection.injector import FULL_STRENGTH_S, affected_by_loss_of, injector
+from holdfast.scenario.injection.hits import Hit, Whom
+from holdfast.scenario.injection.injector import affected_by_loss_of, injector
 from holdfast.scenario.injection.lost_nodes import node_lost
+from holdfast.scenario.injection.victim import Victim, VictimAction, remember, run, strike
+from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_abilities import AwaitsWorstMoment
+from holdfast.scenario.platform.workloads import PodLoss
+from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast.scenario.world import World
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
 
 NODE_BACK_S = 300.0  # the node is powered on again by then, even if holdfast has died
-_TAKEOVER_S = 30.0  # until another member leads: what the general features promise for one failure
-_NEXT_LOOK_S = 0.25  # what comes next must come before redundancy is back
+_TAKEOVER_S = 30.0  # what the general features promise for one failover
+_SUCCESSOR_POLL_S = 0.25  # short, because the second fault must come before redundancy is restored
+_MISSING_AFTER_NETWORK_FAULT = "missing after the network was whole again"
 
 
-def lose_leader(world: World, noun: str, loss: str) -> Failover:
-    """The primary is killed: restarted in its pod, or replaced."""
-    return _lose_leader(begin(world, noun), loss)
+class ReplicaRole(FaultChoice):
+    """Which replica a fault hits."""
+
+    SYNCHRONOUS = "synchronous"
+    OTHER = "other"
 
 
-def _lose_leader(incident: Failover, loss: str) -> Failover:
+# The words of the features. Each entry names the function to call, its arguments, and what it may hit.
+
+
+def victims(noun: str) -> list[Victim]:
+    """Return the targets that features can name in a store with this noun, such as "database" or "cache"."""
+    targets = [
+        _leader(noun),
+        _disk_of_leader(noun),
+        _node_of_leader(noun),
+        _every_replica(noun),
+        _every_member(noun),
+        _one_member(noun),
+    ]
+    # A victim "the cache" would take steps away from teams' own patterns, such as "the {part} crashes".
+    if noun != CACHE:
+        targets += [_only_member(noun), _new_leader(noun), *_single_replicas(noun)]
+    return targets
+
+
+def _leader(noun: str) -> Victim:
+    """Define "the leading database", "the leading cache server" and the like."""
+
+    def lose(loss: PodLoss) -> VictimAction:
+        return strike(lose_leader, noun, loss).hitting(_hit(noun, loss.means, Whom.PRIMARY))
+
+    losses = {
+        "crashes": lose(PodLoss.CRASH),
+        "is killed without warning": lose(PodLoss.KILL),
+    }
+    if noun != CACHE:
+        switchover = strike(ask_for_handover, noun).hitting(_hit(noun, means.SWITCHOVER, Whom.PRIMARY))
+        losses["hands over to a copy"] = switchover
+    frozen = strike(freeze, noun, Whom.PRIMARY).hitting(_hit(noun, means.FREEZE, Whom.PRIMARY))
+    return Victim(
+        f"the leading {member_of(noun)}",
+        losses=losses,
+        troubles={_freezes(noun): frozen},
+        aim=strike(disturb_leader, noun).hitting(_hit(noun, means.DROP, Whom.PRIMARY)),
+    )
+
+
+def _disk_of_leader(noun: str) -> Victim:
+    """Define "the disk of the leading database" and the like."""
+    filled = strike(fill_volume, noun).hitting(_hit(noun, means.FILL, Whom.PRIMARY))
+    return Victim(f"the disk of the leading {member_of(noun)}", troubles={"is full": filled})
+
+
+def _node_of_leader(noun: str) -> Victim:
+    """Define "the machine of the leading database" and the like."""
+    powered_off = strike(cut_power, noun).hitting(_hit(noun, means.POWER, Whom.NODE_OF_PRIMARY, NODE_BACK_S))
+    partitioned = strike(cut_off, noun).hitting(_hit(noun, means.CUT_NODE, Whom.NODE_OF_PRIMARY))
+    return Victim(
+        f"the machine of the leading {member_of(noun)}",
+        losses={"loses its power": powered_off},
+        troubles={"is cut off from the network": partitioned},
+    )
+
+
+def _every_replica(noun: str) -> Victim:
+    """Define "every copy of the database" and the like."""
+    frozen = strike(freeze, noun, Whom.REPLICAS).hitting(_hit(noun, means.FREEZE, Whom.REPLICAS))
+    return Victim(f"every copy of the {noun}", troubles={_freezes(noun): frozen})
+
+
+def _every_member(noun: str) -> Victim:
+    """Define "every database" and the like."""
+    losses = {}
+    if noun != CACHE:
+        losses["is restarted"] = run(restart_all_members, noun).hitting(_hit(noun, means.DELETE, Whom.ALL))
+        losses["is killed without warning"] = strike(lose_all, noun).hitting(_hit(noun, means.KILL, Whom.ALL))
+    frozen = strike(freeze_members, noun, Whom.ALL).hitting(_hit(noun, means.FREEZE, Whom.ALL))
+    return Victim(f"every {member_of(noun)}", losses=losses, troubles={_freezes(noun): frozen})
+
+
+def _one_member(noun: str) -> Victim:
+    """Define "one database" and the like: a member in any role."""
+
+    def lose(loss: PodLoss) -> VictimAction:
+        return strike(lose_member, noun, loss).hitting(_hit(noun, loss.means, Whom.ONE))
+
+    frozen = strike(freeze_members, noun, Whom.ONE).hitting(_hit(noun, means.FREEZE, Whom.ONE))
+    return Victim(
+        f"one {member_of(noun)}",
+        losses={"crashes": lose(PodLoss.CRASH), "is killed without warning": lose(PodLoss.KILL)},
+        troubles={_freezes(noun): frozen},
+        aim=strike(disturb_member, noun).hitting(_hit(noun, means.DROP, Whom.ONE)),
+        yields=True,
+    )
+
+
+def _only_member(noun: str) -> Victim:
+    """Define "the database" and the like, for a store with a single member."""
+    return Victim(f"the {noun}", losses={"crashes": run(crash, noun).hitting(_hit(noun, means.CRASH, Whom.ONE))})
+
+
+def _new_leader(noun: str) -> Victim:
+    """Define "the new leading database" and the like: the member that took over after the first fault."""
+
+    def lose(loss: PodLoss) -> VictimAction:
+        return remember(lose_successor, loss).hitting(_hit(noun, loss.means, Whom.SUCCESSOR))
+
+    return Victim(
+        f"the new leading {member_of(noun)}",
+        losses={"crashes": lose(PodLoss.CRASH), "is killed without warning": lose(PodLoss.KILL)},
+    )
+
+
+def _single_replicas(noun: str) -> list[Victim]:
+    """Define "the first copy of the database", "the second copy of the database" and the like."""
+
+    def frozen(role: ReplicaRole) -> VictimAction:
+        return strike(freeze_follower, noun, role).hitting(_hit(noun, means.FREEZE, Whom.REPLICA))
+
+    return [
+        Victim(f"the first copy of the {noun}", troubles={_freezes(noun): frozen(ReplicaRole.SYNCHRONOUS)}),
+        Victim(f"the second copy of the {noun}", troubles={_freezes(noun): frozen(ReplicaRole.OTHER)}),
+    ]
+
+
+def _freezes(noun: str) -> str:
+    """Return the features' words for a freeze of this store."""
+    return "stops answering" if noun == CACHE else "freezes"
+
+
+def _hit(noun: str, fault_means: Means, whom: Whom, seconds: float = 0.0) -> Hit:
+    """Describe a fault in the store with this noun."""
+
+    def select_store(system: Installation) -> Sequence[str]:
+        store = system.store(noun)
+        # A store without a leader has no roles, so a fault that is aimed by role is neither listed nor allowed.
+        if whom not in (Whom.ONE, Whom.ALL) and not store.entry.has_leader:
+            raise Unknown(f"the {noun} has no leader")
+        return [store.name]
+
+    return Hit(fault_means, whom, select_store, seconds)
+
+
+# Lost members
+
+
+def lose_leader(world: World, noun: str, loss: PodLoss) -> Failover:
+    """Crash or kill the primary under traffic."""
+    incident = begin(world, noun)
+    return _strike_leader(incident, loss)
+
+
+def _strike_leader(incident: Failover, loss: PodLoss) -> Failover:
+    store = incident.store
     incident.once = True
-    if loss == "deleted" and not (incident.store.entry.failover or incident.store.entry.way_in):
+    if loss == PodLoss.KILL and not (store.entry.failover or store.entry.way_in):
         raise Skipped(f"the profile names no Service of the {incident.noun}, so its new pod could not be found")
-    fault, budget = incident.store.lost(incident.leader, loss), incident.budget("restart")
-    return incident.strike(fault, budget)
+    fault = store.lost(incident.leader, loss)
+    return incident.strike(fault, incident.budget("restart"))
 
 
 def crash(world: World, noun: str) -> None:
-    """The only member crashes and is restarted in its pod. Raises Unknown when there are several."""
+    """Crash the only member, which then restarts in its pod. Raise Unknown unless exactly one member is ready."""
     store = any_store_of(world.installation, noun)
     members = store.ready_pods()
     if len(members) != 1:
         raise Unknown(f"{len(members)} members of the {noun} are ready: a step must say which of them crashes")
-    let_happen(world, store.lost(members[0], "killed"), members)
+    let_happen(world, store.lost(members[0], PodLoss.CRASH), members)
 
 
-def lose_member(world: World, noun: str, loss: str) -> Incident:
-    """One member is killed, whatever its role: restarted in its pod, or replaced."""
-    incident, store = begin_any(world, noun), any_store_of(world.installation, noun)
+def lose_member(world: World, noun: str, loss: PodLoss) -> Incident:
+    """Crash or kill one member, whatever its role."""
+    incident = begin_any(world, noun)
+    store = any_store_of(world.installation, noun)
     pod = store.member_to_lose()
     if isinstance(incident, Failover) and pod.name == incident.leader.name:
-        return _lose_leader(incident, loss)
+        return _strike_leader(incident, loss)
     return incident.strike(store.lost(pod, loss), hit=[pod])
 
 
-def freeze_members(world: World, noun: str, whom: Whom, seconds: float) -> Incident:
-    """One member or all are stopped, whatever their role, and go on later as if nothing had happened."""
-    incident, store = begin_any(world, noun), any_store_of(world.installation, noun)
-    pods = store.ready_pods() if whom is Whom.ALL else [store.member_to_lose()]
-    budget = incident.budget("takeover") if isinstance(incident, Failover) else recovery_budget.NOT_DERIVED
-    return incident.strike(store.frozen(pods, seconds), budget, pods)
-
-
-def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
-    """The primary or all replicas are stopped, and go on later as if nothing had happened."""
-    incident = begin(world, noun)
-    store = incident.store
-    pods = [incident.leader] if whom is Whom.PRIMARY else store.followers()
-    if not pods:
-        raise Unknown(f"the {noun} has no replica: {incident.before}")
-    fault = store.frozen(pods, seconds)
-    if whom is Whom.PRIMARY and isinstance(fault, ProcessesFrozen | ContainersFrozen):
-        fault.timing = store.await_worst_moment
-    return incident.strike(fault, incident.budget("takeover"), pods)
-
-
-def freeze_follower(world: World, noun: str, role: Literal["synchronous", "other"], seconds: float) -> Failover:
-    """One replica is stopped. Where the primary waits for none by name, any of them counts as the synchronous one."""
-    incident = begin(world, noun)
-    named = incident.store.synchronous()
-    pods = sorted(incident.store.followers(), key=lambda pod: (pod.name not in named, pod.name))
-    if len(pods) < (1 if role == "synchronous" else 2):
-        raise Unknown(f"there is no {role} replica; replicas: {', '.join(pod.name for pod in pods) or 'none'}")
-    lost = pods[0] if role == "synchronous" else pods[-1]
-    incident.remaining = next((pod for pod in pods if pod is not lost), None)
-    return incident.strike(incident.store.frozen([lost], seconds), incident.budget("lost replica"), [lost])
-
-
-def fill_volume(world: World, noun: str, seconds: float) -> Failover:
-    """The primary's volume has no space left. Raises Unknown when it is not known which that is."""
-    incident = begin(world, noun)
-    incident.shows_late = True
-    return incident.strike(disturbances.full(seconds)(incident.store, [incident.leader]), incident.budget("restart"))
-
-
-def disturb_leader(world: World, noun: str, make: disturbances.Maker) -> Failover:
-    """Packets of the primary's pod are dropped or delayed."""
-    incident = begin(world, noun)
-    incident.missing = "missing after the network was whole again"
-    fault = make(incident.store, [incident.leader])
-    alone = isinstance(fault, PodsCutOff) and fault.isolating
-    return incident.strike(fault, incident.budget("takeover") if alone else recovery_budget.NOT_DERIVED)
-
-
-def disturb_member(world: World, noun: str, make: disturbances.Maker) -> Incident:
-    """The same for one member, whatever its role."""
-    incident, store = begin_any(world, noun), any_store_of(world.installation, noun)
-    incident.missing, pods = "missing after the network was whole again", [store.member_to_lose()]
-    return incident.strike(make(store, pods), hit=pods)
-
-
-def cut_power(world: World, noun: str) -> Failover:
-    incident = begin(world, noun)
-    return _lose_node(incident, node_lost(world, incident.leader.node, NODE_BACK_S, "power-off"))
-
-
-def cut_off(world: World, noun: str, seconds: float) -> Failover:
-    """The primary's node is cut off from the others in both directions."""
-    incident = begin(world, noun)
-    incident.missing = "missing after the cut was healed"
-    return _lose_node(incident, node_lost(world, incident.leader.node, seconds, "cut-off"))
-
-
-def _lose_node(incident: Failover, fault: Fault) -> Failover:
-    shaken = affected_by_loss_of(incident.system, incident.leader.node)
-    incident.causes = [*incident.causes, *incident.lost_with(incident.leader.node)]
-    return incident.strike(fault, incident.budget("lost node"), shaken)
-
-
-def ask_for_handover(world: World, noun: str) -> Failover:
-    """A switchover under traffic: to the synchronous replica, or to the one that the store chooses."""
-    incident = begin(world, noun)
-    incident.planned, named = True, incident.store.synchronous()
-    ready = [pod.name for pod in incident.store.ready_pods() if [pod.name] == named]
-    fault = incident.store.switchover(incident.leader, next(iter(ready), ""), awaited=False)
-    return incident.strike(fault, incident.budget("switchover"))
-
-
-def lose_successor(world: World, loss: str) -> SecondFailure:
-    """Kills the new primary as soon as it has confirmed a write. Raises Broken when no member takes over."""
+def lose_successor(world: World, loss: PodLoss) -> SecondFailure:
+    """Crash or kill the new primary as soon as it has confirmed a write. Raise Broken if no member takes over."""
     incident = Failover.of(world)
     name = await_successor(incident)
-    pod = next((one for one in incident.store.pods() if one.name == name), None)
-    if pod is None:
+    successor = next((pod for pod in incident.store.pods() if pod.name == name), None)
+    if successor is None:
         raise Unknown(f"{name} has confirmed a write and cannot be found")
-    run = incident.traffic.run
-    injection = injector(world).inject(incident.store.lost(pod, loss), [run, *incident.traffic.others], [pod])
-    before = run.marks[injection.before]
-    return SecondFailure(pod, injection, Moment(before, run.marks.get(injection.after, before)))
+    probe_run = incident.traffic.run
+    fault = incident.store.lost(successor, loss)
+    injection = injector(world).inject(fault, [probe_run, *incident.traffic.probes.extra_runs], [successor])
+    before = probe_run.marks[injection.before]
+    after = probe_run.marks.get(injection.after, before)
+    return SecondFailure(successor, injection, Moment(before, after))
 
 
 def await_successor(incident: Failover) -> str:
-    """Waits for another member to confirm a write; returns its name. Raises Broken with the cause if none does."""
-    former = incident.leader.name
+    """Wait until another member confirms a write, and return its name. Raise Broken with the cause if none does."""
+    former_leader = incident.leader.name
 
-    def look(_: Deadline) -> list[str]:
-        return [one.answered_by for one in incident.taken_over() if one.answered_by != former]
+    def successors(_: Deadline) -> list[str]:
+        return [write.answered_by for write in incident.taken_over() if write.answered_by != former_leader]
 
     def complaints(names: Sequence[str]) -> list[str]:
-        return [] if names else [*incident.blame(_TAKEOVER_S), f"no member took over from {former}"]
+        if names:
+            return []
+        return [*incident.blame(_TAKEOVER_S), f"no member took over from {former_leader}"]
 
     def pause(deadline: Deadline) -> None:
-        SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))
+        SYSTEM_CLOCK.sleep(deadline.left(at_most=_SUCCESSOR_POLL_S))
 
     matcher: ComplaintMatcher[list[str]] = without_complaints("another member that confirms", complaints)
     reason = f"No other {member_of(incident.noun)} took over"
-    return incident.world.eventually(look, matcher, _TAKEOVER_S, reason, pause=pause)[-1]
+    names = incident.world.eventually(successors, matcher, _TAKEOVER_S, reason, pause=pause)
+    return names[-1]
 
 
 def lose_all(world: World, noun: str) -> Incident:
-    """Every member is killed and deleted at the same moment; they come back with their data."""
-    incident, store = begin_any(world, noun), any_store_of(world.installation, noun)
+    """Kill and delete every member at the same moment. Their volumes stay."""
+    incident = begin_any(world, noun)
+    store = any_store_of(world.installation, noun)
     members = store.ready_pods()
     fault = PodsKilled(store.system.namespace, [pod.name for pod in members])
     return incident.strike(fault, recovery_budget.delivered(), members)
 
 
 def restart_all_members(world: World, noun: str) -> None:
-    """Every member is deleted with its grace period, all at once; they come back with their data."""
-    store, ready = any_store_of(world.installation, noun), injector(world)
+    """Delete every member at once with its grace period, and wait until all are back. Their volumes stay."""
+    store = any_store_of(world.installation, noun)
+    fault_injector = injector(world)
     members = store.ready_pods()
-    ready.inject(PodsDeleted(store.system.namespace, [pod.name for pod in members]), [], members, alongside=True)
-    ready.end_all()
+    fault = PodsDeleted(store.system.namespace, [pod.name for pod in members])
+    fault_injector.inject(fault, [], members, alongside=True)
+    fault_injector.end_all()
     store.await_rejoin(world, FULL_STRENGTH_S)
 
 
+# Frozen members. Their processes stop, and later resume as if nothing had happened.
+
+
+def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
+    """Freeze the primary, all replicas or all members of a store that has a leader."""
+    whom = _parse_whom(whom, supported=(Whom.PRIMARY, Whom.REPLICAS, Whom.ALL))
+    incident = begin(world, noun)
+    store = incident.store
+    if whom is Whom.PRIMARY:
+        pods = [incident.leader]
+    elif whom is Whom.REPLICAS:
+        pods = store.followers()
+    else:
+        pods = store.ready_pods()
+    if not pods:
+        raise Unknown(f"the {noun} has no replica: {incident.before}")
+    fault = store.frozen(pods, seconds)
+    if (
+        whom is Whom.PRIMARY
+        and isinstance(fault, ProcessesFrozen | ContainersFrozen)
+        and isinstance(store, AwaitsWorstMoment)
+    ):
+        fault.timing = store.await_worst_moment
+    return incident.strike(fault, incident.budget("takeover"), pods)
+
+
+def freeze_members(world: World, noun: str, whom: Whom, seconds: float) -> Incident:
+    """Freeze one member or all members, whatever their role."""
+    whom = _parse_whom(whom, supported=(Whom.ONE, Whom.ALL))
+    incident = begin_any(world, noun)
+    store = any_store_of(world.installation, noun)
+    pods = store.ready_pods() if whom is Whom.ALL else [store.member_to_lose()]
+    budget = incident.budget("takeover") if isinstance(incident, Failover) else recovery_budget.NOT_DERIVED
+    return incident.strike(store.frozen(pods, seconds), budget, pods)
+
+
+def freeze_follower(world: World, noun: str, role: ReplicaRole, seconds: float) -> Failover:
+    """Freeze one replica. If the primary waits for no particular replica, the first by name counts as synchronous."""
+    role = ReplicaRole.parse(role)
+    incident = begin(world, noun)
+    synchronous = synchronous_replicas(incident.store)
+    replicas = sorted(incident.store.followers(), key=lambda pod: (pod.name not in synchronous, pod.name))
+    # The first replica is the synchronous one, so it never counts as the other one.
+    candidates = replicas[:1] if role is ReplicaRole.SYNCHRONOUS else replicas[1:]
+    if not candidates:
+        names = ", ".join(pod.name for pod in replicas) or "none"
+        raise Unknown(f"there is no {role} replica; replicas: {names}")
+    target = candidates[-1]
+    incident.remaining = next((pod for pod in replicas if pod is not target), None)
+    fault = incident.store.frozen([target], seconds)
+    return incident.strike(fault, incident.budget("lost replica"), [target])
+
+
+# Disks, networks and nodes
+
+
+def fill_volume(world: World, noun: str, seconds: float) -> Failover:
+    """Fill the primary's volume. Raise Unknown if it is not clear which volume that is."""
+    incident = begin(world, noun)
+    incident.shows_late = True
+    make_fault = disturbances.full(seconds)
+    fault = make_fault(incident.store, [incident.leader])
+    return incident.strike(fault, incident.budget("restart"))
+
+
+def disturb_leader(world: World, noun: str, make: disturbances.Maker) -> Failover:
+    """Drop or delay packets of the primary's pod, with the fault that `make` builds."""
+    incident = begin(world, noun)
+    incident.missing = _MISSING_AFTER_NETWORK_FAULT
+    fault = make(incident.store, [incident.leader])
+    is_isolated = isinstance(fault, PodsCutOff) and fault.isolating
+    budget = incident.budget("takeover") if is_isolated else recovery_budget.NOT_DERIVED
+    return incident.strike(fault, budget)
+
+
+def disturb_member(world: World, noun: str, make: disturbances.Maker) -> Incident:
+    """Drop or delay packets of one member in any role, with the fault that `make` builds."""
+    incident = begin_any(world, noun)
+    store = any_store_of(world.installation, noun)
+    incident.missing = _MISSING_AFTER_NETWORK_FAULT
+    pods = [store.member_to_lose()]
+    return incident.strike(make(store, pods), hit=pods)
+
+
+def cut_power(world: World, noun: str) -> Failover:
+    """Power off the primary's node."""
+    incident = begin(world, noun)
+    fault = node_lost(world, incident.leader.node, NODE_BACK_S, NodeFailure.POWER_OFF)
+    return _strike_node(incident, fault)
+
+
+def cut_off(world: World, noun: str, seconds: float) -> Failover:
+    """Cut the primary's node off from the other nodes, in both directions."""
+    incident = begin(world, noun)
+    incident.missing = "missing after the cut was healed"
+    fault = node_lost(world, incident.leader.node, seconds, NodeFailure.CUT_OFF)
+    return _strike_node(incident, fault)
+
+
+def _strike_node(incident: Failover, fault: Fault) -> Failover:
+    node = incident.leader.node
+    affected_pods = affected_by_loss_of(incident.system, node)
+    incident.causes = [*incident.causes, *incident.lost_with(node)]
+    return incident.strike(fault, incident.budget("lost node"), affected_pods)
+
+
+# Switchovers
+
+
+def ask_for_handover(world: World, noun: str) -> Failover:
+    """Switch over under traffic: to the only synchronous replica if that is ready, or else as the store chooses."""
+    incident = begin(world, noun)
+    incident.planned = True
+    synchronous = synchronous_replicas(incident.store)
+    successor = ""
+    for pod in incident.store.ready_pods():
+        if synchronous == [pod.name]:
+            successor = pod.name
+    fault = switchover_fault(incident.store, incident.leader, successor, awaited=False)
+    return incident.strike(fault, incident.budget("switchover"))
+
+
 def leader_off_control_plane(world: World) -> None:
-    """Switches the database over if its primary is on a control plane node, which no node fault may hit."""
+    """Switch the database over if its primary is on a control plane node, which no node fault may hit."""
     system = world.installation
-    if world.suite.platform.node_faults is None:  # only its pods will be cut off
+    if world.suite.platform.node_faults is None:
+        return  # only the node's pods will be cut off, which spares the control plane
+    control_plane = {node["metadata"]["name"] for node in system.cluster.list("nodes", labels=CONTROL_PLANE)}
+    if system.database.leading_pod().node not in control_plane:
         return
-    carrying = {body["metadata"]["name"] for body in system.cluster.list("nodes", labels=CONTROL_PLANE)}
-    if system.database.leading_pod().node in carrying:
-        if not system.database.entry.switchover:
-            raise Skipped("its primary is on a control plane node, and holdfast cannot ask it for a switchover")
-        hand_over(world, carrying)
+    if not system.database.entry.switchover:
+        raise Skipped("its primary is on a control plane node, and holdfast cannot ask it for a switchover")
+    hand_over(world, control_plane)
 
 
 def hand_over(world: World, avoided: set[str]) -> None:
-    """Switches the database over to a member on none of these nodes, and waits until it has settled.
+    """Switch the database over to a member on none of the `avoided` nodes, and wait until it has settled.
 
-    Raises Unknown when no member there may take over.
+    Raise Unknown if no such member may take over.
     """
     database = store_of(world.installation, DATABASE)
-    if not injector(world).struck:  # as before a failover
+    if not injector(world).struck:  # the same check as before a failover
         demand_one_leader(world, database)
-    leader, named = database.leading_pod(), database.synchronous()
-    candidates = [pod for pod in database.followers() if pod.node not in avoided and (pod.name in named or not named)]
+    leader = database.leading_pod()
+    synchronous = synchronous_replicas(database)
+    candidates = [pod for pod in database.followers() if pod.node not in avoided]
+    if synchronous:
+        candidates = [pod for pod in candidates if pod.name in synchronous]
     if not candidates:
         raise Unknown(f"{leader.name} leads on {leader.node}, and no member on a suitable node may take over")
-    injector(world).once(database.switchover(leader, candidates[0].name, awaited=True), [leader])
+
+    fault = switchover_fault(database, leader, candidates[0].name, awaited=True)
+    injector(world).once(fault, [leader])
+
     database.await_rejoin(world, FULL_STRENGTH_S)
-    serving: ComplaintMatcher[list[str]] = without_complaints("an answer from every pod", lambda silent: silent)
+    all_respond: ComplaintMatcher[list[str]] = without_complaints("an answer from every pod", list)
     reason = "The application does not serve after the leader role was handed over"
-    world.eventually(lambda _: world.installation.unserved(), serving, FULL_STRENGTH_S, reason)
+    world.eventually(lambda _: world.installation.unserved(), all_respond, FULL_STRENGTH_S, reason)
+
+
+# Compatibility: release 16cc32e4 took these strings in place of a `Whom`.
+_WHOM_BY_OLD_STRING = {"primary": Whom.PRIMARY, "replicas": Whom.REPLICAS, "all": Whom.ALL}
+
+
+def _parse_whom(value: Whom | str, supported: Sequence[Whom]) -> Whom:
+    """Return the `Whom` for a member or its old string. Raise Unknown unless it is supported."""
+    whom = _WHOM_BY_OLD_STRING.get(value) if isinstance(value, str) else value
+    if whom is None or whom not in supported:
+        raise unknown_choice(value, supported)
+    return whom

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Literal
 
 from hamcrest import equal_to
 
 from holdfast.base.waiting import Deadline
 from holdfast.clusters.base import NodeFaults
+from holdfast.faults.choice import FaultChoice
 from holdfast.faults.guards import refuse_control_plane
 from holdfast.faults.intents import ByPlatform, Remedy
 from holdfast.faults.proof import FaultFailed, seen
@@ -17,7 +17,13 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
 
-Way = Literal["power-off", "cut-off", "freeze"]
+
+class NodeFailure(FaultChoice):
+    """How a node fails."""
+
+    POWER_OFF = "power-off"
+    CUT_OFF = "cut-off"  # it keeps running, but cannot reach the other nodes
+    FREEZE = "freeze"
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +31,7 @@ class _Calls:
     begin: Callable[..., None]
     end: Callable[[str], None]
     end_name: str
-    well: Callable[[str], bool]
+    is_healthy: Callable[[str], bool]
 
 
 @dataclass(slots=True)
@@ -35,12 +41,15 @@ class NodeFault:
     node_faults: NodeFaults
     machine: str
     seconds: float
-    way: Way
+    way: NodeFailure | str
     namespace: str = field(default="", init=False)
+
+    def __post_init__(self) -> None:
+        self.way = NodeFailure.parse(self.way)
 
     @property
     def kind(self) -> str:
-        """Such as node-power-off."""
+        """The name of this kind of fault, such as "machine-power-off"."""
         return f"machine-{self.way}"
 
     @property
@@ -65,7 +74,7 @@ class NodeFault:
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """The provider reports the fault; Kubernetes notices it later (see `noticed`)."""
         del cluster, within
-        if self._calls().well(self.machine):
+        if self._calls().is_healthy(self.machine):
             raise FaultFailed(f"node {self.machine} is well although its {self.way} was asked for")
         return f"node {self.machine}: {self.way} seen by the platform"
 
@@ -76,18 +85,22 @@ class NodeFault:
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         """The platform and Kubernetes both see the node well."""
-        if not self._calls().well(self.machine):
+        if not self._calls().is_healthy(self.machine):
             raise FaultFailed(f"node {self.machine} is still away")
         noticed(cluster, self.machine, ready=True, within=within)
         return f"node {self.machine} is back and ready"
 
     def _calls(self) -> _Calls:
-        faults = self.node_faults
-        if self.way == "power-off":
-            return _Calls(faults.power_off, faults.power_on, "power_on", faults.is_powered)
-        if self.way == "cut-off":
-            return _Calls(faults.cut_off, faults.reconnect, "reconnect", faults.is_connected)
-        return _Calls(faults.freeze, faults.unfreeze, "unfreeze", lambda machine: not faults.is_frozen(machine))
+        """Return the provider's functions for this failure."""
+        provider = self.node_faults
+        failure = NodeFailure.parse(self.way)
+        match failure:
+            case NodeFailure.POWER_OFF:
+                return _Calls(provider.power_off, provider.power_on, "power_on", provider.is_powered)
+            case NodeFailure.CUT_OFF:
+                return _Calls(provider.cut_off, provider.reconnect, "reconnect", provider.is_connected)
+            case NodeFailure.FREEZE:
+                return _Calls(provider.freeze, provider.unfreeze, "unfreeze", lambda node: not provider.is_frozen(node))
 
 
 def noticed(cluster: Cluster, machine: str, *, ready: bool, within: float) -> None:

@@ -14,7 +14,7 @@ from holdfast.runner.subjects import subject_of
 from holdfast.runner.tags import is_requested_wip
 from holdfast.runner.team_hooks import not_repeated_by_team_hook
 from holdfast.runner.workspace import refuse_foreign_start
-from holdfast.scenario.injection.hits import Announced
+from holdfast.scenario.injection.hits import Announced, announce_hits
 
 __all__ = [
     "after_all",
@@ -74,7 +74,7 @@ def before_scenario(context: Any, scenario: Any) -> None:
 def before_step(context: Any, step: Any) -> None:
     """Limits the step's faults to what `holdfast profile check` lists for it."""
     if world := context_state.world_of(context):
-        world.things.put(sentences.announced(step, world))
+        announce_hits(world, sentences.announced(step, world))
 
 
 @not_repeated_by_team_hook
@@ -84,7 +84,7 @@ def after_step(context: Any, step: Any) -> None:
         return
     world = context_state.world_of(context)
     if world:
-        world.things.put(Announced())  # a team's hook, or its step that has called this one, goes on
+        announce_hits(world, Announced())  # a team's hook, or its step that has called this one, goes on
         advising.note_blame(world, step)
     needs.skip_if_told(context.scenario, step)
     rerun.note_red_step(context.config, context.scenario, step)

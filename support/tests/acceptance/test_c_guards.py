@@ -17,7 +17,7 @@ from holdfast.base.errors import Refusal
 from holdfast.base.limits import Limits
 from holdfast.faults.base import Fault, FaultRunner
 from holdfast.faults.crashes import PodsKilled
-from holdfast.faults.nodes import NodeFault, Way
+from holdfast.faults.nodes import NodeFault
 from holdfast.faults.pods import PodDeleted, PodsEvicted
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.releases import Released
@@ -78,7 +78,7 @@ def powerless(machine: str, seconds: float = 45) -> Fault:
     return NodeFault(EmbeddedProvider().node_faults, machine, seconds, "power-off")
 
 
-def kept_from(way: Way) -> Callable[[], Fault]:
+def kept_from(way: str) -> Callable[[], Fault]:
     """The machine of the control plane, hit in one of the other ways."""
     return lambda: NodeFault(EmbeddedProvider().node_faults, "holdfast-1", 9, way)
 

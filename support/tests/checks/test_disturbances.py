@@ -271,7 +271,7 @@ def test_on_a_node_that_is_only_cut_off_its_pods_still_reach_each_other(
     scenario: Any, cloud: Cloud, writers: list[str], more: set[str]
 ) -> None:
     world = scenario()
-    world.traffic = fake(must_write=writers)
+    world.traffic = fake(probes=fake(required_writers=writers))
     rules = rules_of(lost_nodes.node_lost(world, "two", 60, "cut-off"), cloud)
     assert EVERYBODY.keys() - cut_from(rules) == {"front-0", "notes-0", *more}
 

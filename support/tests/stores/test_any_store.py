@@ -33,6 +33,7 @@ from holdfast.profiles.subject import about
 from holdfast.runner.needs import Needs
 from holdfast.runner.tags import find
 from holdfast.scenario.platform.installation import Clients, Installation
+from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import backup, replication_at_rest
@@ -137,7 +138,7 @@ def test_a_risk_that_passes_is_waited_for_and_a_setting_is_not(world: World) -> 
 def test_nothing_is_stopped_that_nobody_would_start_again(world: World) -> None:  # noqa: F811
     world.installation.cluster.records("-config", {"config": json.dumps({"pause": True})})  # type: ignore[attr-defined]
     with pytest.raises(AssertionError, match=r"(?s)nothing was stopped.*the failover is paused"):
-        failures.lose_leader(world, "database", "killed")
+        failures.lose_leader(world, "database", PodLoss.CRASH)
 
 
 def _asynchronous(ask: Any) -> Any:

@@ -8,13 +8,19 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.checks.autoscaler.autoscaler import growing, requested_cores
 from holdfast.checks.autoscaler.samples import Sampler, ScalingSample
+from holdfast.faults.choice import FaultChoice
 from holdfast.faults.sizes import ReplicasSet
 from holdfast.profiles.model import Autoscaler
 from holdfast.report.attach import attach_figures
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 
-SIDES = ("few", "many")
+
+class WrongSize(FaultChoice):
+    """Which of the autoscaler's bounds a manual scaling crosses."""
+
+    TOO_FEW = "few"
+    TOO_MANY = "many"
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,19 +32,20 @@ class ManualScale:
     sampler: Sampler
 
 
-def set_by_hand(world: World, side: str) -> ManualScale:
-    """Scales the application to one replica too "few" or too "many" for the profile's bounds."""
-    system, agreed = world.installation, world.installation.profile.autoscaler
-    size = agreed.min - 1 if side == "few" else agreed.max + 1
+def set_by_hand(world: World, side: WrongSize) -> ManualScale:
+    """Scale the application to one replica outside the autoscaler's bounds."""
+    side = WrongSize.parse(side)
+    system = world.installation
+    bounds = system.profile.autoscaler
+    size = bounds.min - 1 if side is WrongSize.TOO_FEW else bounds.max + 1
     if size < 1:
         raise Unknown("minReplicas is 1, and scaling to 0 replicas switches the HPA off")
-    sampler, ready = Sampler(system, requested_cores(system)), injector(world)
-    fault, at = (
-        ReplicasSet(system.namespace, system.profile.entry(growing(system.profile)).name, size),
-        SYSTEM_CLOCK.now(),
-    )
-    ready.inject(fault, [], [])
-    return ManualScale(size, at, sampler)
+    sampler = Sampler(system, requested_cores(system))
+    fault_injector = injector(world)
+    workload = system.profile.entry(growing(system.profile))
+    scaled_at = SYSTEM_CLOCK.now()
+    fault_injector.inject(ReplicasSet(system.namespace, workload.name, size), [], [])
+    return ManualScale(size, scaled_at, sampler)
 
 
 def demand_correction(world: World, limit: float) -> None:
@@ -64,3 +71,7 @@ def is_within(agreed: Autoscaler) -> ComplaintMatcher[ScalingSample]:
         return found
 
     return without_complaints(f"{agreed.min} to {agreed.max} replicas, all ready", complaints)
+
+
+# Compatibility: the name of earlier releases.
+SIDES = tuple(WrongSize)

@@ -18,7 +18,7 @@ from holdfast.scenario.incident import let_happen
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.judging.blame import blamed
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import PartState, Pod, Workload
+from holdfast.scenario.platform.workloads import PartState, Pod, PodLoss, Workload
 from holdfast.scenario.traffic import IN_RELEASE
 from holdfast.scenario.world import World
 
@@ -54,12 +54,13 @@ class Taken:
     by_fault: bool = False  # False: traffic without a fault
 
 
-def lose_instance(world: World, part: str, loss: str) -> Deletion:
-    """Takes one ready pod away, as soon as the one before it is replaced, and waits until it is gone.
+def lose_instance(world: World, part: str, loss: PodLoss) -> Deletion:
+    """Take down one ready pod as soon as the previous one is replaced, and wait until it is gone.
 
-    Raises Unknown when there is none.
+    Raise Unknown if no pod is ready.
     """
-    workload, earlier = world.the(Workload, part), world.things.find(Deletion)
+    workload = world.the(Workload, part)
+    earlier = world.things.find(Deletion)
     if earlier:
         await_full_number(world, earlier.part)
     data_at_risk(world, part)  # assess now, so that the guard takes none of the measured time
@@ -68,14 +69,16 @@ def lose_instance(world: World, part: str, loss: str) -> Deletion:
     with_traffic = pods_with_traffic(world, workload) if has_website_traffic(world) and not busy else []
     begin_to_count(world)
     pods = workload.ready_pods()
-    victims = with_traffic or sorted(pods, key=lambda pod: busy is None or pod.name != busy.name)
-    at = SYSTEM_CLOCK.now()
-    if not victims:
+    candidates = with_traffic or sorted(pods, key=lambda pod: busy is None or pod.name != busy.name)
+    lost_at = SYSTEM_CLOCK.now()
+    if not candidates:
         raise Unknown(f"{part} has no ready pod to delete")
-    lost = let_happen(world, workload.lost(victims[0], loss), [victims[0]], alongside=earlier is not None)
-    injector(world).end(lost)
-    others = frozenset(pod.uid for pod in pods)
-    return Deletion(part, victims[0], others, at, world.installation.latest_work(), loss == "deleted gently")
+    target = candidates[0]
+    injection = let_happen(world, workload.lost(target, loss), [target], alongside=earlier is not None)
+    injector(world).end(injection)
+    uids_before = frozenset(pod.uid for pod in pods)
+    latest_work = world.installation.latest_work()
+    return Deletion(part, target, uids_before, lost_at, latest_work, gently=loss == PodLoss.SHUTDOWN)
 
 
 def stop_all(world: World, part: str, seconds: float) -> None:

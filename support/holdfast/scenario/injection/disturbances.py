@@ -1,14 +1,18 @@
-"""What the node agent can do to any pods of a profile, and the addresses behind the words of the features."""
+"""Builds network faults and full disks for any pods of the profile.
+
+`cut_off`, `losing`, `delayed` and `full` each return a `Maker`, because a step knows the fault before its victim has
+chosen the pods. The node agent carries the faults out. A "witness" is an address that it tries, to prove a cut.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import cast
 
 from holdfast.base.english import the
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.faults.base import Fault
+from holdfast.faults.choice import FaultChoice
 from holdfast.faults.guards import LONGEST_S
 from holdfast.faults.node_agent.effects import (
     ANYWHERE,
@@ -31,71 +35,66 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Parts, Pod, Target, Workload, read_pod
 from holdfast.scenario.world import World
 
-Maker = Callable[[Workload, Sequence[Pod]], Fault]  # the fault for these pods of this workload
+Maker = Callable[[Workload, Sequence[Pod]], Fault]  # builds the fault for these pods of this workload
 Aim = Callable[[World, Maker], None]  # chooses the pods, and injects the fault under the scenario's traffic
+_Endpoint = tuple[str, int]  # an IP address and a port
 
-CUT_OFF = "is cut off from the "  # and then one of the next three, or a workload
-OTHERS, NETWORK, NAME_SERVICE = "others", "network", "name service"
+CUT_OFF = "is cut off from the "  # followed by a `CutFrom`, or by the name of a workload or store
 _DNS_PORT = 53
-_WITNESSES = 3  # places that are tried for a proof
-_LOOKUPS = 4  # a name may give another part of its addresses each time
-_SHOWN = 5  # pods in one sentence
-_LATEST_S = 5.0  # of a delay: the proof of a longer one would keep the agent from ending it in time
-_NO_IP = (None, "", "None")
-_SERVICE = "kubernetes.io/service-name"
+_MAX_WITNESSES = 3
+_DNS_LOOKUPS = 4  # each lookup may return a different subset of a name's addresses
+_MAX_LISTED_PODS = 5
+_MAX_DELAY_S = 5.0  # proving a longer delay would keep the agent from ending it in time
 
 
-def job_settings(system: Target) -> JobSettings:
-    """The settings for the Jobs of the node agent. Raises Skipped where that may not run."""
-    if why := why_no_agent(system.cluster, system.profile):
-        raise Skipped(why)
-    return JobSettings(system.run, system.profile.observer)
+class CutFrom(FaultChoice):
+    """What pods are cut off from, unless the step names a workload or store. The values are the features' words."""
+
+    OTHERS = "others"  # the other pods of their own workload
+    NETWORK = "network"
+    DNS = "name service"
 
 
-def cut_off(whom: str, seconds: float) -> Maker:
-    """From the network, from the name service, from the others of their kind, or from the entry of this name."""
+def troubles(parts: Collection[str]) -> list[str]:
+    """Return every "is cut off from the ..." that a feature can say, given the names of workloads and stores."""
+    return [f"{CUT_OFF}{peer}" for peer in dict.fromkeys((*CutFrom, *parts))]
+
+
+def cut_off(whom: CutFrom | str, seconds: float) -> Maker:
+    """Cut pods off from a `CutFrom`, or from the workload or store with this name.
+
+    The maker raises Unknown if the profile has no such name.
+    """
+    peer = CutFrom(whom) if whom in list(CutFrom) else whom
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system = workload.system
-        if whom == NETWORK:
+        if peer is CutFrom.NETWORK:
             return isolated(system, pods, seconds)
-        if whom == NAME_SERVICE:  # only the answers: a query that is dropped on its way out fails at once
-            rules, witnesses = [{"way": "in", "share": 1, "other_ports": [_DNS_PORT]}], list[Witness]([DNS])
-        elif outside := system.profile.outside.get(whom):
-            assert outside.external
-            places = _places_of(system, outside.external)
-            rules = [rule for at, port in places for rule in both_ways(1, addresses=[at], other_ports=[port])]
-            witnesses = [*places[:_WITNESSES]]
-        elif whom == OTHERS and workload.name in system.profile.stores:
-            rules, witnesses = _but_clients(workload, pods), [*_ports(workload, pods), API]
-        else:
-            other = workload if whom == OTHERS else cast(Installation, system).the(Workload, whom)
-            rules, witnesses = both_ways(1, addresses=_addresses(other, pods)), _ports(other, pods)
-        what = f"cut off from the {whom}"
+        rules, witnesses = _plan_cut(workload, pods, peer)
         return PodsCutOff(
             job_settings(system),
             system.namespace,
             _names(pods),
             seconds,
-            what,
+            f"cut off from the {peer}",
             rules,
             witnesses,
-            isolating=whom == OTHERS,
+            isolating=peer is CutFrom.OTHERS,
         )
 
     return make
 
 
 def isolated(system: Target, pods: Sequence[Pod], seconds: float, spared: Collection[str] = ()) -> PodsCutOff:
-    """From everything, the kubelet's probes too, but from the `spared` addresses."""
+    """Build the fault that cuts pods off from all but the `spared` addresses, even from the kubelet's probes."""
     rules = [*both_ways(0, addresses=sorted(spared)), *both_ways(1)]
-    what = f"cut off from the {NETWORK}"
     return PodsCutOff(
         job_settings(system),
         system.namespace,
         _names(pods),
         seconds,
-        what,
+        f"cut off from the {CutFrom.NETWORK}",
         rules,
         ANYWHERE,
         probed=False,
@@ -103,42 +102,39 @@ def isolated(system: Target, pods: Sequence[Pod], seconds: float, spared: Collec
     )
 
 
-def out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float = 0.0) -> str:
-    """Why no fault has these figures; empty when one can."""
-    if not percent:
-        return "a loss of 0 % is no fault: name a share above it"
-    if late > _LATEST_S:
-        return f"packets can be {_LATEST_S:g} seconds late at most: for more, cut it off from the network"
-    return f"a fault lasts {LONGEST_S / 60:g} minutes at most" if seconds > LONGEST_S else ""
-
-
 def losing(percent: float, seconds: float) -> Maker:
-    """Of the packets that come in: the sender of one that is dropped on its way out would know it at once."""
-    if why := out_of_range(percent=percent):
-        raise Unknown(why)
+    """Drop a percentage of the pods' incoming packets."""
+    if reason := out_of_range(percent=percent):
+        raise Unknown(reason)
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
-        system, rules = workload.system, [{"way": "in", "share": percent / 100}]
+        system = workload.system
+        # Only incoming packets, because a sender notices at once when its own host drops a packet.
+        rules = [{"way": "in", "share": percent / 100}]
         return PodsCutOff(job_settings(system), system.namespace, _names(pods), seconds, f"{percent:g} % lost", rules)
 
     return make
 
 
 def delayed(late: float, seconds: float) -> Maker:
-    if why := out_of_range(late=late):
-        raise Unknown(why)
+    """Delay the pods' outgoing packets by `late` seconds each."""
+    if reason := out_of_range(late=late):
+        raise Unknown(reason)
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
-        return PacketsDelayed(job_settings(workload.system), workload.system.namespace, _names(pods), seconds, late)
+        system = workload.system
+        return PacketsDelayed(job_settings(system), system.namespace, _names(pods), seconds, late)
 
     return make
 
 
 def full(seconds: float) -> Maker:
-    """The volume of the first pod: by the node agent where that is allowed, else by a shell in the container."""
+    """Fill the first pod's volume: by the node agent if that is allowed, or else by a shell in the container."""
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
-        system, place, folder = workload.system, workload.place(pods[0]), _folder(workload, pods[0])
+        system = workload.system
+        place = workload.place(pods[0])
+        folder = _volume_path(workload, pods[0])
         if why_no_agent(system.cluster, system.profile):
             return VolumeFull(place, folder, seconds)
         return VolumesFilled(job_settings(system), system.namespace, [place.pod], seconds, place.container, folder)
@@ -146,128 +142,247 @@ def full(seconds: float) -> Maker:
     return make
 
 
-def _folder(workload: Workload, pod: Pod) -> str:
-    """That of the profile, else where the container mounts its only claim."""
+def out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float = 0.0) -> str:
+    """Return why no fault can have this packet loss, delay or duration, or an empty string if one can."""
+    if not percent:
+        return "a loss of 0 % is no fault: name a share above it"
+    if late > _MAX_DELAY_S:
+        return f"packets can be {_MAX_DELAY_S:g} seconds late at most: for more, cut it off from the network"
+    if seconds > LONGEST_S:
+        return f"a fault lasts {LONGEST_S / 60:g} minutes at most"
+    return ""
+
+
+def job_settings(system: Target) -> JobSettings:
+    """Return the settings for the node agent's Jobs. Raise Skipped if the agent may not run."""
+    if reason := why_no_agent(system.cluster, system.profile):
+        raise Skipped(reason)
+    return JobSettings(system.run, system.profile.observer)
+
+
+def _volume_path(workload: Workload, pod: Pod) -> str:
+    """Return the volume's path from the profile, or else where the container mounts its only claim."""
     if workload.entry.volume:
         return workload.entry.volume.path
     body = workload.system.cluster.get("pods", pod.name, workload.system.namespace)
-    own = (one for one in body["spec"]["containers"] if one["name"] == workload.entry.container)
-    mounts = [mount for one in own for mount in one.get("volumeMounts", []) if mount["name"] in claims_of(body)]
-    if len({one["name"] for one in mounts}) != 1:
+    mounts: list[Json] = []
+    for container in body["spec"]["containers"]:
+        if container["name"] == workload.entry.container:
+            mounts += [mount for mount in container.get("volumeMounts", []) if mount["name"] in claims_of(body)]
+    if len({mount["name"] for mount in mounts}) != 1:
         raise Unknown(f"the profile does not say where a member of {the(workload.name)} has its volume (key `volume`)")
     return str(mounts[0]["mountPath"])
 
 
+# The pods on a node
+
+
 def pods_on(parts: Parts, names: Collection[str], nodes: Collection[str]) -> list[Pod]:
-    """The running pods of these workloads on these nodes, each once: a Sentinel may share its server's."""
-    bodies = (body for name in names for body in parts.bodies(name) if body["status"].get("phase") == "Running")
-    found = {pod.name: pod for pod in map(read_pod, bodies) if pod.node in nodes and not pod.leaving}
-    return [found[name] for name in sorted(found)]
+    """Return the running pods of these workloads on these nodes, sorted by name."""
+    pods_by_name = {}  # two workloads can share a pod, as a Sentinel and its server may
+    for name in names:
+        for body in parts.bodies(name):
+            if body["status"].get("phase") != "Running":
+                continue
+            pod = read_pod(body)
+            if pod.node in nodes and not pod.leaving:
+                pods_by_name[pod.name] = pod
+    return [pods_by_name[name] for name in sorted(pods_by_name)]
 
 
 def system_on(world: World, nodes: Collection[str]) -> list[Pod]:
-    """Those of the whole profile, whatever the scenario's subject is."""
+    """Return the running pods of the whole profile on these nodes, whichever entry the scenario is about."""
     profile = world.suite.profile
     return pods_on(Parts(world.installation.cluster, profile), profile.entries, nodes)
 
 
 def tell_spared(system: Installation, nodes: Collection[str], hit: Sequence[Pod]) -> None:
-    """Names the namespace's other pods on these nodes: one may be a proxy without which nothing works."""
-    pods = (pod for pod in system.cluster.list("pods", system.namespace) if pod["spec"].get("nodeName") in nodes)
-    spared = sorted({pod["metadata"]["name"] for pod in pods if is_ready(pod)} - {*_names(hit)})
-    if spared:
-        shown = ", ".join(spared[:_SHOWN]) + (f" and {len(spared) - _SHOWN} more" if spared[_SHOWN:] else "")
-        attach_caveat(f"The fault spared pods on {', '.join(sorted(nodes))} that the profile does not name: {shown}.")
+    """Report the namespace's ready pods on these nodes that were not hit. One may be a proxy that everything needs."""
+    ready_names = set()
+    for pod in system.cluster.list("pods", system.namespace):
+        if pod["spec"].get("nodeName") in nodes and is_ready(pod):
+            ready_names.add(pod["metadata"]["name"])
+    spared = sorted(ready_names.difference(_names(hit)))
+    if not spared:
+        return
+    listed = ", ".join(spared[:_MAX_LISTED_PODS])
+    if len(spared) > _MAX_LISTED_PODS:
+        listed += f" and {len(spared) - _MAX_LISTED_PODS} more"
+    attach_caveat(f"The fault spared pods on {', '.join(sorted(nodes))} that the profile does not name: {listed}.")
 
 
 def observers_on(system: Target, nodes: Collection[str]) -> list[str]:
-    """Their addresses."""
-    pods = system.cluster.list("pods", NAMESPACE, "holdfast.dev/role=observer")
-    return [address for pod in pods if pod["spec"].get("nodeName") in nodes for address in addresses_of(pod)]
+    """Return the addresses of the observers on these nodes."""
+    addresses: list[str] = []
+    for pod in system.cluster.list("pods", NAMESPACE, "holdfast.dev/role=observer"):
+        if pod["spec"].get("nodeName") in nodes:
+            addresses.extend(addresses_of(pod))
+    return addresses
 
 
-def _but_clients(store: Workload, pods: Sequence[Pod]) -> list[Json]:
-    """Whatever fails a store over need not be in the profile: so all is cut off but its clients and the names."""
-    system, own = store.system, _family(store)
-    peers = {address for body in _bodies(store) for address in addresses_of(body)}
-    clients = (body for name in system.profile.entries if name not in own for body in system.parts.bodies(name))
-    spared = {address for body in clients for address in addresses_of(body)} - peers
-    spared |= {*observers_on(system, {pod.node for pod in pods})}
+# The addresses behind "is cut off from the ...". `both_ways(1)` drops the packets that match, `both_ways(0)` none.
+
+
+def _plan_cut(workload: Workload, pods: Sequence[Pod], peer: CutFrom | str) -> tuple[list[Json], list[Witness]]:
+    """Return the packet rules that cut these pods off from a peer, and the witnesses that prove it."""
+    system = workload.system
+    if peer is CutFrom.DNS:
+        # Only responses, because a query that is dropped on its way out fails at once.
+        return [{"way": "in", "share": 1, "other_ports": [_DNS_PORT]}], [DNS]
+
+    if external_store := system.profile.outside.get(peer):
+        assert external_store.external
+        endpoints = _external_endpoints(system, external_store.external)
+        rules: list[Json] = []
+        for address, port in endpoints:
+            rules.extend(both_ways(1, addresses=[address], other_ports=[port]))
+        return rules, [*endpoints[:_MAX_WITNESSES]]
+
+    if peer is CutFrom.OTHERS and workload.name in system.profile.stores:
+        return _drop_all_but_clients(workload, pods), [*_witnesses(workload, excluded=pods), API]
+
+    peer_workload = workload if peer is CutFrom.OTHERS else cast(Installation, system).the(Workload, peer)
+    addresses = _workload_addresses(peer_workload, excluded=pods)
+    return both_ways(1, addresses=addresses), _witnesses(peer_workload, excluded=pods)
+
+
+def _drop_all_but_clients(store: Workload, pods: Sequence[Pod]) -> list[Json]:
+    """Return rules that spare only a store's clients and DNS, since its failover manager may not be in the profile."""
+    system = store.system
+    store_entries = _with_companions(store)
+    client_entries = [name for name in system.profile.entries if name not in store_entries]
+    store_addresses = _pod_addresses(_pod_bodies(system, store_entries))
+    spared = _pod_addresses(_pod_bodies(system, client_entries)) - store_addresses
+    spared.update(observers_on(system, {pod.node for pod in pods}))
     return [*both_ways(0, addresses=sorted(spared)), *both_ways(0, other_ports=[_DNS_PORT]), *both_ways(1)]
 
 
-def _family(workload: Workload) -> list[str]:
-    """A store counts with its companions."""
-    store = workload.system.profile.stores.get(workload.name)
-    return [workload.name, *(store.companions(workload.name) if store else ())]
+def _workload_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[str]:
+    """Return the addresses of a workload's pods, of the Services for them or their pooler, and of their endpoints.
 
-
-def _bodies(workload: Workload) -> list[Json]:
-    return [body for name in _family(workload) for body in workload.system.parts.bodies(name)]
-
-
-def _addresses(workload: Workload, but: Sequence[Pod]) -> list[str]:
-    """Its pods, the Services before them or before its pooler, and their endpoints: some CNIs translate in the pod."""
-    system, bodies = workload.system, _bodies(workload)
-    found = {address for body in bodies for address in addresses_of(body)}
-    behind: dict[str, set[str]] = {}
-    for one in system.cluster.list("endpointslices", system.namespace):
-        ends = {address for end in one.get("endpoints") or [] for address in end["addresses"]}
-        behind.setdefault(one["metadata"].get("labels", {}).get(_SERVICE, ""), set()).update(ends)
-    ways = (way.name for way in getattr(workload.entry, "ways", ()))
-    named = {*workload.entry.services, getattr(workload.entry, "way_in", ""), *ways} - {""}
-    services = named | {name for name, ends in behind.items() if ends & found}
-    found |= {address for name in named for address in behind.get(name, ())}
-    for body in (
-        one for one in system.cluster.list("services", system.namespace) if one["metadata"]["name"] in services
-    ):
-        found |= {*(body["spec"].get("clusterIPs") or [body["spec"].get("clusterIP", "")])} - {"", "None"}
-    own = (body for body in bodies if body["metadata"]["name"] in _names(but))
-    return sorted(found - {address for body in own for address in addresses_of(body)})
-
-
-def _places_of(system: Target, store: External) -> list[tuple[str, int]]:
-    """Its addresses now, each with its port: other services may share them. Raises Unknown when it has none.
-
-    A Service without selector counts with its endpoints, whichever of them the profile names.
+    Both Services and endpoints count, because some CNIs translate a Service's address inside the pod.
     """
-    named = {(address, store.port) for _ in range(_LOOKUPS) for address in system.observer.ask_dns(store.host)}
-    if not named:
-        raise Unknown(f"the name {store.host} does not resolve in the cluster, so nothing can be cut off from it")
-    found, slices = set(named), system.cluster.list("endpointslices", system.namespace)
+    system = workload.system
+    bodies = _pod_bodies(system, _with_companions(workload))
+    pod_addresses = _pod_addresses(bodies)
+    named_services = _services_in_profile(workload)
+
+    addresses = set(pod_addresses)
+    services = set(named_services)
+    for endpoint_slice in system.cluster.list("endpointslices", system.namespace):
+        service_name = _service_of(endpoint_slice)
+        backends = _slice_addresses(endpoint_slice)
+        if service_name in named_services:
+            addresses.update(backends)
+        elif pod_addresses.intersection(backends):
+            services.add(service_name)
     for service in system.cluster.list("services", system.namespace):
-        spec, name = service["spec"], service["metadata"]["name"]
-        own = [one for one in slices if (one["metadata"].get("labels") or {}).get(_SERVICE) == name]
-        for port in spec.get("ports") or []:
-            way = {
-                (one, port["port"]) for one in spec.get("clusterIPs") or [spec.get("clusterIP")] if one not in _NO_IP
-            }
-            way |= {place for one in own for place in _ends(one, port.get("name", ""))}
-            found |= way if way & named else set()
-    return [*sorted(named), *sorted(found - named)]
+        if service["metadata"]["name"] in services:
+            addresses.update(_cluster_ips(service))
+
+    excluded_bodies = [body for body in bodies if body["metadata"]["name"] in _names(excluded)]
+    return sorted(addresses - _pod_addresses(excluded_bodies))
 
 
-def _ends(body: Json, port_name: str) -> list[tuple[str, int]]:
-    """Of an EndpointSlice."""
-    ports = [one["port"] for one in body.get("ports") or [] if one.get("name", "") == port_name and one.get("port")]
-    ends = body.get("endpoints") or [] if body.get("addressType") != "FQDN" else []
-    return [(address, port) for end in ends for address in end["addresses"] for port in ports]
+def _services_in_profile(workload: Workload) -> set[str]:
+    """Return the Services that the profile names for a workload. Only stores have `way_in` and `ways`."""
+    entry = workload.entry
+    names = {*entry.services, getattr(entry, "way_in", "")}
+    names.update(endpoint.name for endpoint in getattr(entry, "ways", ()))
+    return names - {""}
 
 
-def _ports(workload: Workload, but: Sequence[Pod]) -> list[Witness]:
-    """A port that is closed will do: its refusal is an answer. Raises Unknown when there is no other pod."""
-    others = [pod for pod in workload.ready_pods() if pod.name not in _names(but)]
+def _external_endpoints(system: Target, store: External) -> list[_Endpoint]:
+    """Return the current endpoints of a store outside the cluster. Raise Unknown if its name does not resolve.
+
+    Each has its port, because other services may share the address. A Service without a selector counts together with
+    its backends, whichever of them the profile names.
+    """
+    resolved: set[_Endpoint] = set()
+    for _ in range(_DNS_LOOKUPS):
+        resolved.update((address, store.port) for address in system.observer.ask_dns(store.host))
+    if not resolved:
+        raise Unknown(f"the name {store.host} does not resolve in the cluster, so nothing can be cut off from it")
+
+    aliases: set[_Endpoint] = set()
+    all_slices = system.cluster.list("endpointslices", system.namespace)
+    for service in system.cluster.list("services", system.namespace):
+        slices = [body for body in all_slices if _service_of(body) == service["metadata"]["name"]]
+        for port in service["spec"].get("ports") or []:
+            endpoints = {(address, port["port"]) for address in _cluster_ips(service)}
+            for endpoint_slice in slices:
+                endpoints.update(_slice_endpoints(endpoint_slice, port.get("name", "")))
+            if endpoints & resolved:
+                aliases.update(endpoints)
+    return [*sorted(resolved), *sorted(aliases - resolved)]
+
+
+def _witnesses(workload: Workload, excluded: Sequence[Pod]) -> list[Witness]:
+    """Return a few of the workload's other ready pods as witnesses. Raise Unknown if there is none."""
+    excluded_names = _names(excluded)
+    others = [pod for pod in workload.ready_pods() if pod.name not in excluded_names]
     if not others:
         raise Unknown(
-            f"{the(workload.name)} has no other ready pod from which {', '.join(_names(but))} could be cut off"
+            f"{the(workload.name)} has no other ready pod from which {', '.join(excluded_names)} could be cut off"
         )
-    return [(pod.ip, workload.entry.port or 1) for pod in others[:_WITNESSES]]
+    port = workload.entry.port or 1  # a closed port will do, because a refused connection is a response too
+    return [(pod.ip, port) for pod in others[:_MAX_WITNESSES]]
+
+
+def _with_companions(workload: Workload) -> list[str]:
+    """Return the workload's name and, for a store, those of its companions, such as Sentinels."""
+    store = workload.system.profile.stores.get(workload.name)
+    companions = store.companions(workload.name) if store else ()
+    return [workload.name, *companions]
+
+
+def _pod_bodies(system: Target, entries: Iterable[str]) -> list[Json]:
+    bodies: list[Json] = []
+    for name in entries:
+        bodies.extend(system.parts.bodies(name))
+    return bodies
+
+
+def _pod_addresses(bodies: Iterable[Json]) -> set[str]:
+    addresses: set[str] = set()
+    for body in bodies:
+        addresses.update(addresses_of(body))
+    return addresses
+
+
+def _cluster_ips(service: Json) -> list[str]:
+    addresses = service["spec"].get("clusterIPs") or [service["spec"].get("clusterIP")]
+    return [address for address in addresses if address and address != "None"]
+
+
+def _service_of(endpoint_slice: Json) -> str:
+    labels = endpoint_slice["metadata"].get("labels") or {}
+    return str(labels.get("kubernetes.io/service-name", ""))
+
+
+def _slice_addresses(endpoint_slice: Json) -> list[str]:
+    addresses: list[str] = []
+    for endpoint in endpoint_slice.get("endpoints") or []:
+        addresses.extend(endpoint["addresses"])
+    return addresses
+
+
+def _slice_endpoints(endpoint_slice: Json, port_name: str) -> list[_Endpoint]:
+    """Return the IP addresses in an EndpointSlice, each with the number of the named port."""
+    if endpoint_slice.get("addressType") == "FQDN":
+        return []
+    endpoints: list[_Endpoint] = []
+    for port in endpoint_slice.get("ports") or []:
+        if port.get("name", "") == port_name and port.get("port"):
+            endpoints.extend((address, port["port"]) for address in _slice_addresses(endpoint_slice))
+    return endpoints
 
 
 def _names(pods: Sequence[Pod]) -> list[str]:
     return [pod.name for pod in pods]
 
 
-def troubles(parts: Collection[str]) -> list[str]:
-    """Every way to be cut off, as the features say it. `parts`: the nouns of stores and the names of workloads."""
-    return [CUT_OFF + whom for whom in dict.fromkeys((OTHERS, NETWORK, NAME_SERVICE, *parts))]
+# Compatibility: the names of earlier releases.
+OTHERS = CutFrom.OTHERS.value
+NETWORK = CutFrom.NETWORK.value
+NAME_SERVICE = CutFrom.DNS.value

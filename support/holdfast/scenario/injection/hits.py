@@ -1,4 +1,8 @@
-"""The record of a fault, and the refusal of a fault that reaches further than the record of its step."""
+"""`Hit`: a step's declaration of a fault that it may inject.
+
+`holdfast profile check` lists the hits, so that a team knows what a run will do. During a run, `Announced.demand`
+rejects any fault that reaches further than the hits of its step.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +33,7 @@ Function = TypeVar("Function", bound=Callable[..., object])
 
 
 class Whom(Enum):
-    """Which pods of the chosen workloads a fault hits, or what else. The value is its wording in lists."""
+    """Which pods or nodes a fault hits. The value is the wording in `holdfast profile check`."""
 
     ONE = "one pod"
     TWO = "two pods"
@@ -41,7 +45,7 @@ class Whom(Enum):
     FORMER = "the former primary"
     REPLICA = "one replica"
     REPLICAS = "all replicas"
-    NODE = "one node"  # any, but the platform spares the control plane
+    NODE = "one node"  # any node outside the control plane
     NODE_OF_PRIMARY = "the node of the primary"
     NODE_OF_MEMBER = "the node of one member"
     NODE_OF_WEBSITE = "a node of the website"
@@ -50,6 +54,7 @@ class Whom(Enum):
     OTHER = "no pod"  # `Hit.target` says what
 
 
+# The members that mean nodes or zones, not pods.
 PLACES = (
     Whom.NODE,
     Whom.NODE_OF_PRIMARY,
@@ -58,45 +63,48 @@ PLACES = (
     Whom.ZONE_OF_WEBSITE,
     Whom.ALL_NODES,
 )
-_EVERY_POD = dict.fromkeys((Whom.ALL, Whom.WORKLOAD, Whom.REPLICAS), math.inf)
-_MOST_PODS = {Whom.TWO: 2, **_EVERY_POD}  # in one fault; of the others 1
+# The most pods that a single fault may hit. For any other member it is 1.
+_MAX_PODS = {Whom.TWO: 2, Whom.ALL: math.inf, Whom.WORKLOAD: math.inf, Whom.REPLICAS: math.inf}
 
 
 @dataclass(frozen=True, slots=True)
 class Hit:
-    """The record of a fault that a step may inject, once or several times: by what means, whom, and for how long."""
+    """A fault that a step may inject, once or several times: its mechanism, its target and its duration."""
 
     means: Means
     whom: Whom
-    of: str | Select = field(default="", compare=False)  # the workloads; of a node or zone, those it is chosen by
-    seconds: float = 0.0  # the longest that one fault lasts; 0: it is over at once
+    # The workloads that are hit. For a node or zone, the workloads whose pods decide which one is chosen.
+    of: str | Select = field(default="", compare=False)
+    seconds: float = 0.0  # the longest that one fault lasts; 0 if it has no duration
     only: str = ""  # the condition, if the step does not always inject it
-    defect: str = ""  # of a release, in the features' wording
-    target: str = ""  # in words, for `Whom.OTHER`
+    defect: str = ""  # what is wrong with a release, in the features' words
+    target: str = ""  # a description, for `Whom.OTHER`
     entries: tuple[str, ...] = ()  # the profile's names for `of`, filled in by `located`
 
     def workloads(self, system: Installation) -> Sequence[str]:
-        """The profile's names of the workloads. Raises Unknown when it lacks them."""
+        """Return the profile's names of the workloads. Raise Unknown if the profile lacks them."""
         if isinstance(self.of, str):
             return [system.the(Workload, self.of).name] if self.of else []
         try:
             return self.of(system)
-        except ValueError as lacking:  # as a profile says that it has no website or autoscaler
-            raise Unknown(str(lacking)) from lacking
+        except ValueError as error:  # a profile raises this if it has no website or autoscaler
+            raise Unknown(str(error)) from error
 
     def located(self, world: World) -> Hit:
-        """The hit on this platform: where that cannot make a node fail, the pods on the node are cut off instead."""
-        by_agent = self.means in means.BY_PLATFORM and self.whom is not Whom.ALL_NODES
-        used = means.DROP if by_agent and not world.suite.platform.node_faults else self.means
-        return replace(self, means=used, entries=tuple(self.workloads(world.installation)))
+        """Return a copy with the workloads and the mechanism that apply on this platform."""
+        actual_means = self.means
+        hits_one_node = self.means in means.BY_PLATFORM and self.whom is not Whom.ALL_NODES
+        if hits_one_node and not world.suite.platform.node_faults:
+            actual_means = means.DROP  # the node's pods are cut off instead
+        return replace(self, means=actual_means, entries=tuple(self.workloads(world.installation)))
 
 
-Hits = Sequence[Hit] | None  # None: they are not described
+Hits = Sequence[Hit] | None  # None if a step does not declare its faults
 Description = Sequence[Hit] | Callable[..., Hits]  # a function gets the world, and the step's arguments by name
 
 
 def describes(description: Description) -> Callable[[Function], Function]:
-    """A decorator that says which faults a function may inject."""
+    """Return a decorator that declares which faults a function may inject."""
 
     def describe(function: Function) -> Function:
         vars(function)["hits"] = description
@@ -106,76 +114,97 @@ def describes(description: Description) -> Callable[[Function], Function]:
 
 
 def is_described(function: object) -> bool:
-    """Whether a step or a word says which faults it may inject."""
+    """Return whether a step or an action declares which faults it may inject."""
     return getattr(function, "hits", None) is not None
 
 
 def hits_of(function: object, world: World, /, **arguments: Any) -> Hits:
-    """The faults that a step or a word says it may inject."""
+    """Return the faults that a step or an action declares for these arguments."""
     description: Description | None = getattr(function, "hits", None)
-    return description(world, **arguments) if callable(description) else description
+    if callable(description):
+        return description(world, **arguments)
+    return description
+
+
+def calls_to(service: str, seconds: float = 0.0, by: Means = means.PROXY) -> Hit:
+    """Declare a fault in the calls to a service."""
+    return Hit(by, Whom.OTHER, seconds=seconds, target=f"calls to the {service}")
+
+
+# Selectors for `Hit.of`
 
 
 def store(noun: str) -> Select:
-    """Chooses the store that sentences call by this noun."""
+    """Select the store that steps call by this noun, such as "database"."""
     return lambda system: [system.store(noun).name]
 
 
 def store_with_companions(noun: str) -> Select:
-    """Chooses a store and the workloads that belong to it, such as its Sentinels."""
+    """Select a store and the workloads that belong to it, such as its Sentinels."""
 
     def select(system: Installation) -> Sequence[str]:
-        chosen = system.store(noun)
-        return [chosen.name, *chosen.entry.companions(chosen.name)]
+        selected = system.store(noun)
+        return [selected.name, *selected.entry.companions(selected.name)]
 
     return select
 
 
 def website(system: Installation) -> Sequence[str]:
-    """Chooses the workloads that serve the website, from the Ingress inwards."""
+    """Select the workloads that serve the website, from the Ingress inwards."""
     return system.serving
 
 
 def application(system: Installation) -> Sequence[str]:
-    """Chooses the workload that serves the website last."""
+    """Select the website's innermost workload, behind any proxies."""
     return [system.application]
 
 
 def everything(system: Installation) -> Sequence[str]:
-    """Chooses all workloads and stores of the profile."""
+    """Select all workloads and stores of the profile."""
     return list(system.profile.entries)
 
 
-def calls_to(service: str, seconds: float = 0.0, by: Means = means.PROXY) -> Hit:
-    """The record of a fault in the calls to a service."""
-    return Hit(by, Whom.OTHER, seconds=seconds, target=f"calls to the {service}")
+# Comparing a fault with the hits of its step
 
 
 @dataclass(frozen=True, slots=True)
 class Announced:
-    """The hits of the step that is running. None where they are not known: then only the guards set limits."""
+    """The running step and its hits. If it declares none, `hits` is None, and only the guards limit its faults."""
 
     sentence: str = ""
     hits: Hits = None
 
     def demand(self, fault: Fault, system: Installation) -> None:
-        """Raises Refusal unless one of the hits covers the fault. It only reads."""
+        """Raise Refusal unless one of the hits covers the fault. This changes nothing in the cluster."""
         if self.hits is None:
             return
-        reasons = []
+        reasons: list[str] = []
         for hit in self.hits:
-            if not (why := _beyond(hit, fault, system)):
+            reason = _why_not_covered(hit, fault, system)
+            if not reason:
                 return
-            reasons.append(why)
+            if reason not in reasons:
+                reasons.append(reason)
+        summary = "; ".join(reasons) or "it lists no fault"
         raise unsafe_target(
             f'"{self.sentence}" would hit more than `holdfast profile check` lists for it: {fault.kind} at '
-            f"{fault.target} ({'; '.join(dict.fromkeys(reasons)) or 'it lists no fault'}). It was not injected.",
+            f"{fault.target} ({summary}). It was not injected.",
             "If pods were replaced meanwhile, run it again. Otherwise report it as a bug in holdfast or a plugin.",
         )
 
 
-def _beyond(hit: Hit, fault: Fault, system: Installation) -> str:
-    """In what a fault exceeds a hit; empty when it does not. Roles are not checked: they may change at any moment."""
+def announce_hits(world: World, announced: Announced) -> None:
+    """Limit the scenario's faults to these hits, until the next call."""
+    world.things.put(announced)
+
+
+def announced_hits(world: World) -> Announced:
+    """Return what the running step may hit."""
+    return world.things.find(Announced) or Announced()
+
+
+def _why_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
+    """Return how a fault exceeds a hit, or an empty string. Roles are not checked, as they may change at any moment."""
     reach = reach_of(fault)
     if fault.kind in means.KNOWN_KINDS and fault.kind not in hit.means.kinds:
         return "it is another kind of fault"
@@ -186,42 +215,76 @@ def _beyond(hit: Hit, fault: Fault, system: Installation) -> str:
     if isinstance(fault, NodeDrained) and fault.everybody and not system.profile.allow.drain:
         return "it evicts the pods of other teams"
     if hit.whom in PLACES:
-        return _beyond_place(hit, reach, system)
+        return _why_nodes_not_covered(hit, reach, system)
     if reach.machines:
         return "it hits a node"
-    if not reach.pods:
-        return _beyond_unnamed(hit, fault, system)
-    if len(reach.pods) > (most := _MOST_PODS.get(hit.whom, 1)):
-        return f"it hits {len(reach.pods)} pods, not {most}"
-    own = {(system.namespace, pod.name) for name in hit.entries for pod in system.parts.pods(name)}
-    for namespace, name in (pod for pod in reach.pods if pod not in own):
-        # One that was terminating when the step chose it may be gone by now.
+    if reach.pods:
+        return _why_pods_not_covered(hit, reach, system)
+    return _why_workloads_not_covered(hit, fault, system)
+
+
+def _why_pods_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
+    """Check that the fault hits no more pods than declared, and only those of the declared workloads."""
+    max_pods = _MAX_PODS.get(hit.whom, 1)
+    if len(reach.pods) > max_pods:
+        return f"it hits {len(reach.pods)} pods, not {max_pods}"
+    declared_pods: set[tuple[str, str]] = set()
+    for entry in hit.entries:
+        declared_pods.update((system.namespace, pod.name) for pod in system.parts.pods(entry))
+    for namespace, name in reach.pods:
+        if (namespace, name) in declared_pods:
+            continue
+        # A pod that was terminating when the step chose it may be gone by now, which is harmless.
         if namespace != system.namespace or find(system.cluster, "pods", name, namespace):
             return f"{name} is no pod of {' or '.join(hit.entries)}"
     return ""
 
 
-def _beyond_place(hit: Hit, reach: Reach, system: Installation) -> str:
-    """All of it is on one node or in one zone. That its pods are the profile's is for the guards to check."""
-    pods = system.cluster.list("pods", system.namespace) if reach.pods else []
-    named = (pod for pod in pods if (system.namespace, pod["metadata"]["name"]) in reach.pods)
-    nodes = {*reach.machines, *(pod["spec"].get("nodeName", "") for pod in named)}
-    word, places = "nodes", nodes
+def _why_nodes_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
+    """Check that the fault stays on one node or in one zone. The guards check that its pods are the profile's."""
+    nodes = _nodes_reached(reach, system)
     if hit.whom is Whom.ZONE_OF_WEBSITE:
-        metadata = (body["metadata"] for body in system.cluster.list("nodes"))
-        word, places = "zones", {one.get("labels", {}).get(ZONE, "") for one in metadata if one["name"] in nodes}
-    if len(places) != 1:
-        return f"it hits {len(places)} {word}, not 1"
-    if hit.whom is Whom.NODE or any(pod.node in nodes for name in hit.entries for pod in system.parts.pods(name)):
+        zones = set()
+        for node in system.cluster.list("nodes"):
+            if node["metadata"]["name"] in nodes:
+                zones.add(node["metadata"].get("labels", {}).get(ZONE, ""))
+        if len(zones) != 1:
+            return f"it hits {len(zones)} zones, not 1"
+    elif len(nodes) != 1:
+        return f"it hits {len(nodes)} nodes, not 1"
+
+    if hit.whom is Whom.NODE:
         return ""
+    for entry in hit.entries:
+        if any(pod.node in nodes for pod in system.parts.pods(entry)):
+            return ""
     return f"no pod of {' or '.join(hit.entries)} is on {' or '.join(sorted(nodes))}"
 
 
-def _beyond_unnamed(hit: Hit, fault: Fault, system: Installation) -> str:
-    """For a fault that names neither pods nor nodes."""
+def _nodes_reached(reach: Reach, system: Installation) -> set[str]:
+    """Return the nodes that a fault names, and the nodes of the pods that it names."""
+    nodes = set(reach.machines)
+    if reach.pods:
+        for pod in system.cluster.list("pods", system.namespace):
+            if (system.namespace, pod["metadata"]["name"]) in reach.pods:
+                nodes.add(pod["spec"].get("nodeName", ""))
+    return nodes
+
+
+def _why_workloads_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
+    """Check a fault that names neither pods nor nodes, such as a release."""
     if fault.kind not in hit.means.kinds and hit.means is not means.SWITCHOVER:
         return "it names no pod"
-    changed = [fault.deployment, *fault.others] if isinstance(fault, Released) else []
-    changed += [fault.name] if isinstance(fault, ReplicasSet) else []
-    own = {one for name in hit.entries for one in system.profile.entry(name).names} if changed else set()
-    return next((f"{one} is not of {' or '.join(hit.entries)}" for one in changed if one not in own), "")
+    if isinstance(fault, Released):
+        changed = [fault.deployment, *fault.others]
+    elif isinstance(fault, ReplicasSet):
+        changed = [fault.name]
+    else:
+        return ""
+    declared: set[str] = set()
+    for entry in hit.entries:
+        declared.update(system.profile.entry(entry).names)
+    for name in changed:
+        if name not in declared:
+            return f"{name} is not of {' or '.join(hit.entries)}"
+    return ""

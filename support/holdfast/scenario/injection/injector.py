@@ -1,14 +1,18 @@
-"""Injects a scenario's faults: the preconditions, and the recovery that is required afterwards."""
+"""Injects a scenario's faults, and requires that the system recovers afterwards.
+
+Every fault of a step goes through `Injector.inject`. That runs the checks which need the scenario, and then calls
+`FaultRunner.inject` in `faults/base.py`.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from math import inf
 
-from holdfast.base.errors import ExitCode, Refusal, Skipped
+from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.expect import expect
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.explanation import Detail, complaint_text
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults import history
@@ -17,7 +21,6 @@ from holdfast.faults.calls import ProxyFault
 from holdfast.faults.intents import ByItself
 from holdfast.faults.nodes import ClusterPowerOff, NodeFault
 from holdfast.faults.stop import Stopped
-from holdfast.findings.finding import Finding
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
@@ -33,20 +36,41 @@ from holdfast.scenario.cleanup.recovery import (
     read_strength,
     sizes,
 )
-from holdfast.scenario.guards import safety
-from holdfast.scenario.guards.cordons import refuse_cordoned
-from holdfast.scenario.guards.turnover import await_arrivals, await_departures
-from holdfast.scenario.injection.hits import Announced
-from holdfast.scenario.judging.blame import with_changes
-from holdfast.scenario.judging.promised_return import FULL_STRENGTH_S as FULL_STRENGTH_S
+from holdfast.scenario.guards import preconditions, safety
+from holdfast.scenario.injection.hits import announced_hits
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod, Workload, all_pods
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic.guard import guard_of
+from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast.scenario.world import World
 
-_CALM_AFTER_CALLS_S = 1.0  # no pod was touched, so no endpoint changes: a few polls for circuit breakers
-# After a node has come back its pods, addresses and routes are announced anew for a while (seen: once more at 19 s).
-_CALM_AFTER_MACHINE_S = 25.0
+# How long the system must stay healthy after a fault. A fault in calls touches no pod and changes no endpoint, so a few
+# polls for circuit breakers are enough.
+_STABLE_AFTER_PROXY_FAULT_S = 1.0
+# A node that has come back announces its pods, addresses and routes again for a while, as late as 19 s in a test.
+_STABLE_AFTER_NODE_FAULT_S = 25.0
+
+
+def injector(world: World) -> Injector:
+    """Return the scenario's injector. The first call checks that the system is healthy, and records its state.
+
+    Raise Refusal if the scenario is not tagged as disruptive, or if no fault is safe now. Raise Broken if the system's
+    settings mean that none ever will be.
+    """
+    if existing := find_injector(world):
+        return existing
+    preconditions.require_disruptive_tag(world)
+    system = world.installation
+    runner = world.suite.faults().runner
+    preconditions.require_healthy_system(world, runner)
+    created = Injector(world, runner, count_restarts(system), sizes(system), arrangement(system))
+    world.things.put(created)
+    return created
+
+
+def find_injector(world: World) -> Injector | None:
+    """Return the scenario's injector, or None if no step has prepared a fault yet."""
+    return world.things.find(Injector)
 
 
 @dataclass(slots=True)
@@ -55,23 +79,25 @@ class Injected:
 
     fault: Fault
     hit: Sequence[Pod]
-    over: float = inf  # on the suite's clock
+    over: float = inf  # when it ended, on the suite's clock
 
 
 @dataclass(slots=True)
 class Injector:
-    """Injects the faults of one scenario, ends them at its end, and then demands the system's full strength."""
+    """Injects the faults of one scenario. At clean-up it ends them, and requires that the system recovers."""
 
     world: World
     runner: FaultRunner
+    # The state before the first fault: restart counts, replicas of autoscaled workloads, and labels and settings.
     restarts: Restarts
-    sizes: Mapping[str, int]  # of what an autoscaler sizes, before the first fault
-    arranged: Arrangement  # before the first fault
-    open: list[Injection] = field(default_factory=list)
-    stated: list[Injection] = field(default_factory=list)  # those that must last as long as their steps say
-    calm: float = 0.0  # seconds for which full strength must hold
-    struck: bool = False  # whether anything may have been broken
-    last_problems: Sequence[str] = field(default=(), init=False)  # of the latest check for recovery
+    sizes: Mapping[str, int]
+    arranged: Arrangement
+
+    open: list[Injection] = field(default_factory=list)  # the faults that have not been ended
+    stated: list[Injection] = field(default_factory=list)  # the faults that must last as long as their steps say
+    calm: float = 0.0  # the seconds for which the system must stay healthy to count as recovered
+    struck: bool = False  # whether any fault may have taken effect
+    last_problems: Sequence[str] = field(default=(), init=False)  # from the latest check for recovery
     injected: list[Injected] = field(default_factory=list)
     comeback: Comeback = field(init=False)
 
@@ -80,276 +106,247 @@ class Injector:
 
     @property
     def system(self) -> Installation:
+        """The platform under test."""
         return self.world.installation
 
     def inject(
         self, fault: Fault, runs: Sequence[Marker], hit: Sequence[Pod], *, alongside: bool = False, calm: float = 0.0
     ) -> Injection:
-        """Injects a fault between two marks of the probes. `hit`: pods whose restart it explains.
+        """Check that a fault is declared and safe, then inject it.
 
-        `calm`: seconds for which full strength must hold afterwards, if not as long as after any fault of its kind.
+        `runs` are the probe runs that record when it began. `hit` are the pods that may restart because of it.
+        `alongside` allows it during another fault. `calm` overrides how long the system must stay healthy afterwards.
         """
-        (self.world.things.find(Announced) or Announced()).demand(fault, self.system)
+        announced_hits(self.world).demand(fault, self.system)
         safety.demand_harmless(self.world, fault, hit, nothing_stopped(self.world))
         runs = guard_of(self.world).admit(runs)
-        self.calm = max(self.calm, calm or _calm_after(fault, self.system.calm_s))
-        self.restarts.explained |= {pod.name for pod in hit}
-        # On top of everything that the scenario has registered so far: first the faults end, then full strength is
-        # demanded, then test data is removed.
-        self.world.clean_ups.renew("see the system at full strength again", self._see_full_strength)
-        self.world.clean_ups.renew("end every fault", self.end_all)
-        self.comeback.strike()
+
+        self._prepare_recovery(fault, hit, calm)
         history.remember(self.system.cluster, fault.target, fault.seconds, self.world.suite.run)
-        struck_before, self.struck = self.struck, True
-        self.injected.append(noted := Injected(fault, hit))
+        struck_before = self.struck
+        self.struck = True
+        record = Injected(fault, hit)
+        self.injected.append(record)
         try:
             injection = self.runner.inject(
                 fault, runs, within=self.world.suite.limits.fault_effect, alongside=alongside or bool(self.open)
             )
-        except (Refusal, Skipped) as error:  # refused before anything was touched, unless it was stopped midway
-            midway = isinstance(error, DeniedMidway) or (isinstance(error, Stopped) and self.world.suite.stop.struck)
-            self.struck = struck_before or midway
-            if not midway:
+        except (Refusal, Skipped) as error:
+            if not self._was_stopped_midway(error):
+                self.struck = struck_before
                 self.injected.pop()
                 _mention_traces(error, fault)
             raise
-        noted.over = inf if fault.seconds else SYSTEM_CLOCK.now()
+
+        if not fault.seconds:
+            record.over = SYSTEM_CLOCK.now()
         self.open.append(injection)
-        self._note_if_over()
+        self._start_recovery_if_all_ended()
         attach_text("Proof of the fault", injection.proof)
         return injection
 
     def once(self, fault: Fault, hit: Sequence[Pod], runs: Sequence[Marker] = (), *, alongside: bool = False) -> None:
-        """Injects a fault that is over as soon as it has happened."""
-        self.end(self.inject(fault, runs, hit, alongside=alongside))
+        """Inject a fault that has no duration, and end it."""
+        injection = self.inject(fault, runs, hit, alongside=alongside)
+        self.end(injection)
 
     def end(self, injection: Injection, runs: Sequence[Marker] = ()) -> None:
-        """Ends a fault now, or notices that it has ended by itself; `runs` mark when it was seen to be over."""
+        """End a fault, or confirm that it has ended by itself. The probe `runs` record that moment."""
         self.runner.end(injection, runs, within=self.world.suite.limits.fault_effect)
         self.open.remove(injection)
-        for one in (one for one in self.injected if one.fault is injection.fault):
-            one.over = min(one.over, SYSTEM_CLOCK.now())
+        for record in self.injected:
+            if record.fault is injection.fault:
+                record.over = min(record.over, SYSTEM_CLOCK.now())
         if _needs_ending(injection):
-            self._note_if_over()
-
-    def _note_if_over(self) -> None:
-        if not any(map(_needs_ending, self.open)):
-            self.comeback.leave_alone()
+            self._start_recovery_if_all_ended()
 
     def end_all(self) -> None:
-        """Ends what is still open, last first."""
+        """End every open fault, the latest first."""
         for injection in reversed(list(self.open)):
             self.end(injection)
 
+    def _was_stopped_midway(self, error: Refusal | Skipped) -> bool:
+        """Return whether a rejected fault may have taken effect. Most are rejected before anything is touched."""
+        if isinstance(error, Stopped):
+            return self.world.suite.stop.struck
+        return isinstance(error, DeniedMidway)
+
+    # Recovery
+
+    def _prepare_recovery(self, fault: Fault, hit: Sequence[Pod], stable_s: float) -> None:
+        self.calm = max(self.calm, stable_s or _stable_seconds_after(fault, self.system.calm_s))
+        self.restarts.explained |= {pod.name for pod in hit}
+        # Clean-ups run in reverse order. So faults end first, then recovery is checked, and then test data is removed.
+        self.world.clean_ups.renew("see the system at full strength again", self._require_recovery_at_clean_up)
+        self.world.clean_ups.renew("end every fault", self.end_all)
+        self.comeback.strike()
+
+    def _start_recovery_if_all_ended(self) -> None:
+        if not any(_needs_ending(injection) for injection in self.open):
+            self.comeback.leave_alone()
+
     def glance(self) -> None:
-        """Begins the recovery check beside another wait. Members are not asked while pods are missing."""
+        """Poll for recovery once, during another wait. A store's members are not queried while pods are missing."""
 
-        def look(deadline: Deadline) -> SystemHealth:
-            missing = [text for state in self.system.parts.states() for text in state.complaints()]
-            return SystemHealth(missing) if missing else read_strength(self.system, deadline, self.sizes)
+        def read_health(deadline: Deadline) -> SystemHealth:
+            pod_problems: list[str] = []
+            for state in self.system.parts.states():
+                pod_problems.extend(state.complaints())
+            if pod_problems:
+                return SystemHealth(pod_problems)
+            return read_strength(self.system, deadline, self.sizes)
 
-        self.comeback.glance(look)
+        self.comeback.glance(read_health)
 
-    def _see_full_strength(self) -> None:
+    def _require_recovery_at_clean_up(self) -> None:
         try:
             self.demand_full_strength(max(FULL_STRENGTH_S, self.comeback.overdue))
         except Broken:
             if self.last_problems:
+                problems = "; ".join(complaint_text(problem) for problem in self.last_problems)
                 attach_caveat(
                     f"The system in {self.system.namespace} had NOT recovered when its scenario ended: "
-                    f"{'; '.join(self.last_problems)}. Check it now, because it may need a person to repair it."
+                    f"{problems}. Check it now, because it may need a person to repair it."
                 )
             raise
 
     def demand_full_strength(self, within: float = FULL_STRENGTH_S) -> None:
-        """Raises Broken unless everything has recovered in the promised time and nothing restarted without cause."""
+        """Raise Broken unless the system recovers in time, with no unexplained restart and no changed setting."""
         if not self.struck:
             return
-        promise = self.system.always
-        self.world.invariants |= {promise: False} if promise else {}
-
+        self._record_recovery_promise(kept=False)  # stays so if a check below raises
         impatience = Impatience(self.system)
 
-        def look(deadline: Deadline) -> SystemHealth:
+        def read_health(deadline: Deadline) -> SystemHealth:
             health = read_strength(self.system, deadline, self.sizes)
             self.last_problems = health.problems
             return impatience.check(health, deadline)
 
-        reason = self._told("The system has not returned to full strength by itself")
-        if not self.comeback.stays_calm(look, self.calm):
-            self.comeback.demand_in_time(lambda left: self.world.eventually(look, is_full(), left, reason), within)
-            self.world.eventually(look, is_full(), within, reason, lasting=self.calm)
-        unexpected = self.restarts.unexpected(self.system)
-        expect(unexpected, none_unexpected(), self._told("An instance has restarted although no fault hit it"))
+        reason = self._with_promise_id("The system has not returned to full strength by itself")
+
+        def await_health(timeout: float) -> SystemHealth:
+            return self.world.eventually(read_health, is_full(), timeout, reason)
+
+        if not self.comeback.stays_calm(read_health, self.calm):
+            self.comeback.demand_in_time(await_health, within)
+            self.world.eventually(read_health, is_full(), within, reason, lasting=self.calm)
+
+        restarts = self.restarts.unexpected(self.system)
+        expect(restarts, none_unexpected(), self._with_promise_id("An instance has restarted although no fault hit it"))
         self.demand_arrangement()
-        self.world.invariants |= {promise: True} if promise else {}
+        self._record_recovery_promise(kept=True)
 
     def demand_arrangement(self) -> None:
-        """Raises Broken unless labels, settings and sizes are those before the first fault."""
-        now = arrangement(self.system)
-        expect(now, is_as_before(self.arranged), self._told("The system is not set up as before the fault"))
+        """Raise Broken unless labels, settings and replica counts are as they were before the first fault."""
+        reason = self._with_promise_id("The system is not set up as before the fault")
+        expect(arrangement(self.system), is_as_before(self.arranged), reason)
 
-    def _told(self, reason: str) -> str:
-        return f"{reason} ({self.system.always})" if self.system.always else reason
+    def _record_recovery_promise(self, *, kept: bool) -> None:
+        if promise_id := self.system.always:
+            self.world.invariants[promise_id] = kept
+
+    def _with_promise_id(self, reason: str) -> str:
+        promise_id = self.system.always
+        return f"{reason} ({promise_id})" if promise_id else reason
 
 
 def _mention_traces(error: Refusal | Skipped, fault: Fault) -> None:
-    """Add to the message of a refused fault what its preparation has left behind."""
-    for trace in fault.traces() if isinstance(fault, LeavesTraces) else ():
-        note = f"\nNote:      {trace}"
-        error.args = (f"{error}{note}",)
-        if isinstance(error, Refusal):
-            error.remedy += note
+    """Add to the error of a rejected fault what its preparation has left behind."""
+    if not isinstance(fault, LeavesTraces):
+        return
+    for trace in fault.traces():
+        explanation = error.explanation
+        error.explanation = replace(explanation, notes=[*explanation.notes, Detail("Note", trace)])
 
 
 def _needs_ending(injection: Injection) -> bool:
-    return bool(injection.fault.seconds) or {type(one) for one in injection.remedies} != {ByItself}
+    """Return whether a fault stays in effect until it is ended. A crash, for example, does not."""
+    if injection.fault.seconds:
+        return True
+    remedy_types = {type(remedy) for remedy in injection.remedies}
+    return remedy_types != {ByItself}
 
 
-def _calm_after(fault: Fault, usual: float) -> float:
+def _stable_seconds_after(fault: Fault, default: float) -> float:
     if isinstance(fault, NodeFault | ClusterPowerOff):
-        return _CALM_AFTER_MACHINE_S
-    return _CALM_AFTER_CALLS_S if isinstance(fault, ProxyFault) else usual
-
-
-def injector(world: World) -> Injector:
-    """The scenario's injector, made before the first fault once all has settled; it records restarts and settings.
-
-    Raises Refusal without a harm tag or where nothing may be broken now, and Broken when by its settings it never may.
-    """
-    try:
-        return world.things.get(Injector)
-    except Unknown:
-        if world.tags is not None and not world.tags & {"disruptive", "destructive"}:
-            sentence = "This step injects a fault, and its scenario has no tag that says so. Nothing was broken."
-            remedy = "Write @disruptive above the scenario, and declare the step with disruptive=True."
-            raise Refusal(sentence, remedy, ExitCode.USAGE) from None
-        system, runner = world.installation, world.suite.faults().runner
-        refuse_cordoned(system)
-        await_arrivals(world)
-        await_departures(world)
-        runner.check(system.namespace)
-        _demand_running(world)
-        _demand_complete(world)
-        _demand_rest(world)
-        made = Injector(world, runner, count_restarts(system), sizes(system), arrangement(system))
-    world.things.put(made)
-    return made
+        return _STABLE_AFTER_NODE_FAULT_S
+    if isinstance(fault, ProxyFault):
+        return _STABLE_AFTER_PROXY_FAULT_S
+    return default
 
 
 def warm_up(world: World) -> None:
-    """Waits until all has settled, then until requests succeed steadily. Raises as `injector` and Traffic do.
+    """Wait until the system has settled, and then until requests succeed steadily.
 
-    In this order: checking every component takes seconds of CPU, and a request that fails between the steady ones and
+    The order matters. Checking every component takes seconds of CPU, and a request that fails between the warm-up and
     the fault spoils the verdict.
     """
-    made = injector(world)
+    fault_injector = injector(world)
     guard_of(world).warm_up()
-    if made.sizes and not made.struck:  # an autoscaler may have answered the warm-up, or the scenario before it
-        await_arrivals(world)
-        await_departures(world)
-        made.sizes = {name: max(size, made.sizes[name]) for name, size in sizes(made.system).items()}
-
-
-def _demand_running(world: World) -> None:
-    """What restarts again and again is ready for moments, and its restarts would be booked on the fault.
-
-    Restarts that earlier faults explain are no trouble. Those of a system that has just started get as long to be over
-    as they would get after a fault.
-    """
-
-    def troubled(_: Deadline) -> list[str]:
-        return [f"{pod.name} {pod.trouble}" for pod in all_pods(world.installation) if pod.trouble and not pod.leaving]
-
-    running: ComplaintMatcher[list[str]] = without_complaints("every pod running before the first fault", list)
-    reason = "An instance does not keep running, and nothing was broken on purpose"
-    try:
-        world.eventually(troubled, running, FULL_STRENGTH_S, reason)
-    except Broken as broken:
-        raise _not_now(reason, troubled(Deadline(world.suite.limits.at_rest))) from broken
-
-
-def _demand_complete(world: World) -> None:
-    """What is demanded after a fault must hold before it, or the fault would be blamed."""
-
-    def incomplete(_: Deadline) -> list[Finding]:
-        return [one for state in world.installation.parts.states() for one in state.findings()]
-
-    complete: ComplaintMatcher[list[Finding]] = without_complaints("every workload complete", list)
-    reason = "The system is not complete, and nothing was broken on purpose"
-    scaled = any(one.autoscaler for one in world.installation.profile.entries.values())  # it may just have added pods
-    try:
-        world.eventually(incomplete, complete, FULL_STRENGTH_S if scaled else world.suite.limits.at_rest, reason)
-    except Broken as broken:
-        found = incomplete(Deadline(world.suite.limits.at_rest))
-        raise _not_now(reason, found, with_changes("Mend that, then run it again.", found)) from broken
-
-
-def _demand_rest(world: World) -> None:
-    """What was wrong before a fault says nothing of the promise, unless the system is set up to be like that."""
-    at_rest: ComplaintMatcher[list[str]] = without_complaints("at rest before anything is broken", list)
-    for one in world.components:
-        reason = f'"{one.name}" is not at rest, and nothing was broken on purpose'
-        try:
-            world.eventually(one.unsettled, at_rest, world.suite.limits.at_rest, reason)
-        except Broken as broken:
-            if isinstance(one, Workload) and one.never_settles():
-                raise
-            raise _not_now(reason, one.unsettled(Deadline(world.suite.limits.at_rest))) from broken
-
-
-def _not_now(reason: str, seen: Sequence[str], remedy: str = "") -> Refusal:
-    told = "; ".join(seen) or "it comes and goes"
-    return Refusal(f"{reason}: {told}.", remedy or "Mend that, then run it again.", ExitCode.UNSAFE_TARGET)
+    if fault_injector.sizes and not fault_injector.struck:
+        # An autoscaler may have reacted to the warm-up, or to the previous scenario.
+        preconditions.await_arrivals(world)
+        preconditions.await_departures(world)
+        before = fault_injector.sizes
+        current = sizes(fault_injector.system)
+        fault_injector.sizes = {name: max(size, before[name]) for name, size in current.items()}
 
 
 def nothing_stopped(world: World) -> str:
-    """What a refusal has spared, in words that hold also after an earlier fault of the scenario."""
-    made = world.things.find(Injector)
-    return "nothing more was stopped after the earlier fault" if made and made.struck else "nothing was stopped"
+    """Return the words for a rejected fault, which must also be true after an earlier fault of the scenario."""
+    fault_injector = find_injector(world)
+    if fault_injector and fault_injector.struck:
+        return "nothing more was stopped after the earlier fault"
+    return "nothing was stopped"
 
 
 def unexplained_restarts(world: World) -> list[str]:
-    """Pods that have restarted since the first fault although none hit them, each with why."""
-    made = world.things.find(Injector)
-    return made.restarts.unexpected(made.system) if made else []
+    """Describe the pods that have restarted since the first fault although no fault hit them."""
+    fault_injector = find_injector(world)
+    if fault_injector is None:
+        return []
+    return fault_injector.restarts.unexpected(fault_injector.system)
 
 
 def comeback_of(world: World) -> Comeback:
-    """What is known of the system's way back; nothing, before the first fault."""
-    made = world.things.find(Injector)
-    return made.comeback if made else Comeback(world)
+    """Return the record of the system's recovery, which is empty before the first fault."""
+    fault_injector = find_injector(world)
+    return fault_injector.comeback if fault_injector else Comeback(world)
 
 
 def fault_lasts(world: World) -> bool:
-    """Whether something that the scenario has broken for some time has not been mended yet."""
-    made = world.things.find(Injector)
-    return made is not None and any(one.fault.seconds for one in made.open)
+    """Return whether a fault with a duration is still open."""
+    fault_injector = find_injector(world)
+    return fault_injector is not None and any(injection.fault.seconds for injection in fault_injector.open)
 
 
 def after_a_loss(world: World) -> Injector:
-    """The scenario's injector. Raises Unknown when nothing was broken: then nothing can have come back either."""
-    found = world.things.get(Injector)
-    if not found.struck:
+    """Return the scenario's injector. Raise Unknown if there was no fault, since then nothing can have recovered."""
+    fault_injector = world.things.get(Injector)
+    if not fault_injector.struck:
         raise Unknown("nothing was broken before this was asked")
-    return found
+    return fault_injector
 
 
 def node_faults(world: World) -> NodeFaults:
-    """Raises Unknown where the cluster provider cannot make nodes fail."""
+    """Return the provider's controls for nodes. Raise Unknown if it cannot make nodes fail."""
     if world.suite.platform.node_faults is None:
         raise Unknown("this platform cannot make nodes fail")
     return world.suite.platform.node_faults
 
 
 def affected_by_loss_of(system: Installation, node: str) -> list[Pod]:
-    """All pods on a node, and those anywhere that restart by themselves when their queue is away for long.
+    """Return the pods that may restart when a node is lost: those on it, and background workers on any node.
 
-    Background workers do so after 40 s without the queue, and they reach the new one slowly while DNS still returns
-    addresses on the lost node.
+    Workers restart after 40 s without their queue in the cache. They are slow to reach its new primary while DNS still
+    returns addresses on the lost node.
     """
-    served = {name for site in system.profile.web.values() for name in site.workloads}
-    waiting = system.profile.workloads.keys() - served if system.profile.section(CACHE) else ()
-    return [
-        pod for name in system.profile.entries for pod in system.parts.pods(name) if pod.node == node or name in waiting
-    ]
+    workers: set[str] = set()
+    if system.profile.section(CACHE):
+        workers.update(system.profile.workloads)
+        for site in system.profile.web.values():
+            workers.difference_update(site.workloads)
+    pods: list[Pod] = []
+    for name in system.profile.entries:
+        pods.extend(pod for pod in system.parts.pods(name) if pod.node == node or name in workers)
+    return pods

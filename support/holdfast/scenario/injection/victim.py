@@ -1,4 +1,8 @@
-"""The targets that a feature can name, and the faults behind its words."""
+"""`Victim`: a target that a feature can name, with a table from the feature's words to actions.
+
+In "one database crashes", the victim is "one database", and "crashes" is a key of its `losses`. Looking up that key is
+the only use of the words. The action behind it already holds typed arguments, such as `PodLoss.CRASH`.
+"""
 
 from __future__ import annotations
 
@@ -11,139 +15,187 @@ from holdfast.faults import means
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.disturbances import CUT_OFF, Aim, Maker
 from holdfast.scenario.injection.hits import Description, Hit, Hits, hits_of
+from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.world import World
 
-Loss = Callable[[World], None]
-Trouble = Callable[[World, float], None]
-# The kinds of loss that the components know, by the words of the features. What crashes is started again in its place;
-# what is killed without warning is gone, and another one has to be made.
-CRASHES, REMOVED, SHUT_DOWN = "crashes", "is killed without warning", "is shut down"
+Loss = Callable[[World], None]  # injects a fault that happens once, such as a crash
+Trouble = Callable[[World, float], None]  # injects a fault that lasts for some seconds, such as a freeze
 
-IN_THE_NETWORK = "loses or delays packets"  # stands for the steps that say by how much
-_OF_PODS = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
+# The features' words for the members of `PodLoss`.
+CRASHES = "crashes"
+REMOVED = "is killed without warning"
+SHUT_DOWN = "is shut down"
 
-LOSSES = {CRASHES: "killed", REMOVED: "deleted", SHUT_DOWN: "deleted gently"}
-LOSS_BY = {means.CRASH: LOSSES[CRASHES], means.KILL: LOSSES[REMOVED], means.DELETE: LOSSES[SHUT_DOWN]}
+IN_THE_NETWORK = "loses or delays packets"  # stands for the steps that give a percentage or a delay
+_NETWORK_TROUBLES = (f"{CUT_OFF}...", "loses ... % of its packets", "sends its packets ... late")
+
+
+@dataclass(frozen=True, slots=True)
+class Victim:
+    """A target of faults. `losses` happen once, and `troubles` last for some time. Their keys are a step's words."""
+
+    name: str
+    losses: Mapping[str, Loss] = field(default_factory=dict)
+    troubles: Mapping[str, Trouble] = field(default_factory=dict)
+    # Injects any network fault into the victim's pods. None if the victim is not a set of pods.
+    aim: Aim | None = None
+    # Whether a team's step pattern wins if it matches too. Set it for a new name, so that upgrades break no step.
+    yields: bool = False
+
+    def lose(self, world: World, loss: str) -> None:
+        """Run the action for words such as "crashes". Raise Unknown if this victim has none."""
+        if reason := self.impossible(loss=loss):
+            raise Unknown(reason)
+        action = self.losses[loss]
+        action(world)
+
+    def suffer(self, world: World, trouble: str, seconds: float) -> None:
+        """Run the action for words such as "freezes". Raise Unknown if this victim has none."""
+        if reason := self.impossible(trouble=trouble):
+            raise Unknown(reason)
+        if trouble in self.troubles:
+            action = self.troubles[trouble]
+            action(world, seconds)
+        else:
+            peer = trouble.removeprefix(CUT_OFF)
+            self.disturb(world, disturbances.cut_off(peer, seconds))
+
+    def disturb(self, world: World, make: Maker) -> None:
+        """Inject the network fault that `make` builds.
+
+        Raise Skipped if the node agent may not run, and Unknown if this victim is not a set of pods.
+        """
+        if self.aim is None:
+            raise Unknown(self.impossible(trouble=IN_THE_NETWORK))
+        disturbances.job_settings(world.installation)  # skips the scenario before any traffic is warmed up
+        self.aim(world, make)
+
+    def impossible(self, loss: str = "", trouble: str = "") -> str:
+        """Return why this victim does not support the loss or trouble, or an empty string if it does."""
+        if loss and loss not in self.losses:
+            return self._unsupported(loss)
+        is_network_trouble = trouble.startswith(CUT_OFF) or trouble == IN_THE_NETWORK
+        if self.aim and is_network_trouble:
+            return ""
+        if trouble and trouble not in self.troubles:
+            return self._unsupported(f"{trouble} for some time")
+        return ""
+
+    def fates(self) -> list[str]:
+        """Return the words of all supported faults."""
+        return list(self.actions())
+
+    def actions(self) -> dict[str, Callable[..., None]]:
+        """Return the action of each supported fault, by its words as `holdfast steps` lists them."""
+        actions: dict[str, Callable[..., None]] = dict(self.losses)
+        for words, action in self.troubles.items():
+            actions[f"{words} for ... seconds"] = action
+        if self.aim:
+            for words in _NETWORK_TROUBLES:
+                actions[f"{words} for ... seconds"] = self.aim
+        return actions
+
+    def _unsupported(self, words: str) -> str:
+        supported = " or ".join(self.fates())
+        return f"no step can make sure that {self.name} {words}; possible is that it {supported}"
 
 
 @dataclass(frozen=True, slots=True)
 class VictimAction:
-    """What a word does: it calls `function` with the world, these arguments and those of the sentence."""
+    """A call of `function` with the world, then `arguments`, then the step's own arguments, such as a duration.
+
+    Make one with `run`, `strike` or `remember`.
+    """
 
     function: Callable[..., Any]
     arguments: tuple[Any, ...] = ()
-    record: Callable[[World, Any], None] | None = None  # where the scenario holds the result
+    record: Callable[[World, Any], None] | None = None  # stores the result for later steps
     hits: Description | None = None
 
-    def __call__(self, world: World, *more: Any) -> Any:
-        result = self.function(world, *self.arguments, *more)
+    def __call__(self, world: World, *step_arguments: Any) -> Any:
+        result = self.function(world, *self.arguments, *step_arguments)
         if self.record:
             self.record(world, result)
         return result
 
     def hitting(self, *hits: Hit) -> VictimAction:
-        """The action with the records of its faults; none if it only mends. 0 seconds: as the sentence says."""
+        """Return a copy that declares the faults it may inject. Pass none for an action that only repairs.
+
+        A hit without `seconds` takes its duration from the step.
+        """
         return replace(self, hits=hits)
 
 
 def run(function: Callable[..., Any], *arguments: Any) -> VictimAction:
-    """An action whose result is not needed later."""
+    """Return an action whose result no later step needs."""
     return VictimAction(function, arguments)
 
 
-def strike(make: Callable[..., Any], *words: Any) -> VictimAction:
-    """An action whose result becomes the scenario's incident."""
-    return VictimAction(make, words, lambda world, incident: setattr(world, "incident", incident))
+def strike(make: Callable[..., Any], *arguments: Any) -> VictimAction:
+    """Return an action whose result becomes `world.incident`, which the Then steps judge."""
+    return VictimAction(make, arguments, record=_store_as_incident)
 
 
-def remember(make: Callable[..., Any], *words: Any) -> VictimAction:
-    """An action whose result later steps find in `world.things`."""
-    return VictimAction(make, words, lambda world, result: world.things.put(result))
+def remember(make: Callable[..., Any], *arguments: Any) -> VictimAction:
+    """Return an action whose result later steps find in `world.things`."""
+    return VictimAction(make, arguments, record=_store_in_things)
 
 
-@dataclass(frozen=True, slots=True)
-class Victim:
-    """Something that can be hit on purpose: what may happen to it at once, and what may last for some time."""
+def _store_as_incident(world: World, incident: Any) -> None:
+    world.incident = incident
 
-    name: str
-    losses: Mapping[str, Loss] = field(default_factory=dict)
-    troubles: Mapping[str, Trouble] = field(default_factory=dict)
-    aim: Aim | None = None  # where it is some pods: their packets can be dropped and delayed, too
-    yields: bool = False  # set for a name that a release adds: a team's pattern that covers its sentences goes first
 
-    def lose(self, world: World, loss: str) -> None:
-        """Lets it happen once. Raises Unknown with what is possible when this is not."""
-        if why := self.impossible(loss=loss):
-            raise Unknown(why)
-        self.losses[loss](world)
-
-    def suffer(self, world: World, trouble: str, seconds: float) -> None:
-        """Lets it last for so long. Raises Unknown with what is possible when this is not."""
-        if why := self.impossible(trouble=trouble):
-            raise Unknown(why)
-        if trouble in self.troubles:
-            self.troubles[trouble](world, seconds)
-        else:
-            self.disturb(world, disturbances.cut_off(trouble.removeprefix(CUT_OFF), seconds))
-
-    def disturb(self, world: World, make: Maker) -> None:
-        """By the node agent. Raises Skipped where that may not run, and Unknown unless this is some pods."""
-        if self.aim is None:
-            raise Unknown(self.impossible(trouble=IN_THE_NETWORK))
-        disturbances.job_settings(world.installation)
-        self.aim(world, make)
-
-    def impossible(self, loss: str = "", trouble: str = "") -> str:
-        """Why this loss or trouble cannot happen to it; empty when it can."""
-        if loss and loss not in self.losses:
-            return self._possible(loss)
-        if self.aim and (trouble.startswith(CUT_OFF) or trouble == IN_THE_NETWORK):
-            return ""
-        return self._possible(f"{trouble} for some time") if trouble and trouble not in self.troubles else ""
-
-    def fates(self) -> list[str]:
-        """Everything that can happen to it."""
-        return list(self.actions())
-
-    def actions(self) -> dict[str, Callable[..., None]]:
-        """Everything that can happen to it, each with the function that does it."""
-        troubles: dict[str, Callable[..., None]] = dict(self.troubles)
-        troubles |= dict.fromkeys(_OF_PODS, self.aim) if self.aim else {}
-        return {**self.losses, **{f"{trouble} for ... seconds": action for trouble, action in troubles.items()}}
-
-    def _possible(self, refused: str) -> str:
-        return f"no step can make sure that {self.name} {refused}; possible is that it {' or '.join(self.fates())}"
+def _store_in_things(world: World, result: Any) -> None:
+    world.things.put(result)
 
 
 def hits_of_words(world: World, /, **arguments: Any) -> Hits:
-    """Describes a step that does what its words mean: a victim with what happens to it, or an action.
+    """Return what a step may hit, given arguments that include a victim or an action.
 
-    Raises Unknown when that cannot happen to the victim.
+    Raise Unknown if the victim does not support the step's fault.
     """
-    if not isinstance(victim := arguments.get("victim"), Victim):
-        return next((hits_of(word, world) for word in arguments.values() if isinstance(word, VictimAction)), None)
+    victim = arguments.get("victim")
+    if not isinstance(victim, Victim):
+        for argument in arguments.values():
+            if isinstance(argument, VictimAction):
+                return hits_of(argument, world)
+        return None
+
     loss, trouble = fate_in(arguments)
-    if why := victim.impossible(loss, trouble):
-        raise Unknown(why)
+    if reason := victim.impossible(loss, trouble):
+        raise Unknown(reason)
     if loss:
         return hits_of(victim.losses[loss], world)
+
     hits = hits_of(victim.troubles.get(trouble, victim.aim), world)
-    if hits and "late" in arguments:
+    if not hits:
+        return hits
+    if "late" in arguments:  # `aim` declares dropped packets, but this step delays them
         hits = [replace(hit, means=means.DELAY) for hit in hits]
-    return hits and [replace(hit, seconds=hit.seconds or float(arguments.get("span", 0.0))) for hit in hits]
+    return [replace(hit, seconds=hit.seconds or float(arguments.get("span", 0.0))) for hit in hits]
 
 
 def fate_in(arguments: Mapping[str, Any]) -> tuple[str, str]:
-    """The loss and the trouble that the arguments of a step name; one of them is empty."""
-    of_packets = {"share", "late"} & arguments.keys()
-    return arguments.get("loss", ""), arguments.get("trouble", IN_THE_NETWORK if of_packets else "")
+    """Return the words of the loss and of the trouble in a step's arguments. At least one of them is empty."""
+    affects_packets = "share" in arguments or "late" in arguments
+    implied_trouble = IN_THE_NETWORK if affects_packets else ""
+    return arguments.get("loss", ""), arguments.get("trouble", implied_trouble)
 
 
 def merged(victims: Iterable[Victim]) -> list[Victim]:
-    """One victim for each name, with everything that any of that name can suffer; the later one wins."""
-    found: dict[str, Victim] = {}
-    for one in victims:
-        known = found.get(one.name, one)
-        losses, troubles = {**known.losses, **one.losses}, {**known.troubles, **one.troubles}
-        found[one.name] = replace(one, losses=losses, troubles=troubles, aim=one.aim or known.aim)
-    return list(found.values())
+    """Combine victims that have the same name. If two define the same words, the later definition wins."""
+    by_name: dict[str, Victim] = {}
+    for victim in victims:
+        earlier = by_name.get(victim.name, victim)
+        by_name[victim.name] = replace(
+            victim,
+            losses={**earlier.losses, **victim.losses},
+            troubles={**earlier.troubles, **victim.troubles},
+            aim=victim.aim or earlier.aim,
+        )
+    return list(by_name.values())
+
+
+# Compatibility: tables that plugins of earlier releases import.
+LOSSES = {CRASHES: PodLoss.CRASH, REMOVED: PodLoss.KILL, SHUT_DOWN: PodLoss.SHUTDOWN}
+LOSS_BY = {loss.means: loss for loss in PodLoss}

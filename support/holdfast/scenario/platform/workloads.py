@@ -1,4 +1,8 @@
-"""Workloads and their pods: how many there should be, how many are ready, and what is wrong with the others."""
+"""The workloads of the profile and their pods.
+
+`Workload` is one entry of the profile. It checks the health of its pods and builds the faults that hit them.
+`Parts` reads the pods from the cluster, and `PartState` compares them with the profile.
+"""
 
 from __future__ import annotations
 
@@ -11,9 +15,11 @@ from holdfast.base.english import the
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
-from holdfast.faults import history
+from holdfast.faults import history, means
 from holdfast.faults.base import Fault
+from holdfast.faults.choice import FaultChoice, unknown_choice
 from holdfast.faults.crashes import PodsKilled, ProcessesKilled
+from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
 from holdfast.faults.pods import PodDeleted
@@ -29,222 +35,183 @@ from holdfast.profiles import Profile, model
 from holdfast.scenario.platform import grpc_health
 
 
-@dataclass(frozen=True, slots=True)
-class Pod:
-    """One pod that has not finished."""
+class PodLoss(FaultChoice):
+    """How a pod is lost. `Workload.lost` builds the fault.
 
-    name: str
-    uid: str
-    ip: str
-    node: str
-    ready: bool
-    revision: str  # hash of the template it was made from
-    labels: Mapping[str, str]
-    restarts: int
-    leaving: bool
-    trouble: str  # why it does not run, or not for long; empty when it does
-    last_end: str = ""  # how its container ended before the last restart, empty when it never did
-    ready_since: str = ""  # as Kubernetes writes a time; empty when it is not ready
+    Go by the names. The values are the strings of earlier releases, and do not match the features' words.
+    """
 
-    def __str__(self) -> str:
-        return f"{self.name} ({'ready' if self.ready else self.trouble or 'not ready'})"
-
-
-def read_pod(body: Json) -> Pod:
-    metadata, status = body["metadata"], body.get("status", {})
-    labels = metadata.get("labels", {})
-    ready = [entry for entry in status.get("conditions", []) if (entry["type"], entry["status"]) == ("Ready", "True")]
-    return Pod(
-        name=metadata["name"],
-        uid=metadata["uid"],
-        ip=status.get("podIP", ""),
-        node=body.get("spec", {}).get("nodeName", ""),
-        ready=bool(ready),
-        revision=labels.get("pod-template-hash") or labels.get("controller-revision-hash", ""),
-        labels=labels,
-        restarts=sum(int(entry.get("restartCount", 0)) for entry in _lasting(body)),
-        leaving="deletionTimestamp" in metadata,
-        trouble=not_started(status),
-        last_end=_last_end(body),
-        ready_since=str(ready[0].get("lastTransitionTime", "")) if ready else "",
-    )
-
-
-def _lasting(body: Json) -> list[Json]:
-    """The status of each container that runs as long as its pod; sidecars may be listed among the init containers."""
-    status, early = body.get("status", {}), body.get("spec", {}).get("initContainers", [])
-    sidecars = {one["name"] for one in early if one.get("restartPolicy") == "Always"}
-    beside = [entry for entry in status.get("initContainerStatuses", []) if entry["name"] in sidecars]
-    return [*status.get("containerStatuses", []), *beside]
-
-
-def _last_end(body: Json) -> str:
-    for entry in _lasting(body):
-        ended = entry.get("lastState", {}).get("terminated")
-        if ended:
-            words = f"{ended.get('reason', 'ended')}, exit code {ended.get('exitCode', 'unknown')}"
-            return f"{words}, at {ended['finishedAt']}" if ended.get("finishedAt") else words
-    return ""
-
-
-@dataclass(frozen=True, slots=True)
-class PartState:
-    """One workload of the profile beside its live state."""
-
-    word: str  # the profile's word for it, such as "scheduler"
-    name: str  # the workload's name
-    exists: bool
-    wanted: int  # what the profile promises, or what the autoscaler asks for within its bounds
-    desired: int  # what the workload itself is set to
-    exact: bool  # whether more than `wanted` is wrong, too
-    revision: str  # hash of the present template; empty when unknown
-    pods: Sequence[Pod]
-    changed: datetime | None  # when the workload last made progress
+    CRASH = "killed"  # "crashes": SIGKILL, and the container restarts in the same pod
+    KILL = "deleted"  # "is killed without warning": SIGKILL, then the pod is deleted and must be replaced
+    SHUTDOWN = "deleted gently"  # "is shut down": the pod is deleted with its grace period
 
     @property
-    def ready(self) -> list[Pod]:
-        """Pods that are ready, of the present revision, and not terminating."""
-        return [pod for pod in self.living if pod.ready and pod.revision == (self.revision or pod.revision)]
+    def means(self) -> Means:
+        """The mechanism to declare in the `Hit` of a step that causes this loss."""
+        return {PodLoss.CRASH: means.CRASH, PodLoss.KILL: means.KILL, PodLoss.SHUTDOWN: means.DELETE}[self]
 
-    @property
-    def living(self) -> list[Pod]:
-        return [pod for pod in self.pods if not pod.leaving]
+    @classmethod
+    def for_means(cls, declared: Means) -> PodLoss:
+        """Return the loss that uses this mechanism. Raise Unknown if none does."""
+        for loss in cls:
+            if loss.means == declared:
+                return loss
+        raise unknown_choice(declared.mechanism, cls)
 
-    @property
-    def title(self) -> str:
-        """Its name, with the profile's word for it before it where the name does not say it already."""
-        return self.name if self.word in self.name else f"{self.word} {self.name}"
+    @classmethod
+    def _missing_(cls, value: object) -> PodLoss | None:
+        """Accept the second string that earlier releases had for a crash."""
+        return cls.CRASH if value == "crashed" else None
 
-    def complaints(self) -> list[str]:
-        """What is wrong; empty when the workload is complete."""
-        return list(self.findings())
 
-    def findings(self) -> list[Finding]:
-        """The same with their codes."""
-        title, ready = self.title, len(self.ready)
-        if not self.exists:
-            return [rules.INCOMPLETE.found(f"{title} is missing", passing=True)]
-        old = [pod for pod in self.living if self.revision and pod.revision != self.revision]
-        ready += sum(pod.ready for pod in old)  # they are told of once
-        found: list[str] = []
-        if ready < self.wanted:
-            found.append(f"{title} has {ready} of {self.wanted} replicas")
-        elif self.exact and len(self.living) > self.wanted:
-            more = rules.INCOMPLETE.found(
-                f"{title} has {len(self.living)} replicas instead of {self.wanted}", passing=True
+class Workload:
+    """One entry of the profile, such as a Deployment. Stores and plugins subclass it."""
+
+    def __init__(self, system: Target, name: str) -> None:
+        self.system = system
+        self.name = name
+        self.entry = system.profile.entry(name)
+        # Maps what a write's confirmation may call a pod, other than its address, to the pod's name.
+        self.aliases: dict[str, str] = {}
+
+    # Faults. These methods only build a fault; the scenario's `Injector` injects it.
+
+    def lost(self, pod: Pod, loss: PodLoss | str = PodLoss.SHUTDOWN) -> Fault:
+        """Build the fault that takes this pod down. Raise Unknown for a string that is no `PodLoss`."""
+        pod_loss = PodLoss.parse(loss)
+        match pod_loss:
+            case PodLoss.CRASH:
+                return ProcessesKilled(self.place(pod), self.processes)
+            case PodLoss.KILL:
+                return PodsKilled(self.system.namespace, [pod.name])
+            case PodLoss.SHUTDOWN:
+                return PodDeleted(self.system.namespace, pod.name)
+
+    def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
+        """Build the fault that scales down to `left` replicas, which removes `pods`, and up again after `seconds`."""
+        if self.entry.owner or self.entry.daemonset or len(self.entry.names) > 1:
+            raise Unknown(f"{the(self.name)} is no single Deployment or StatefulSet, so it cannot be scaled down")
+        resource = f"{self.entry.kind.lower()}s"
+        pod_names = [pod.name for pod in pods]
+        return ScaledDown(self.system.namespace, resource, self.entry.name, pod_names, seconds, left)
+
+    def one_stopped(self, seconds: float) -> tuple[Fault, Pod]:
+        """Build the fault that scales a StatefulSet down by one, and return it with the pod that it removes.
+
+        Raise Unknown for any other kind of workload, or if fewer than two pods are ready.
+        """
+        pods = self.ready_pods()
+        by_ordinal = {}
+        if self.entry.statefulset:
+            by_ordinal = {int(pod.name.rpartition("-")[2]): pod for pod in pods}
+        if len(by_ordinal) < 2:
+            raise Unknown(
+                f"{the(self.name)} is no StatefulSet with two ready pods: none of them can be stopped for a while"
             )
-            text = (
-                f"Put this into the profile's entry `{self.word}`: an entry without it means 1. "
-                f"If {self.desired} replicas are not meant, scale {self.name} back to {self.wanted}."
-            )
-            change = Change(text, f"replicas: {self.desired}", recipe="profile-entry")
-            found.append(more.changed_by([change] * (self.desired > self.wanted)))
-        elif ready < self.desired:
-            found.append(f"{title} has {ready} of the {self.desired} replicas it is set to")
-        outdated = [f"{title}: {', '.join(pod.name for pod in old)} of an older revision"] if old else []
-        troubled = [f"{pod.name} {pod.trouble}" for pod in self.living if pod.trouble]
-        return [
-            *as_findings(found, rules.INCOMPLETE),
-            *as_findings(outdated, rules.OUTDATED_PODS),
-            *as_findings(troubled, rules.INCOMPLETE),
-        ]
+        last_pod = by_ordinal[max(by_ordinal)]  # a scale-down removes the highest ordinal first
+        return self.stopped([last_pod], seconds, len(by_ordinal) - 1), last_pod
 
-    def __str__(self) -> str:
-        return f"{self.name} {len(self.ready)}/{self.wanted}"
+    def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
+        """Build the fault that freezes these pods: by SIGSTOP, or by the node agent if no shell can send that."""
+        system = self.system
+        places = [self.place(pod) for pod in pods]
+        agent_may_run = not why_no_agent(system.cluster, system.profile)
+        if agent_may_run and not self._can_send_sigstop(places):
+            settings = JobSettings(system.run, system.profile.observer)
+            pod_names = [pod.name for pod in pods]
+            return ContainersFrozen(settings, system.namespace, pod_names, seconds, self.entry.container)
+        return ProcessesFrozen(places, self.processes, seconds)
 
+    def _can_send_sigstop(self, places: Sequence[Place]) -> bool:
+        if self.system.profile.lacks.exec:
+            return False
+        return not any(unstoppable(self.system.cluster, place, self.processes) for place in places)
 
-class Parts:
-    """Reads the workloads of the profile from the cluster."""
+    # Pods and processes
 
-    def __init__(self, cluster: Cluster, profile: Profile) -> None:
-        self._cluster, self._profile = cluster, profile
-        self.namespace = profile.cluster.namespace
+    @classmethod
+    def processes_of(cls, entry: model.WorkloadSection) -> Sequence[Processes]:
+        """Return the processes that do the work of such an entry, and that a fault kills or freezes."""
+        del entry
+        return (Processes.APPLICATION,)
 
-    def bodies(self, word: str) -> list[Json]:
-        """The API objects of a workload's pods, terminating ones included."""
-        entry = self._profile.entry(word)
-        return instances(self._cluster, self.namespace, entry) if entry.has_pods else []
+    @property
+    def processes(self) -> Sequence[Processes]:
+        """The processes that a fault kills or freezes."""
+        return self.processes_of(self.entry)
 
-    def pods(self, word: str) -> list[Pod]:
-        """Terminating ones included."""
-        return [self._read(body) for body in self.bodies(word)]
+    def place(self, pod: Pod) -> Place:
+        """Return the workload's container in this pod."""
+        return Place(self.system.namespace, pod.name, self.entry.container, self.entry.port)
 
-    def ready_pods(self, word: str) -> list[Pod]:
-        return [pod for pod in self.pods(word) if pod.ready and not pod.leaving]
+    def pods(self) -> list[Pod]:
+        """Return the workload's pods, including those that are terminating."""
+        return self.system.parts.pods(self.name)
 
-    def objects(self, word: str) -> list[Json]:
-        """The objects that have a workload's pod template and replicas. Raises NotFound."""
-        return objects_of(self._cluster, self.namespace, self._profile.entry(word))
+    def ready_pods(self) -> list[Pod]:
+        """Return the pods that are ready and not terminating."""
+        return self.system.parts.ready_pods(self.name)
 
-    def state(self, word: str) -> PartState:
-        part = self._profile.entry(word)
-        name = " + ".join(part.names)
-        try:
-            found = self.objects(word)
-        except NotFound as error:
-            lacking = [one for one in part.names if f'"{one}"' in str(error)]
-            return PartState(word, next(iter(lacking), name), False, 1, 0, False, "", (), None)
-        desired = sum(map(desired_of, found))
-        wanted, exact = self._wanted(part, desired)
-        revision = self._revision(part, found[0]) if len(found) == 1 else ""  # each has its own
-        changed = max(map(_last_progress, found))
-        return PartState(word, name, True, wanted, desired, exact, revision, self.pods(word), changed)
+    def evictable(self) -> list[Pod]:
+        """Return the pods that maintenance would evict, in that order."""
+        return self.ready_pods()
 
-    def states(self) -> list[PartState]:
-        return [self.state(word) for word in self._profile.entries]
+    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
+        """Return whether one of these pods is a primary. Only stores have one."""
+        del pods
+        return False
 
-    def _read(self, body: Json) -> Pod:
-        """A crash-looping pod is in trouble also while its containers run."""
-        pod = read_pod(body)
-        restarted = [one for one in crash_looping(body.get("status", {})) if self._cluster.now() < one.until]
-        faults = history.spans(self._cluster) if restarted else ()
-        again = [one for one in restarted if not any(span.covers(one.ended) for span in faults)]
-        told = ", ".join(f"{one.container} ({one.why})" for one in again)
-        return replace(pod, trouble=pod.trouble or f"restarts again and again: {told}") if again else pod
+    def data_folders(self, pod: Pod) -> list[str]:
+        """Query a pod for the folders that hold its data. Raise Unknown if it cannot be queried."""
+        raise Unknown(f"holdfast cannot ask {pod.name} where it keeps its data")
 
-    def _wanted(self, part: model.WorkloadSection, desired: int) -> tuple[int, bool]:
-        if part.autoscaler:
-            return min(max(desired, part.autoscaler.min), part.autoscaler.max), True
-        exact = isinstance(part.replicas, int)
-        return part.least if exact else max(part.least, desired), exact
+    # Health
 
-    def _revision(self, part: model.WorkloadSection, workload: Json) -> str:
-        if part.kind != "Deployment":
-            return str(workload.get("status", {}).get("updateRevision", ""))
-        newest = max(replica_sets(self._cluster, self.namespace, part), key=_revision_number, default=None)
-        return str(newest["metadata"]["labels"].get("pod-template-hash", "")) if newest else ""
+    def problems(self, deadline: Deadline) -> list[str]:
+        """Describe the pods that are missing, not ready or terminating."""
+        del deadline  # the API server responds at once
+        state = self.system.parts.state(self.name)
+        terminating = [f"{pod.name} is leaving still" for pod in state.pods if pod.leaving]
+        return [*state.complaints(), *terminating]
 
+    def unsettled(self, deadline: Deadline) -> list[str]:
+        """Describe what must settle before a fault. Empty by default: stateless pods may come and go at any time."""
+        del deadline
+        return []
 
-def _revision_number(body: Json) -> int:
-    return int(body["metadata"].get("annotations", {}).get("deployment.kubernetes.io/revision", 0))
+    def never_settles(self) -> bool:
+        """Return whether the workload's settings keep it unsettled for good, which is a broken promise."""
+        return False
 
+    def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
+        """Return the settings that endanger a promise, or `only` those that stop faults or losses. Stores have some."""
+        del deadline, only
+        return []
 
-def _last_progress(workload: Json) -> datetime:
-    times = [workload["metadata"]["creationTimestamp"]]
-    for condition in workload.get("status", {}).get("conditions", []):
-        if condition["type"] == "Progressing":  # the time of the last rollout, not of the last change of a number
-            times.append(condition.get("lastUpdateTime", times[0]))
-    return max(datetime.fromisoformat(text) for text in times)
+    def silence(self, ip: str, within: float, port: int = 0) -> str:
+        """Run the health checks against an address. Return the error, or an empty string if none fails.
 
-
-def since_delivery(states: Sequence[PartState], now: datetime) -> float:
-    changes = [state.changed for state in states if state.changed]
-    return (now - max(changes)).total_seconds() if changes else float("inf")
-
-
-def are_complete() -> ComplaintMatcher[Sequence[PartState]]:
-    """Matches when every workload has its pods, ready and of the present revision; never an empty list."""
-
-    def complaints(states: Sequence[PartState]) -> list[str]:
-        if not states:
-            return ["no part at all was found"]
-        return [text for state in states for text in state.complaints()]
-
-    return without_complaints("every part present in the agreed number and ready", complaints)
+        `port` is the Service's target port, if that is not known to be the pod's own.
+        """
+        if self.entry.grpc and port != self.entry.port:
+            address = with_port(ip, port or self.entry.grpc)
+            if error := grpc_health.trouble(self.system.observer, address, within):
+                return error
+            port = 0  # that port speaks gRPC, so the HTTP check must not use it
+        if not self.entry.health:
+            return ""
+        # A proxy gets no Host header: with the site's name, it would forward the request to the application.
+        hosts = [site.host for site in self.system.profile.web.values() if site.workloads[-1:] == [self.name]]
+        headers = {"Host": hosts[0]} if hosts else {}
+        address = with_port(ip, self.entry.health_port or port or self.entry.port)
+        response = self.system.observer.ask_http(f"http://{address}{self.entry.health}", headers=headers, within=within)
+        if response.status == 200:
+            return ""
+        return f"answers {response.status or response.error}"
 
 
 class Target(Protocol):
-    """What a workload needs of the installation that it belongs to."""
+    """What a workload needs of the `Installation` that it belongs to."""
 
     cluster: Cluster
     profile: Profile
@@ -262,121 +229,282 @@ class Target(Protocol):
     def configured(self, place: str) -> str: ...
 
 
-class Workload:
-    """One entry of the profile: whether it is complete, whether a pod answers, and how one is hit by a fault."""
+def all_pods(system: Target) -> list[Pod]:
+    """Return the pods of every workload in the profile."""
+    pods: list[Pod] = []
+    for name in system.profile.entries:
+        pods.extend(system.parts.pods(name))
+    return pods
 
-    def __init__(self, system: Target, name: str) -> None:
-        self.system, self.name = system, name
-        self.entry = system.profile.entry(name)
-        self.aliases: dict[str, str] = {}  # what a confirmation may call a pod, beside its address -> its name
 
-    @classmethod
-    def processes_of(cls, entry: model.WorkloadSection) -> Sequence[Processes]:
-        """The processes that do the work of such an entry, and that a fault kills or stops."""
-        del entry
-        return (Processes.APPLICATION,)
+@dataclass(frozen=True, slots=True)
+class Pod:
+    """A pod that has not finished."""
+
+    name: str
+    uid: str
+    ip: str
+    node: str
+    ready: bool
+    revision: str  # the hash of the template that it was made from
+    labels: Mapping[str, str]
+    restarts: int
+    leaving: bool  # terminating
+    trouble: str  # why it does not start or keeps crashing; empty if it runs
+    last_end: str = ""  # how a container ended before its last restart; empty if none has
+    ready_since: str = ""  # a Kubernetes timestamp; empty if it is not ready
+
+    def __str__(self) -> str:
+        if self.ready:
+            return f"{self.name} (ready)"
+        return f"{self.name} ({self.trouble or 'not ready'})"
+
+
+def read_pod(body: Json) -> Pod:
+    """Convert a pod's API object."""
+    metadata = body["metadata"]
+    status = body.get("status", {})
+    labels = metadata.get("labels", {})
+    ready_condition = _ready_condition(status)
+    return Pod(
+        name=metadata["name"],
+        uid=metadata["uid"],
+        ip=status.get("podIP", ""),
+        node=body.get("spec", {}).get("nodeName", ""),
+        ready=bool(ready_condition),
+        revision=labels.get("pod-template-hash") or labels.get("controller-revision-hash", ""),
+        labels=labels,
+        restarts=sum(int(container.get("restartCount", 0)) for container in _long_running_statuses(body)),
+        leaving="deletionTimestamp" in metadata,
+        trouble=not_started(status),
+        last_end=_last_termination(body),
+        ready_since=str(ready_condition.get("lastTransitionTime", "")),
+    )
+
+
+def _ready_condition(status: Json) -> Json:
+    """Return the pod's Ready condition if it is true, or else an empty dictionary."""
+    conditions: list[Json] = status.get("conditions", [])
+    for condition in conditions:
+        if condition["type"] == "Ready" and condition["status"] == "True":
+            return condition
+    return {}
+
+
+def _long_running_statuses(body: Json) -> list[Json]:
+    """Return the statuses of a pod's containers and native sidecars, which are listed among the init containers."""
+    status = body.get("status", {})
+    init_containers = body.get("spec", {}).get("initContainers", [])
+    sidecar_names = {container["name"] for container in init_containers if container.get("restartPolicy") == "Always"}
+    sidecars = [entry for entry in status.get("initContainerStatuses", []) if entry["name"] in sidecar_names]
+    return [*status.get("containerStatuses", []), *sidecars]
+
+
+def _last_termination(body: Json) -> str:
+    for container in _long_running_statuses(body):
+        terminated = container.get("lastState", {}).get("terminated")
+        if not terminated:
+            continue
+        description = f"{terminated.get('reason', 'ended')}, exit code {terminated.get('exitCode', 'unknown')}"
+        if terminated.get("finishedAt"):
+            description += f", at {terminated['finishedAt']}"
+        return description
+    return ""
+
+
+@dataclass(frozen=True, slots=True)
+class PartState:
+    """The live state of one workload, beside what the profile expects of it."""
+
+    word: str  # the name of its entry in the profile, such as "scheduler"
+    name: str  # its name in Kubernetes
+    exists: bool
+    wanted: int  # the replicas in the profile, or those that the autoscaler asks for within its bounds
+    desired: int  # the replicas that the workload itself is set to
+    exact: bool  # whether more replicas than `wanted` are wrong, too
+    revision: str  # the hash of the current pod template; empty if unknown
+    pods: Sequence[Pod]
+    changed: datetime | None  # when its rollout last made progress
 
     @property
-    def processes(self) -> Sequence[Processes]:
-        return self.processes_of(self.entry)
+    def living(self) -> list[Pod]:
+        """The pods that are not terminating."""
+        return [pod for pod in self.pods if not pod.leaving]
 
-    def pods(self) -> list[Pod]:
-        """Terminating ones included."""
-        return self.system.parts.pods(self.name)
+    @property
+    def ready(self) -> list[Pod]:
+        """The pods that are ready, of the current revision, and not terminating."""
+        return [pod for pod in self.living if pod.ready and not self._is_outdated(pod)]
 
-    def ready_pods(self) -> list[Pod]:
-        """Ready and not terminating."""
-        return self.system.parts.ready_pods(self.name)
+    @property
+    def title(self) -> str:
+        """The workload's name for messages, preceded by the profile's name unless it contains that."""
+        return self.name if self.word in self.name else f"{self.word} {self.name}"
 
-    def problems(self, deadline: Deadline) -> list[str]:
-        """Pods that are missing, not ready or terminating."""
-        del deadline  # the cluster answers at once
-        state = self.system.parts.state(self.name)
-        return [*state.complaints(), *(f"{pod.name} is leaving still" for pod in state.pods if pod.leaving)]
+    def complaints(self) -> list[str]:
+        """Return the findings as complaints for a matcher."""
+        return list(self.findings())
 
-    def unsettled(self, deadline: Deadline) -> list[str]:
-        """Nothing: the pods of a stateless workload may come and go at any time."""
-        del deadline
-        return []
+    def findings(self) -> list[Finding]:
+        """Return what is wrong with the workload, or an empty list if it is healthy."""
+        if not self.exists:
+            return [rules.INCOMPLETE.found(f"{self.title} is missing", passing=True)]
+        findings = self._replica_findings()
+        outdated = ", ".join(pod.name for pod in self.living if self._is_outdated(pod))
+        if outdated:
+            findings += as_findings([f"{self.title}: {outdated} of an older revision"], rules.OUTDATED_PODS)
+        failing = [f"{pod.name} {pod.trouble}" for pod in self.living if pod.trouble]
+        return findings + as_findings(failing, rules.INCOMPLETE)
 
-    def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
-        """What its settings say against a promise; with `only`, what stops that. Nothing, unless it is a store."""
-        del deadline, only
-        return []
+    def _is_outdated(self, pod: Pod) -> bool:
+        return bool(self.revision) and pod.revision != self.revision
 
-    def has_primary_among(self, pods: Sequence[Pod]) -> bool:
-        """Never, where all pods are alike."""
-        del pods
-        return False
+    def _replica_findings(self) -> list[Finding]:
+        ready = sum(pod.ready for pod in self.living)  # outdated pods count, because they have their own finding
+        if ready < self.wanted:
+            text = f"{self.title} has {ready} of {self.wanted} replicas"
+        elif self.exact and len(self.living) > self.wanted:
+            return [self._too_many_replicas()]
+        elif ready < self.desired:
+            text = f"{self.title} has {ready} of the {self.desired} replicas it is set to"
+        else:
+            return []
+        return as_findings([text], rules.INCOMPLETE)
 
-    def never_settles(self) -> bool:
-        """Whether its own settings keep `unsettled` from ever being empty: a broken promise, not a bad moment."""
-        return False
-
-    def evictable(self) -> list[Pod]:
-        """The pods that maintenance would evict, in that order."""
-        return self.ready_pods()
-
-    def data_folders(self, pod: Pod) -> list[str]:
-        """Where a pod says that it keeps its data. Raises Unknown when it cannot be asked."""
-        raise Unknown(f"holdfast cannot ask {pod.name} where it keeps its data")
-
-    def silence(self, ip: str, within: float, port: int = 0) -> str:
-        """Pings this address and returns the error; empty when it answers well or has no health check.
-
-        `port`: the Service's target port, if that is not known to be the pod's own.
-        """
-        if self.entry.grpc and port != self.entry.port:
-            place, port = with_port(ip, port or self.entry.grpc), 0
-            if wrong := grpc_health.trouble(self.system.observer, place, within):
-                return wrong
-        if not self.entry.health:
-            return ""
-        # No Host for a proxy's own health page: under the site's name it would be the application's.
-        hosts = [site.host for site in self.system.profile.web.values() if site.workloads[-1:] == [self.name]]
-        headers = {"Host": hosts[0]} if hosts else {}
-        url = f"http://{with_port(ip, self.entry.health_port or port or self.entry.port)}{self.entry.health}"
-        came = self.system.observer.ask_http(url, headers=headers, within=within)
-        return "" if came.status == 200 else f"answers {came.status or came.error}"
-
-    def place(self, pod: Pod) -> Place:
-        return Place(self.system.namespace, pod.name, self.entry.container, self.entry.port)
-
-    def lost(self, pod: Pod, loss: str = "deleted gently") -> Fault:
-        """A pod is lost: "deleted gently"; "killed" and restarted in its pod; or killed and "deleted"."""
-        if loss in ("killed", "crashed"):
-            return ProcessesKilled(self.place(pod), self.processes)
-        if loss == "deleted gently":
-            return PodDeleted(self.system.namespace, pod.name)
-        return PodsKilled(self.system.namespace, [pod.name])
-
-    def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
-        """Scales down to `left` pods, which removes these, and up again after `seconds`."""
-        if self.entry.owner or self.entry.daemonset or len(self.entry.names) > 1:
-            raise Unknown(f"{the(self.name)} is no single Deployment or StatefulSet, so it cannot be scaled down")
-        names, kind = [pod.name for pod in pods], f"{self.entry.kind.lower()}s"
-        return ScaledDown(self.system.namespace, kind, self.entry.name, names, seconds, left)
-
-    def one_stopped(self, seconds: float) -> tuple[Fault, Pod]:
-        """Scales a StatefulSet down by one pod. Raises Unknown for other kinds, or a single pod."""
-        numbers = {int(pod.name.rpartition("-")[2]): pod for pod in self.ready_pods() if self.entry.statefulset}
-        if len(numbers) < 2:
-            raise Unknown(
-                f"{the(self.name)} is no StatefulSet with two ready pods: none of them can be stopped for a while"
+    def _too_many_replicas(self) -> Finding:
+        text = f"{self.title} has {len(self.living)} replicas instead of {self.wanted}"
+        changes = []
+        if self.desired > self.wanted:
+            advice = (
+                f"Put this into the profile's entry `{self.word}`: an entry without it means 1. "
+                f"If {self.desired} replicas are not meant, scale {self.name} back to {self.wanted}."
             )
-        last = numbers[max(numbers)]  # a scale-down removes the highest ordinal first
-        return self.stopped([last], seconds, len(numbers) - 1), last
+            changes.append(Change(advice, f"replicas: {self.desired}", recipe="profile-entry"))
+        return rules.INCOMPLETE.found(text, passing=True).changed_by(changes)
 
-    def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
-        """SIGSTOP for these pods, or the node agent where no shell can send that; they resume after `seconds`."""
-        system, places = self.system, [self.place(pod) for pod in pods]
-        if not why_no_agent(system.cluster, system.profile) and (
-            system.profile.lacks.exec or any(unstoppable(system.cluster, one, self.processes) for one in places)
-        ):
-            settings, names = JobSettings(system.run, system.profile.observer), [pod.name for pod in pods]
-            return ContainersFrozen(settings, system.namespace, names, seconds, self.entry.container)
-        return ProcessesFrozen(places, self.processes, seconds)
+    def __str__(self) -> str:
+        return f"{self.name} {len(self.ready)}/{self.wanted}"
 
 
-def all_pods(system: Target) -> list[Pod]:
-    return [pod for name in system.profile.entries for pod in system.parts.pods(name)]
+class Parts:
+    """Reads the workloads of the profile from the cluster. `word` is always the name of an entry in the profile."""
+
+    def __init__(self, cluster: Cluster, profile: Profile) -> None:
+        self._cluster = cluster
+        self._profile = profile
+        self.namespace = profile.cluster.namespace
+
+    def bodies(self, word: str) -> list[Json]:
+        """Return the API objects of a workload's pods, including those that are terminating."""
+        entry = self._profile.entry(word)
+        return instances(self._cluster, self.namespace, entry) if entry.has_pods else []
+
+    def pods(self, word: str) -> list[Pod]:
+        """Return a workload's pods, including those that are terminating."""
+        return [self._read_pod(body) for body in self.bodies(word)]
+
+    def ready_pods(self, word: str) -> list[Pod]:
+        """Return a workload's pods that are ready and not terminating."""
+        return [pod for pod in self.pods(word) if pod.ready and not pod.leaving]
+
+    def objects(self, word: str) -> list[Json]:
+        """Return the API objects that hold a workload's pod template and replicas. Raise NotFound if one is missing."""
+        return objects_of(self._cluster, self.namespace, self._profile.entry(word))
+
+    def state(self, word: str) -> PartState:
+        """Read the state of one workload."""
+        entry = self._profile.entry(word)
+        name = " + ".join(entry.names)
+        try:
+            objects = self.objects(word)
+        except NotFound as error:
+            # The API server's message quotes the name of the object that is missing.
+            missing = next((candidate for candidate in entry.names if f'"{candidate}"' in str(error)), name)
+            return PartState(
+                word, missing, exists=False, wanted=1, desired=0, exact=False, revision="", pods=(), changed=None
+            )
+        desired = sum(desired_of(body) for body in objects)
+        wanted, exact = _wanted_replicas(entry, desired)
+        return PartState(
+            word,
+            name,
+            exists=True,
+            wanted=wanted,
+            desired=desired,
+            exact=exact,
+            # Several objects have no common revision.
+            revision=self._current_revision(entry, objects[0]) if len(objects) == 1 else "",
+            pods=self.pods(word),
+            changed=max(_last_progress(body) for body in objects),
+        )
+
+    def states(self) -> list[PartState]:
+        """Read the state of every workload in the profile."""
+        return [self.state(word) for word in self._profile.entries]
+
+    def _read_pod(self, body: Json) -> Pod:
+        """Convert a pod. A crash loop that no fault explains counts as trouble even while the containers run."""
+        pod = read_pod(body)
+        loops = [loop for loop in crash_looping(body.get("status", {})) if self._cluster.now() < loop.until]
+        if not loops:
+            return pod
+        fault_spans = history.spans(self._cluster)
+        unexplained = []
+        for loop in loops:
+            if not any(span.covers(loop.ended) for span in fault_spans):
+                unexplained.append(f"{loop.container} ({loop.why})")
+        if pod.trouble or not unexplained:
+            return pod
+        return replace(pod, trouble=f"restarts again and again: {', '.join(unexplained)}")
+
+    def _current_revision(self, entry: model.WorkloadSection, workload: Json) -> str:
+        if entry.kind != "Deployment":
+            return str(workload.get("status", {}).get("updateRevision", ""))
+        newest = max(replica_sets(self._cluster, self.namespace, entry), key=_revision_number, default=None)
+        if not newest:
+            return ""
+        return str(newest["metadata"]["labels"].get("pod-template-hash", ""))
+
+
+def _wanted_replicas(entry: model.WorkloadSection, desired: int) -> tuple[int, bool]:
+    """Return how many replicas the workload must have, and whether more than that are wrong."""
+    if entry.autoscaler:
+        return min(max(desired, entry.autoscaler.min), entry.autoscaler.max), True
+    if isinstance(entry.replicas, int):
+        return entry.least, True
+    return max(entry.least, desired), False
+
+
+def _revision_number(replica_set: Json) -> int:
+    return int(replica_set["metadata"].get("annotations", {}).get("deployment.kubernetes.io/revision", 0))
+
+
+def _last_progress(workload: Json) -> datetime:
+    created = workload["metadata"]["creationTimestamp"]
+    timestamps = [created]
+    for condition in workload.get("status", {}).get("conditions", []):
+        if condition["type"] == "Progressing":  # this changes with a rollout, but not with the number of replicas
+            timestamps.append(condition.get("lastUpdateTime", created))
+    return max(datetime.fromisoformat(timestamp) for timestamp in timestamps)
+
+
+def since_delivery(states: Sequence[PartState], now: datetime) -> float:
+    """Return the seconds since any of these workloads was last deployed, or infinity if none exists."""
+    changes = [state.changed for state in states if state.changed]
+    if not changes:
+        return float("inf")
+    return (now - max(changes)).total_seconds()
+
+
+def are_complete() -> ComplaintMatcher[Sequence[PartState]]:
+    """Match if every workload has all its pods, ready and of the current revision. An empty list never matches."""
+
+    def complaints(states: Sequence[PartState]) -> list[str]:
+        if not states:
+            return ["no part at all was found"]
+        problems: list[str] = []
+        for state in states:
+            problems.extend(state.complaints())
+        return problems
+
+    return without_complaints("every part present in the agreed number and ready", complaints)

@@ -16,7 +16,7 @@ from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod, PodLoss
 from holdfast.scenario.world import World
 from holdfast.stores.redis.cluster import facts_of, redis_of
 from holdfast.stores.redis.switchover import SentinelFailover
@@ -156,7 +156,7 @@ def lose_first_follower(world: World) -> RestartedServer:
     world.clean_ups.add("stop looking at the roles", watch.stop)
     begin = SYSTEM_CLOCK.now()
     watch.start()
-    injector(world).once(redis_of(system).lost(first.pod, "deleted"), [first.pod])
+    injector(world).once(redis_of(system).lost(first.pod, PodLoss.KILL), [first.pod])
     _look_until_calm(world, first.pod)
     watch.stop()
     if watch.error:

@@ -17,6 +17,7 @@ from holdfast.checks.web.visitors import Visitors
 from holdfast.checks.workloads import replacement
 from holdfast.kube.workloads import ZONE
 from holdfast.observer.clock import ClockReading
+from holdfast.scenario.platform.workloads import PodLoss
 from support.tests.checks.web.test_any_website import PROFILE, SPACE, Home, world_of
 
 
@@ -36,7 +37,7 @@ class Website:
         self.inferences = []
 
     def victim(self):
-        return replacement.lose_instance(self.world, "server", "deleted gently").pod.name
+        return replacement.lose_instance(self.world, "server", PodLoss.SHUTDOWN).pod.name
 
 
 @pytest.fixture

@@ -1,0 +1,155 @@
+"""Checks before a scenario's first fault that the system is healthy, so that no earlier problem is blamed on it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from datetime import datetime, timedelta
+
+from holdfast.base.errors import Broken, ExitCode, Refusal, unsafe_target
+from holdfast.base.explanation import Advice, Explanation, complaint_text
+from holdfast.base.matchers import ComplaintMatcher, without_complaints
+from holdfast.base.waiting import Deadline
+from holdfast.faults.base import FaultRunner
+from holdfast.findings.finding import Finding
+from holdfast.kube.workloads import is_ready
+from holdfast.scenario.guards.cordons import refuse_cordoned
+from holdfast.scenario.judging.blame import changes_of
+from holdfast.scenario.platform.workloads import Workload, all_pods
+from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
+from holdfast.scenario.world import World
+
+_KILL_DELAY_S = 10.0  # a pod that does not exit is gone this long after its grace period
+_LONGEST_DEPARTURE_S = 600.0  # far above the usual grace periods of 30 to 120 s
+
+
+def require_disruptive_tag(world: World) -> None:
+    """Raise Refusal unless the scenario's tags say that it injects faults."""
+    if world.tags is not None and not world.tags & {"disruptive", "destructive"}:
+        raise Refusal(
+            "This step injects a fault, and its scenario has no tag that says so. Nothing was broken.",
+            "Write @disruptive above the scenario, and declare the step with disruptive=True.",
+            ExitCode.USAGE,
+        )
+
+
+def require_healthy_system(world: World, runner: FaultRunner) -> None:
+    """Wait until the system has settled. Raise Refusal if it does not, or Broken if its settings never let it."""
+    system = world.installation
+    refuse_cordoned(system)
+    await_arrivals(world)
+    await_departures(world)
+    runner.check(system.namespace)
+    require_running_pods(world)
+    require_all_replicas(world)
+    require_settled_components(world)
+
+
+def await_arrivals(world: World) -> None:
+    """Wait for pods that an autoscaler has just added. If one stays unready, the later checks reject the fault."""
+    system = world.installation
+    autoscaled = [name for name, entry in system.profile.entries.items() if entry.autoscaler]
+    if not autoscaled:
+        return
+
+    def starting_pods(_: Deadline) -> list[str]:
+        names = []
+        for workload in autoscaled:
+            for pod in system.parts.bodies(workload):
+                metadata = pod["metadata"]
+                if is_ready(pod) or "deletionTimestamp" in metadata:
+                    continue
+                age = system.cluster.now() - datetime.fromisoformat(metadata["creationTimestamp"])
+                if age.total_seconds() < FULL_STRENGTH_S:
+                    names.append(metadata["name"])
+        return names
+
+    none_starting: ComplaintMatcher[list[str]] = without_complaints("no starting pod", list)
+    reason = "New instances must be ready before anything is broken"
+    with suppress(Broken):
+        world.eventually(starting_pods, none_starting, FULL_STRENGTH_S, reason)
+
+
+def await_departures(world: World) -> None:
+    """Wait for terminating pods, such as those that a rollout has just replaced.
+
+    A pod that outlives its grace period is not waited for. The later checks then reject the fault.
+    """
+    system = world.installation
+
+    def terminating_pods(_: Deadline) -> list[str]:
+        overdue_before = system.cluster.now() - timedelta(seconds=_KILL_DELAY_S)
+        names = []
+        for workload in system.profile.entries:
+            for pod in system.parts.bodies(workload):
+                grace_ends = pod["metadata"].get("deletionTimestamp")
+                if grace_ends and datetime.fromisoformat(grace_ends) > overdue_before:
+                    names.append(pod["metadata"]["name"])
+        return list(dict.fromkeys(names))  # two workloads can share a pod
+
+    none_terminating: ComplaintMatcher[list[str]] = without_complaints("no terminating pod", list)
+    reason = "Instances that are on their way out must have left before anything is broken"
+    world.eventually(terminating_pods, none_terminating, _LONGEST_DEPARTURE_S, reason)
+
+
+def require_running_pods(world: World) -> None:
+    """Raise Refusal if a pod does not start or keeps crashing.
+
+    A crash-looping pod is ready for moments, and its restarts would be blamed on the fault. Restarts that earlier
+    faults explain do not count. A system that has just started gets as long to stabilise as it would after a fault.
+    """
+
+    def failing_pods(_: Deadline) -> list[str]:
+        return [f"{pod.name} {pod.trouble}" for pod in all_pods(world.installation) if pod.trouble and not pod.leaving]
+
+    all_running: ComplaintMatcher[list[str]] = without_complaints("every pod running before the first fault", list)
+    reason = "An instance does not keep running, and nothing was broken on purpose"
+    try:
+        world.eventually(failing_pods, all_running, FULL_STRENGTH_S, reason)
+    except Broken as error:
+        raise _unhealthy(reason, failing_pods(Deadline(world.suite.limits.at_rest))) from error
+
+
+def require_all_replicas(world: World) -> None:
+    """Raise Refusal unless every workload has its replicas. The same is required after the fault."""
+    system = world.installation
+
+    def workload_findings(_: Deadline) -> list[Finding]:
+        findings: list[Finding] = []
+        for state in system.parts.states():
+            findings.extend(state.findings())
+        return findings
+
+    timeout = world.suite.limits.at_rest
+    if any(entry.autoscaler for entry in system.profile.entries.values()):
+        timeout = FULL_STRENGTH_S  # the autoscaler may just have added pods
+    no_findings: ComplaintMatcher[list[Finding]] = without_complaints("every workload complete", list)
+    reason = "The system is not complete, and nothing was broken on purpose"
+    try:
+        world.eventually(workload_findings, no_findings, timeout, reason)
+    except Broken as error:
+        remaining = workload_findings(Deadline(world.suite.limits.at_rest))
+        raise _unhealthy(reason, remaining, to_fix=remaining) from error
+
+
+def require_settled_components(world: World) -> None:
+    """Raise Refusal if a component has not settled, since a problem before the fault says nothing about the promise.
+
+    Raise Broken instead if the component's own settings keep it from ever settling.
+    """
+    timeout = world.suite.limits.at_rest
+    settled: ComplaintMatcher[list[str]] = without_complaints("at rest before anything is broken", list)
+    for component in world.components:
+        reason = f'"{component.name}" is not at rest, and nothing was broken on purpose'
+        try:
+            world.eventually(component.unsettled, settled, timeout, reason)
+        except Broken as error:
+            if isinstance(component, Workload) and component.never_settles():
+                raise
+            raise _unhealthy(reason, component.unsettled(Deadline(timeout))) from error
+
+
+def _unhealthy(reason: str, problems: Sequence[str], to_fix: Sequence[Finding] = ()) -> Refusal:
+    summary = "; ".join(complaint_text(problem) for problem in problems) or "it comes and goes"
+    explanation = Explanation(f"{reason}: {summary}.", advice=Advice(changes_of(to_fix)))
+    return unsafe_target(explanation, "Mend that, then run it again.")

@@ -1,0 +1,168 @@
+"""A step's words select one typed fault. The strings of earlier releases select the same, and no other string any."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable
+from typing import Any
+from unittest.mock import MagicMock
+
+import pytest
+
+from holdfast.base.errors import Skipped, Unknown
+from holdfast.checks.autoscaler import sizes
+from holdfast.failover import failures
+from holdfast.faults import means
+from holdfast.faults.base import Fault
+from holdfast.faults.crashes import PodsKilled, ProcessesKilled
+from holdfast.faults.nodes import NodeFailure, NodeFault
+from holdfast.faults.pods import PodDeleted
+from holdfast.runner.vocabulary import closed_lists
+from holdfast.scenario.injection import lost_nodes
+from holdfast.scenario.injection.hits import Whom
+from holdfast.scenario.injection.victim import LOSS_BY, LOSSES, Victim, strike
+from holdfast.scenario.platform.workloads import Pod, PodLoss, Workload
+
+POD = Pod("db-0", "uid", "10.0.0.1", "node-1", True, "", {}, 0, False, "")
+VICTIMS = {victim.name: victim for victim in failures.victims("database")}
+NO_WORLD: Any = None  # any use of it fails the test
+
+
+class OldPlugin(Workload):
+    """Overrides `lost` as a plugin for an earlier release would, and has a loss of its own."""
+
+    received = ""
+
+    def lost(self, pod: Pod, loss: str = "deleted gently") -> Fault:
+        self.received = loss
+        return super().lost(pod, "deleted gently" if loss == "retired" else loss)
+
+
+@pytest.fixture
+def incident(monkeypatch: pytest.MonkeyPatch) -> MagicMock:
+    """Return the incident that every fault of a store begins with. Its `strike` returns the fault."""
+    mock = MagicMock(leader=POD, store=OldPlugin(MagicMock(), "database"))
+    mock.strike.side_effect = lambda fault, *_: fault
+    monkeypatch.setattr(failures, "begin", lambda *_: mock)
+    return mock
+
+
+@pytest.mark.parametrize(
+    ("loss", "old_string", "fault_class"),
+    [
+        (PodLoss.CRASH, "killed", ProcessesKilled),
+        (PodLoss.CRASH, "crashed", ProcessesKilled),
+        (PodLoss.KILL, "deleted", PodsKilled),
+        (PodLoss.SHUTDOWN, "deleted gently", PodDeleted),
+    ],
+)
+def test_a_loss_and_its_old_string_build_the_declared_fault(loss: PodLoss, old_string: str, fault_class: type) -> None:
+    workload = Workload(MagicMock(), "database")
+    assert type(workload.lost(POD, loss)) is type(workload.lost(POD, loss=old_string)) is fault_class
+    assert workload.lost(POD, loss).kind in loss.means.kinds
+    assert PodLoss.for_means(loss.means) is loss
+
+
+def test_the_default_loss_is_the_gentlest() -> None:
+    assert isinstance(Workload(MagicMock(), "database").lost(POD), PodDeleted)
+
+
+@pytest.mark.parametrize(
+    ("words", "loss", "old_string", "fault_class"),
+    [
+        ("crashes", PodLoss.CRASH, "killed", ProcessesKilled),
+        ("is killed without warning", PodLoss.KILL, "deleted", PodsKilled),
+    ],
+)
+def test_the_words_reach_an_override_as_a_member_that_acts_as_the_old_string(
+    incident: MagicMock, words: str, loss: PodLoss, old_string: str, fault_class: type
+) -> None:
+    world = MagicMock()
+    VICTIMS["the leading database"].lose(world, words)
+    received = incident.store.received
+    assert isinstance(world.incident, fault_class)
+    assert received is loss
+    assert received in {old_string}
+    assert f"{received}" == LOSSES[words] == LOSS_BY[loss.means] == old_string
+
+
+@pytest.mark.usefixtures("incident")
+@pytest.mark.parametrize(("loss", "fault_class"), [("killed", ProcessesKilled), ("retired", PodDeleted)])
+def test_a_plugins_victim_may_pass_any_string_that_its_store_knows(loss: str, fault_class: type) -> None:
+    world = MagicMock()
+    Victim("the boss", losses={"goes": strike(failures.lose_leader, "database", loss)}).lose(world, "goes")
+    assert isinstance(world.incident, fault_class)
+
+
+@pytest.mark.parametrize("loss", [PodLoss.KILL, "deleted"])
+def test_a_single_server_without_a_service_is_not_replaced(incident: MagicMock, loss: Any) -> None:
+    incident.store.entry = MagicMock(failover=False, way_in="")
+    with pytest.raises(Skipped):
+        failures.lose_leader(NO_WORLD, "database", loss)
+
+
+def test_a_teams_step_receives_the_words_as_they_are_written() -> None:
+    parameter_types = closed_lists()
+    assert parameter_types["Loss"]["is killed without warning"] == "is killed without warning"
+    assert parameter_types["Trouble"]["is cut off from the name service"] == "is cut off from the name service"
+
+
+@pytest.mark.parametrize(
+    ("whom", "old_string", "expected"),
+    [(Whom.PRIMARY, "primary", [POD]), (Whom.REPLICAS, "replicas", ["db-1"]), (Whom.ALL, "all", [POD, "db-1"])],
+)
+def test_a_role_and_its_old_string_freeze_the_same_pods(
+    incident: MagicMock, whom: Whom, old_string: Any, expected: list[object]
+) -> None:
+    incident.store = MagicMock(followers=lambda: ["db-1"], ready_pods=lambda: [POD, "db-1"])
+    for role in (whom, old_string):
+        failures.freeze(NO_WORLD, "database", role, 9)
+        incident.store.frozen.assert_called_with(expected, 9)
+
+
+@pytest.mark.parametrize(
+    ("failure", "old_string", "method"),
+    [
+        (NodeFailure.POWER_OFF, "power-off", "power_off"),
+        (NodeFailure.CUT_OFF, "cut-off", "cut_off"),
+        (NodeFailure.FREEZE, "freeze", "freeze"),
+    ],
+)
+def test_a_node_fails_as_its_old_string_says(failure: NodeFailure, old_string: str, method: str) -> None:
+    provider = MagicMock()
+    fault = NodeFault(provider, "node-1", 9, way=old_string)
+    fault.inject(MagicMock())
+    assert fault.way is failure
+    assert fault.kind == f"machine-{old_string}"
+    getattr(provider, method).assert_called_once_with("node-1", back_after=9)
+
+
+@pytest.mark.parametrize(
+    ("select", "suggestion"),
+    [
+        (lambda value: Workload(MagicMock(), "database").lost(POD, value), "PodLoss.SHUTDOWN"),
+        (lambda value: PodLoss.for_means(means.Means(value)), "PodLoss.CRASH"),
+        (lambda value: NodeFault(MagicMock(), "node-1", 9, value), "NodeFailure.CUT_OFF"),
+        (lambda value: lost_nodes.node_lost(NO_WORLD, "node-1", 9, value), "NodeFailure.POWER_OFF"),
+        (lambda value: failures.freeze(NO_WORLD, "database", value, 9), "Whom.PRIMARY"),
+        (lambda value: failures.freeze_members(NO_WORLD, "database", value, 9), "Whom.ONE"),
+        (lambda value: failures.freeze_follower(NO_WORLD, "database", value, 9), "ReplicaRole.OTHER"),
+        (lambda value: sizes.set_by_hand(NO_WORLD, value), "WrongSize.TOO_FEW"),
+    ],
+)
+def test_an_unknown_string_is_an_error_with_a_remedy(select: Callable[[str], object], suggestion: str) -> None:
+    with pytest.raises(Unknown) as raised:
+        select("deleted softly")
+    explanation = raised.value.explanation
+    assert "deleted softly" in explanation.headline
+    assert suggestion in explanation.remedies[0]
+
+
+def test_a_role_that_the_fault_does_not_support_is_an_error() -> None:
+    with pytest.raises(Unknown):
+        failures.freeze(NO_WORLD, "database", Whom.REPLICA, 9)
+
+
+@pytest.mark.parametrize("name", VICTIMS)
+def test_a_search_for_a_victims_name_finds_its_definition(name: str) -> None:
+    assert f'"{name}"' in inspect.getsource(failures)
