@@ -8,6 +8,7 @@ import sys
 from collections.abc import Callable, Iterator, Mapping
 from functools import cache
 from graphlib import CycleError, TopologicalSorter
+from importlib import import_module
 from pathlib import PurePosixPath as Name
 
 import pytest
@@ -52,6 +53,27 @@ _MAY_NAME_STORES = {
     "holdfast/observer/agent/queries.py": "keeps the short names of the queries of earlier releases",
     "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",
 }
+# The only files of the examples that may import internal modules. The docstring of each says why.
+_MAY_USE_INTERNALS = (
+    "holdfast_examples/bud_stack/binding/lock.py",
+    "holdfast_examples/bud_stack/binding/work/targets.py",
+    "holdfast_examples/common/binding/doors.py",
+    "holdfast_examples/common/binding/overrides.py",
+    "holdfast_examples/common/binding/shared_faults.py",
+    "holdfast_examples/common/binding/stores.py",
+    "holdfast_examples/common/binding/telemetry.py",
+    "holdfast_examples/jewelry_shop/binding/background/child_killed.py",
+    "holdfast_examples/jewelry_shop/binding/background/queued_work.py",
+    "holdfast_examples/jewelry_shop/binding/following.py",
+    "holdfast_examples/jewelry_shop/binding/leftovers.py",
+    "holdfast_examples/jewelry_shop/binding/rate_limits.py",
+    "holdfast_examples/jewelry_shop/binding/sales/baskets.py",
+    "holdfast_examples/persys_cloud/binding/figures.py",
+    "holdfast_examples/persys_cloud/binding/packet_drop.py",
+    "holdfast_examples/persys_cloud/binding/scaled_up.py",
+    "holdfast_examples/persys_cloud/binding/victims.py",
+    "holdfast_examples/svetu/binding/grpc.py",
+)
 _IMPURE = {"asyncio", "httpx", "io", "os", "pathlib", "random", "socket", "subprocess", "sys", "threading", "time"}
 
 
@@ -72,6 +94,10 @@ def _below(files: Files, folder: str, suffix: str = ".py") -> Files:
 
 def _examples(files: Files) -> set[str]:
     return {Name(path).parts[1] for path in _below(files, "holdfast_examples/", "/binding/system.py")} - {*_SHARED}
+
+
+def _bindings(files: Files) -> Files:
+    return {path: text for path, text in _below(files, "holdfast_examples/").items() if "/binding/" in path}
 
 
 def _kinds(files: Files) -> list[Name]:
@@ -147,7 +173,7 @@ def impure_verdicts(files: Files) -> Iterator[str]:
 
 def cycles(files: Files) -> list[str]:
     """Between modules, so also within a folder."""
-    sources = {**_below(files, "holdfast/"), **_below(files, "holdfast_lab/")}
+    sources = {**_below(files, "holdfast/"), **_below(files, "holdfast_lab/"), **_bindings(files)}
     modules = {path.removesuffix(".py").removesuffix("/__init__"): path for path in sources}
     graph = {}
     for module, path in modules.items():
@@ -169,6 +195,19 @@ def foreign_examples(files: Files) -> Iterator[str]:
         is_its_own = path.match(f"steps/examples/{other}*") if in_steps else path.parts[1] == other
         if (other and not is_its_own) or (imported.parts[0] == "steps" and not in_steps):
             yield f"{path} imports {imported}"
+
+
+def internals_in_examples(files: Files) -> Iterator[str]:
+    """Teams copy from the examples, so their bindings and steps import only public names."""
+    for path, text in {**_bindings(files), **_below(files, "steps/examples/")}.items():
+        if path not in _MAY_USE_INTERNALS:
+            yield from (f"{path} imports {imported}" for imported in _imports(path, text) if _is_internal(imported))
+
+
+def _is_internal(imported: Name) -> bool:
+    if imported.parent == Name("holdfast") or imported.parent.parent == Name(_SEAM):
+        return imported.name not in import_module(".".join(imported.parent.parts)).__all__
+    return imported.parts[0] in ("holdfast", "holdfast_lab")
 
 
 def foreign_stores(files: Files) -> Iterator[str]:
@@ -235,6 +274,10 @@ _BREACHES: list[tuple[Rule, str, str]] = [
     (library_in_the_agent, "holdfast/observer/agent/new.py", "from holdfast.base import errors"),
     (impure_verdicts, "holdfast/verdicts/new.py", "import time"),
     (cycles, "holdfast/stores/redis/new.py", "if TYPE_CHECKING:\n    from . import kind"),
+    (cycles, "holdfast_examples/svetu/binding/settings.py", "if TYPE_CHECKING:\n    from . import system"),
+    (internals_in_examples, "holdfast_examples/svetu/binding/new.py", "from holdfast.base.errors import Unknown"),
+    (internals_in_examples, "holdfast_examples/common/binding/new.py", "from holdfast import kube"),
+    (internals_in_examples, "steps/examples/new_steps.py", "import holdfast.scenario.world"),
     (foreign_examples, "holdfast_examples/svetu/binding/new.py", "from holdfast_examples.hello_dd import binding"),
     (foreign_examples, "holdfast_examples/common/binding/new.py", "from holdfast_examples import svetu"),
     (foreign_examples, "holdfast_examples/svetu/binding/new.py", "from steps import svetu_steps"),
@@ -278,3 +321,10 @@ def test_a_breach_is_found(rule: Rule, path: str, text: str) -> None:
 def test_each_exemption_is_still_needed(path: str) -> None:
     kinds = {name: "" for name in checkout() if name.endswith("/kind.py")}
     assert list(named_stores({**kinds, str(Name(path).with_name("copy.py")): checkout()[path]}))
+
+
+@pytest.mark.parametrize("path", _MAY_USE_INTERNALS)
+def test_an_exempt_binding_still_uses_internals_and_says_so(path: str) -> None:
+    text = checkout()[path]
+    assert any(_is_internal(imported) for imported in _imports(path, text))
+    assert "Uses holdfast's internal modules" in ast.get_docstring(ast.parse(text))
