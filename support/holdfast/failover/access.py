@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import re
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal
 
+from holdfast.base.explanation import SEEN, Detail, Explanation
 from holdfast.base.waiting import AccessDenied, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.kube import ApiError, Json, policies
@@ -15,104 +15,136 @@ from holdfast.observer.install import NAMESPACE
 from holdfast.observer.run import ObserverError
 from holdfast.scenario.platform.workloads import Pod, Target, Workload
 
-_CONNECT_S = 1.5  # seconds for a TCP handshake, with one retransmission
-# What clients say when the peer accepts a connection and closes it, or answers in another protocol.
-_CUT = ("reset", "was cut", "closed", "broken pipe", "no resp answer", "not http", "ended", "[ssl")
-_MESH = f"If a service mesh demands mTLS there, exempt this port, or add the namespace {NAMESPACE} to the mesh."
+_CONNECT_S = 1.5  # for a TCP handshake, with one retransmission
+# What clients report when the peer accepts a connection and closes it, or responds in another protocol.
+_CUT_CONNECTION_ERRORS = ("reset", "was cut", "closed", "broken pipe", "no resp answer", "not http", "ended", "[ssl")
+_MESH_REMEDY = f"If a service mesh demands mTLS there, exempt this port, or add the namespace {NAMESPACE} to the mesh."
 
-Way = Literal["dropped", "refused", "cut", "open"]
+PortState = Literal["dropped", "refused", "cut", "open"]
 
 
 def access_denied(name: str, seen: str, remedy: str, *, certain: bool = True) -> AccessDenied:
-    """The error for an entry of the profile, with its cause and its remedy."""
-    lines = (f'The suite cannot get into "{name}", so nothing is known of it.', f"Seen:      {seen}")
-    return AccessDenied("\n".join((*lines, f"Remedy:    {remedy}")), certain=certain)
+    """Return the error that holdfast cannot get into the profile's entry `name`, with an observation and a remedy."""
+    headline = f'The suite cannot get into "{name}", so nothing is known of it.'
+    return AccessDenied(Explanation(headline, observations=[seen], remedies=[remedy]), certain=certain)
 
 
 def together(denials: Sequence[AccessDenied]) -> AccessDenied:
-    """One error with the cause of each remedy."""
-    told: dict[str, str] = {}
-    for obstacle in (part for one in denials for part in re.split(r"\n(?=Seen:)", str(one))):
-        told.setdefault(obstacle.rpartition("\n")[2], obstacle)
-    return AccessDenied("\n".join(told.values()), certain=denials[0].certain)
+    """Merge several denials into one that gives each remedy once, below the first observation that led to it."""
+    first = denials[0].explanation
+    known_endings = {section[-1] for section in _sections(first)}
+    notes = list(first.notes)
+    for denial in denials[1:]:
+        for section in _sections(denial.explanation):
+            if section[-1] not in known_endings:
+                known_endings.add(section[-1])
+                notes.extend(section)
+    return AccessDenied(replace(first, notes=notes), certain=denials[0].certain)
 
 
-def all_obstacles(*questions: Callable[[], Sequence[str] | None]) -> list[str]:
-    """What is wrong by any of the questions, so that it can all be mended at once. Raises AccessDenied.
+def _sections(explanation: Explanation) -> list[list[Detail]]:
+    """Group the entries of a denial: first its headline, then each observation with its remedy."""
+    sections: list[list[Detail]] = [[]]
+    for entry in explanation.quoted():
+        if entry.label == SEEN:
+            sections.append([])
+        sections[-1].append(entry)
+    return sections
 
-    A question that fails after an obstacle was found is taken to have failed because of that.
+
+def all_obstacles(*checks: Callable[[], Sequence[str] | None]) -> list[str]:
+    """Run every check and return all problems, so that they can be fixed at once.
+
+    Raise AccessDenied if denials are the only problems. A check that fails after a problem was found is assumed to
+    have failed because of it.
     """
-    found, denials = list[str](), list[AccessDenied]()
-    for question in questions:
+    problems: list[str] = []
+    denials: list[AccessDenied] = []
+    for check in checks:
         try:
-            found += question() or ()
+            problems += check() or ()
         except AccessDenied as denial:
             denials.append(denial)
         except (ObserverError, QuestionFailed, Unknown):
-            if not (found or denials):
+            if not problems and not denials:
                 raise
-    if denials and not found:
-        raise together(denials)
-    return [*found, *(["\n    ".join(str(together(denials)).splitlines()[1:])] if denials else [])]
+    if not denials:
+        return problems
+    merged = together(denials)
+    if not problems:
+        raise merged
+    lines: list[str] = []
+    for entry in merged.explanation.entries():
+        lines.extend(str(entry).splitlines())
+    return [*problems, "\n    ".join(lines)]
+
+
+@dataclass(frozen=True, slots=True)
+class _Obstacle:
+    symptom: str  # completes "port 5432 ..."
+    remedy: str
 
 
 @dataclass(slots=True)
 class Access:
-    """Tells whether silence on a port of a workload's pods means that holdfast is kept out."""
+    """Decides whether a port that does not respond in a workload's pods means that holdfast is kept out."""
 
     workload: Workload
     port: int
-    key: str  # of the profile, which names the port
-    plain: str  # the remedy if the port wants TLS; empty where the suite speaks it
-    ports: Collection[int] = ()  # the other ports that the suite needs in these pods
-    proven: bool = False  # every pod has answered once: whatever fails later is the platform's doing
+    key: str  # the key of the profile that names the port
+    plain: str  # the remedy if the port requires TLS; empty if holdfast speaks TLS to this store
+    ports: Collection[int] = ()  # the other ports that holdfast needs in these pods
+    proven: bool = False  # every pod has responded once, so any later failure is the platform's
 
     def judge(
         self, pods: Sequence[Pod], errors: Mapping[str, str], *, down: Collection[str] = (), running: bool = False
     ) -> None:
-        """Raises AccessDenied if a pod that Kubernetes calls ready keeps the suite out. `errors`: by name of the pod.
+        """Raise AccessDenied if a pod that Kubernetes calls ready keeps holdfast out.
 
-        `down`: pods that their peers miss, too. `running`: the pods have answered on another port.
+        `errors` has the error of each pod that did not respond, by name. `down` names the pods that their peers cannot
+        reach either. `running` means that the pods have responded on another port.
         """
-        self.proven = self.proven or (bool(pods) and not errors)
-        doubtful = [pod for pod in pods if pod.name in errors and pod.ready and pod.ip and pod.name not in down]
-        if self.proven or not doubtful:
+        if pods and not errors:
+            self.proven = True
+        suspects = [pod for pod in pods if pod.name in errors and pod.ready and pod.ip and pod.name not in down]
+        if self.proven or not suspects:
             return
-        everywhere = len(errors) == len(pods)
-        for pod, way in zip(doubtful, self._ways(doubtful, errors), strict=True):
-            if found := self._cause(pod, way, everywhere=everywhere, running=running):
-                seen = f"{pod.name} is ready, but port {self.port} {found[0]} ({errors[pod.name]})"
-                raise access_denied(self.workload.name, seen, found[1], certain=False)
+        all_failed = len(errors) == len(pods)
+        for pod, state in zip(suspects, self._port_states(suspects, errors), strict=True):
+            obstacle = self._find_obstacle(pod, state, all_failed=all_failed, running=running)
+            if obstacle:
+                observation = f"{pod.name} is ready, but port {self.port} {obstacle.symptom} ({errors[pod.name]})"
+                raise access_denied(self.workload.name, observation, obstacle.remedy, certain=False)
 
-    def _ways(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> list[Way]:
-        """How far a connection gets. The kernel completes the handshake for a process that hangs."""
-        questions = [{"kind": "tcp", "host": pod.ip, "port": self.port} for pod in pods]
-        ways: list[Way] = []
-        for pod, answer in zip(
-            pods, self.workload.system.observer.ask_several(questions, len(pods), _CONNECT_S), strict=True
-        ):
-            if answer["error"]:
-                ways.append("refused" if answer["refused"] else "dropped")
+    def _port_states(self, pods: Sequence[Pod], errors: Mapping[str, str]) -> list[PortState]:
+        """Try a TCP connection to each pod. The kernel completes the handshake even for a process that hangs."""
+        requests = [{"kind": "tcp", "host": pod.ip, "port": self.port} for pod in pods]
+        responses = self.workload.system.observer.ask_several(requests, len(pods), _CONNECT_S)
+        states: list[PortState] = []
+        for pod, response in zip(pods, responses, strict=True):
+            if response["error"]:
+                states.append("refused" if response["refused"] else "dropped")
+            elif any(phrase in errors[pod.name].lower() for phrase in _CUT_CONNECTION_ERRORS):
+                states.append("cut")
             else:
-                ways.append("cut" if any(word in errors[pod.name].lower() for word in _CUT) else "open")
-        return ways
+                states.append("open")
+        return states
 
-    def _cause(self, pod: Pod, way: Way, *, everywhere: bool, running: bool) -> tuple[str, str] | None:
-        """What the port does, and the remedy; None when the server itself is in trouble."""
-        if way == "cut":
-            return "closes the connection", f"{self.plain} {_MESH}".strip()
-        if way == "dropped" and (everywhere or self._node_answers(pod.node)):
-            return f"cannot be reached from the namespace {NAMESPACE}", self._policy_remedy(pod)
+    def _find_obstacle(self, pod: Pod, state: PortState, *, all_failed: bool, running: bool) -> _Obstacle | None:
+        """Return what keeps holdfast out, or None if the server itself is unhealthy."""
+        if state == "cut":
+            return _Obstacle("closes the connection", f"{self.plain} {_MESH_REMEDY}".strip())
+        if state == "dropped" and (all_failed or self._node_responds(pod.node)):
+            return _Obstacle(f"cannot be reached from the namespace {NAMESPACE}", self._policy_remedy(pod))
         # Some CNI plugins reject what a policy forbids, which looks like a port without a listener.
-        if way == "refused" and everywhere and (running or self._policies(pod) or self._serves_elsewhere(pod)):
-            listen = f"Name the port on which it listens at the pod's address (key `{self.key}`)."
-            return "refuses connections in every pod", " ".join(
-                filter(None, (listen, self.plain, self._policy_remedy(pod)))
-            )
+        if state == "refused" and all_failed and (running or self._policies(pod) or self._serves_elsewhere(pod)):
+            port_remedy = f"Name the port on which it listens at the pod's address (key `{self.key}`)."
+            remedies = [port_remedy, self.plain, self._policy_remedy(pod)]
+            return _Obstacle("refuses connections in every pod", " ".join(filter(None, remedies)))
         return None
 
-    def _node_answers(self, node: str) -> bool:
-        """Pods of a lost node stay ready for most of a minute."""
+    def _node_responds(self, node: str) -> bool:
+        """Check the node through its observer, because the pods of a lost node stay ready for most of a minute."""
         observer = self.workload.system.observer
         try:
             if node in observer.nodes():
@@ -122,29 +154,36 @@ class Access:
         return True
 
     def _serves_elsewhere(self, pod: Pod) -> bool:
-        """Whether its container passes a readiness probe, or declares only other ports."""
-        bodies = [
-            one for one in self.workload.system.parts.bodies(self.workload.name) if one["metadata"]["name"] == pod.name
-        ]
-        containers = [one for body in bodies for one in body["spec"].get("containers", [])]
-        own = [one for one in containers if one["name"] == self.workload.entry.container] or containers
-        declared = {port["containerPort"] for one in own for port in one.get("ports", [])}
-        return any("readinessProbe" in one for one in own) or bool(declared and self.port not in declared)
+        """Return whether the server's container passes a readiness probe, or declares only other ports."""
+        containers: list[Json] = []
+        for body in self.workload.system.parts.bodies(self.workload.name):
+            if body["metadata"]["name"] == pod.name:
+                containers.extend(body["spec"].get("containers", []))
+        named = [container for container in containers if container["name"] == self.workload.entry.container]
+        declared_ports: set[int] = set()
+        for container in named or containers:
+            if "readinessProbe" in container:
+                return True
+            declared_ports.update(port["containerPort"] for port in container.get("ports", []))
+        return bool(declared_ports) and self.port not in declared_ports
 
     def _policies(self, pod: Pod) -> list[Json]:
+        """Return the NetworkPolicies that isolate the pod."""
         return policies.isolating(policies_of(self.workload.system), pod.labels)
 
     def _policy_remedy(self, pod: Pod) -> str:
         ports = [self.port, *self.ports]
-        if not (found := self._policies(pod)):
+        isolating = self._policies(pod)
+        if not isolating:
             rule = json.dumps(policies.rule_for(ports))
             return f"If a network policy or a firewall guards these pods, add this ingress rule: {rule}"
-        command = policies.letting_in(self.workload.system.namespace, found[0], ports)
-        return f"The NetworkPolicy {found[0]['metadata']['name']} isolates it. To let the suite in: {command}"
+        policy = isolating[0]
+        command = policies.letting_in(self.workload.system.namespace, policy, ports)
+        return f"The NetworkPolicy {policy['metadata']['name']} isolates it. To let the suite in: {command}"
 
 
 def policies_of(system: Target) -> list[Json]:
-    """The NetworkPolicies of its namespace; none when they may not be listed."""
+    """Return the NetworkPolicies of the installation's namespace, or none if holdfast may not list them."""
     try:
         return system.cluster.list("networkpolicies", system.namespace)
     except ApiError:

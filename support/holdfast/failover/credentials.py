@@ -1,62 +1,78 @@
-"""Reads a store's credentials from where its profile says that they are."""
+"""Reads a store's credentials from the Secrets and environment variables that its profile names."""
 
 from __future__ import annotations
 
 import base64
 from collections.abc import Mapping
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Unknown
-from holdfast.kube import NotFound
+from holdfast.kube import Json, NotFound
 from holdfast.profiles.tls import ClientTls
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.platform.workloads import Workload
+from holdfast.scenario.platform.workloads import Target, Workload
 
-_VARIABLE = "env:"
+_VARIABLE_PREFIX = "env:"
 
 
 def password_of(workload: Workload, place: str) -> str:
-    """From <secret>/<key>, or from env:<VARIABLE> of its container. Raises Unknown when it is not there."""
-    if not place.startswith(_VARIABLE):
+    """Read a password from `<secret>/<key>` or the container's `env:<VARIABLE>`. Raise Unknown if it is missing."""
+    if not place.startswith(_VARIABLE_PREFIX):
         return workload.system.secret(place)
-    value = _variables(workload).get(place.removeprefix(_VARIABLE))
-    if value is None:
+    password = _environment_of(workload).get(place.removeprefix(_VARIABLE_PREFIX))
+    if password is None:
+        headline = f"the credential {place} is not there in the pods of {workload.name}"
         remedy = "Name a variable that has its value in the pod or in a ConfigMap, or <secret>/<key>."
-        raise Unknown(f"the credential {place} is not there in the pods of {workload.name}\nRemedy:    {remedy}")
-    REDACTOR.register(value)
-    return value
+        raise Unknown(Explanation(headline, remedies=[remedy]))
+    REDACTOR.register(password)
+    return password
 
 
 def name_at(workload: Workload, place: str) -> str:
-    """A user's or a database's name from <secret>/<key>. It is not masked: messages need it."""
+    """Read the name of a user or a database from `<secret>/<key>`. It is not masked, because messages need it."""
+    system = workload.system
     secret, _, key = place.partition("/")
     try:
-        return base64.b64decode(
-            workload.system.cluster.get("secrets", secret, workload.system.namespace)["data"][key]
-        ).decode()
+        encoded = system.cluster.get("secrets", secret, system.namespace)["data"][key]
     except (NotFound, KeyError):
-        return workload.system.secret(place)  # which says what is missing
+        return system.secret(place)  # raises an error that names what is missing
+    return base64.b64decode(encoded).decode()
 
 
 def tls_of(workload: Workload, tls: ClientTls | None) -> Mapping[str, str] | None:
-    """As the observer takes it."""
+    """Read the certificates and the key into the TLS settings of a probe or a query. Return None without TLS."""
     if tls is None:
         return None
-    secret, told = workload.system.secret, {"public": ""} if tls.authority == "public" else {}
-    if tls.authority and not told:
-        told = {"authority": name_at(workload, tls.authority)}
-    return {"certificate": secret(tls.certificate), "key": secret(tls.key), **told}
+    trust = {}
+    if tls.authority == "public":
+        trust["public"] = ""
+    elif tls.authority:
+        trust["authority"] = name_at(workload, tls.authority)
+    return {"certificate": workload.system.secret(tls.certificate), "key": workload.system.secret(tls.key), **trust}
 
 
-def _variables(workload: Workload) -> dict[str, str]:
-    system, found = workload.system, dict[str, str]()
-    containers = [one for body in system.parts.bodies(workload.name)[:1] for one in body["spec"]["containers"]]
-    for container in (one for one in containers if one["name"] == workload.entry.container):
-        for source in (one for one in container.get("envFrom", []) if "configMapRef" in one):
-            data = system.cluster.get("configmaps", source["configMapRef"]["name"], system.namespace).get("data") or {}
-            found |= {source.get("prefix", "") + name: value for name, value in data.items()}
-        for one in container.get("env", []):
-            if kept := one.get("valueFrom", {}).get("configMapKeyRef"):
-                found[one["name"]] = system.configured(f"{kept['name']}/{kept['key']}")
-            elif "value" in one:
-                found[one["name"]] = one["value"]
-    return found
+def _environment_of(workload: Workload) -> dict[str, str]:
+    """Return the variables of the server's container in the workload's first pod."""
+    pods = workload.system.parts.bodies(workload.name)
+    if pods:
+        for container in pods[0]["spec"]["containers"]:
+            if container["name"] == workload.entry.container:
+                return _variables_of(workload.system, container)
+    return {}
+
+
+def _variables_of(system: Target, container: Json) -> dict[str, str]:
+    """Return the variables whose values are in the pod's spec or in a ConfigMap."""
+    variables: dict[str, str] = {}
+    for source in container.get("envFrom", []):
+        if "configMapRef" in source:
+            config_map = system.cluster.get("configmaps", source["configMapRef"]["name"], system.namespace)
+            for name, value in (config_map.get("data") or {}).items():
+                variables[source.get("prefix", "") + name] = value
+    for variable in container.get("env", []):
+        reference = variable.get("valueFrom", {}).get("configMapKeyRef")
+        if reference:
+            variables[variable["name"]] = system.configured(f"{reference['name']}/{reference['key']}")
+        elif "value" in variable:
+            variables[variable["name"]] = variable["value"]
+    return variables

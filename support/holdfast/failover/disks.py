@@ -1,4 +1,4 @@
-"""How much room the volumes of a store have left."""
+"""Checks that a store's volumes have enough free space for holdfast's writers."""
 
 from __future__ import annotations
 
@@ -13,22 +13,30 @@ from holdfast.findings.finding import Finding
 from holdfast.kube import Cluster
 
 _MIB = 2**20
-_LINE = re.compile(r"(?m) (\d+) +\d+ +(-?\d+) +\d+% +(/.*)$")  # size, used, available, share, mount point
+_DF_ROW = re.compile(r"(?m) (\d+) +\d+ +(-?\d+) +\d+% +(/.*)$")  # size, used, available, percentage, mount point
 
 
 def nearly_full(cluster: Cluster, places: Sequence[Place], folders: Sequence[str], needed: int) -> list[Finding]:
-    """The members with fewer free bytes in one of these folders. Nothing is known of one that has no `df`."""
-    free = at_once({place.pod: partial(_free, cluster, place, folders) for place in places if folders})
-    return [
-        rules.DISK_LOW.found(f"{pod} has {left / _MIB:.1f} MiB free in {mount}, and {needed // _MIB} are needed")
-        for pod, mounts in free.items()
-        if isinstance(mounts, dict)
-        for mount, left in mounts.items()
-        if left < needed
-    ]
+    """Return a finding for each volume that holds one of these folders and has fewer than `needed` bytes free."""
+    if not folders:
+        return []
+    results = at_once({place.pod: partial(_free_bytes, cluster, place, folders) for place in places})
+    findings = []
+    for pod, free_by_mount in results.items():
+        if not isinstance(free_by_mount, dict):  # an error, for example because the image has no `df`
+            continue
+        for mount, free in free_by_mount.items():
+            if free < needed:
+                text = f"{pod} has {free / _MIB:.1f} MiB free in {mount}, and {needed // _MIB} are needed"
+                findings.append(rules.DISK_LOW.found(text))
+    return findings
 
 
-def _free(cluster: Cluster, place: Place, folders: Sequence[str]) -> dict[str, int]:
-    """By mount point. A file system that keeps no count, as some FUSE drivers, tells a size of 0."""
-    told = cluster.exec(place.namespace, place.pod, ["df", "-Pk", *folders], container=place.container)
-    return {mount: int(left) * 1024 for size, left, mount in _LINE.findall(told.stdout) if int(size)}
+def _free_bytes(cluster: Cluster, place: Place, folders: Sequence[str]) -> dict[str, int]:
+    """Return the free bytes by mount point."""
+    result = cluster.exec(place.namespace, place.pod, ["df", "-Pk", *folders], container=place.container)
+    free_by_mount = {}
+    for size_kib, available_kib, mount in _DF_ROW.findall(result.stdout):
+        if int(size_kib):  # a file system that keeps no count, like some FUSE drivers, reports a size of 0
+            free_by_mount[mount] = int(available_kib) * 1024
+    return free_by_mount

@@ -1,12 +1,13 @@
-"""Checks of a store's primary and replicas, and of what could be lost with the primary."""
+"""Checks of a store before any fault: it has one primary, its replicas follow, and its settings lose no data."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped
+from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
@@ -21,133 +22,152 @@ from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards import safety
 from holdfast.scenario.guards.safety import LOOK_S
-from holdfast.scenario.injection.injector import nothing_stopped as nothing_stopped
-from holdfast.scenario.judging.blame import with_changes
+from holdfast.scenario.injection.injector import nothing_stopped
+from holdfast.scenario.judging.blame import changes_of
 from holdfast.scenario.world import World
 
-_NEXT_LOOK_S = 0.5  # seconds; pauses that grow to two could keep step with labels that change every two
+# A fixed interval, because the usual backoff to 2 s could stay in step with labels that change every 2 s.
+_POLL_INTERVAL_S = 0.5
 
 
 @dataclass(frozen=True, slots=True)
 class Leader:
-    """The store whose primary was looked up; it is queried again if the primary has just changed."""
+    """The store whose primary a step has looked up. Later steps query it again, in case the primary has changed."""
 
     store: LedStore
 
 
 @dataclass(frozen=True, slots=True)
 class Servers:
-    """The store whose members were looked up."""
+    """The store whose members a step has looked up."""
 
     store: BaseStore
 
 
 def has_one_leader() -> ComplaintMatcher[Leadership]:
-    return without_complaints("one primary that every source names", lambda seen: seen.disputes)
+    """Match if the primary is undisputed."""
+    return without_complaints("one primary that every source names", lambda leadership: leadership.disputes)
 
 
-def demand_one_leader(world: World, store: LedStore, seen: Callable[[Leadership], None] = lambda _: None) -> None:
-    """Raises AssertionError unless all sources soon name one primary, and keep doing so where pod labels mark it.
+def demand_one_leader(world: World, store: LedStore, seen: Callable[[Leadership], None] | None = None) -> None:
+    """Raise Broken unless all sources soon agree on one primary. If pod labels mark it, they must keep agreeing.
 
-    `seen` is called with each observation.
+    `seen` is called with the result of each poll.
     """
     limits = world.suite.limits
-    lasting = limits.steady if store.labelled else 0.0
+    steady_seconds = limits.steady if store.labelled else 0.0
 
     def pause(deadline: Deadline) -> None:
-        SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))
+        SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_INTERVAL_S))
 
-    def look(deadline: Deadline) -> Leadership:
-        seen(leadership := store.leadership(deadline))
+    def poll(deadline: Deadline) -> Leadership:
+        leadership = store.leadership(deadline)
+        if seen is not None:
+            seen(leadership)
         return leadership
 
     reason = "It is not certain who leads"
-    world.eventually(look, has_one_leader(), limits.at_rest, reason, lasting=lasting, pause=pause)
+    world.eventually(poll, has_one_leader(), limits.at_rest, reason, lasting=steady_seconds, pause=pause)
 
 
 def demand_one_leader_under_traffic(world: World, store: LedStore) -> None:
-    """The same, but raises Unknown when a member answers in time only without the scenario's traffic."""
-    looks: list[Leadership] = []
+    """Call `demand_one_leader`, but raise Unknown if only the scenario's own traffic keeps a member from responding."""
+    polls: list[Leadership] = []
     try:
-        demand_one_leader(world, store, looks.append)
+        demand_one_leader(world, store, polls.append)
     except Broken as disputed:
-        last = next((look for look in reversed(looks) if look.disputes), None)
-        all_answered = last is not None and last.silent is not None and not last.silent
-        if all_answered or not (traffic := world.find_traffic()):
+        last_dispute = next((leadership for leadership in reversed(polls) if leadership.disputes), None)
+        if last_dispute is not None and last_dispute.silent is not None and not last_dispute.silent:
+            raise  # every member has responded, so the load is not the cause
+        traffic = world.find_traffic()
+        if not traffic:
             raise
         traffic.stop()
         demand_one_leader(world, store)
-        raise Unknown(
-            f"{the(store.name)} answers in time only without this scenario's writes, so {nothing_stopped(world)}\n"
-            "Remedy:    Lower most_per_second in the profile, or raise the CPU limit of its pods."
-        ) from disputed
+        headline = f"{the(store.name)} answers in time only without this scenario's writes, so {nothing_stopped(world)}"
+        remedy = "Lower most_per_second in the profile, or raise the CPU limit of its pods."
+        raise Unknown(Explanation(headline, remedies=[remedy])) from disputed
 
 
 def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:
-    def complaints(seen: Leadership) -> list[str]:
-        return [*([] if seen.copies == number else [f"{seen.copies} replicas instead of {number}"]), *seen.gaps]
+    """Match if the primary has exactly this many replicas, and each could take over."""
+
+    def complaints(leadership: Leadership) -> list[str]:
+        if leadership.copies != number:
+            return [f"{leadership.copies} replicas instead of {number}", *leadership.gaps]
+        return list(leadership.gaps)
 
     return without_complaints(f"{number} replicas that follow the leader", complaints)
 
 
 def all_follow() -> ComplaintMatcher[Sequence[str]]:
+    """Match if a store's `unsettled` reports nothing."""
     return without_complaints("every other server a replica of the leader", lambda unsettled: unsettled)
 
 
 def demand_copied(world: World, store: LedStore) -> None:
-    """Raises Broken unless every other member soon follows the primary; Skipped where none can be asked."""
+    """Raise Broken unless every replica soon follows the primary. Raise Skipped for a store without pods."""
     if not store.entry.has_pods:
         raise Skipped(NO_PODS)
     world.eventually(store.unsettled, all_follow(), world.suite.limits.at_rest, "Not everybody copies the leader")
 
 
 def demand_all_there(world: World, store: BaseStore) -> None:
-    """Raises Broken unless every member is soon there, answers, and is not behind."""
-    whole: ComplaintMatcher[list[str]] = without_complaints("every member ready and in step", list)
+    """Raise Broken unless every member is soon ready, responds, and has caught up."""
+    is_healthy: ComplaintMatcher[list[str]] = without_complaints("every member ready and in step", list)
     reason = f"A server of the {store.entry.noun} is missing or behind"
-    world.eventually(store.problems, whole, world.suite.limits.at_rest, reason)
+    world.eventually(store.problems, is_healthy, world.suite.limits.at_rest, reason)
 
 
 def keeps_everything() -> ComplaintMatcher[Sequence[str]]:
-    """Matches when no setting puts confirmed data at risk."""
+    """Match if no setting puts confirmed data at risk."""
     return without_complaints("nothing confirmed that would be lost with one member", lambda risks: risks)
 
 
 def demand_safe_settings(world: World, store: BaseStore, whom: str = "the leader") -> None:
-    """Raises Broken when confirmed data could go with the primary. All other findings are told beside the verdict."""
+    """Raise Broken if confirmed data could be lost with the primary. Attach all findings to the report."""
 
-    def look(deadline: Deadline) -> Sequence[str]:
+    def poll(deadline: Deadline) -> Sequence[str]:
         return store.findings(deadline, Stops.PRIMARY)
 
     reason = f"Confirmed data can be lost with {whom}"
     try:
-        world.eventually(look, keeps_everything(), world.suite.limits.at_rest, reason)
+        world.eventually(poll, keeps_everything(), world.suite.limits.at_rest, reason)
     except Broken as broken:
-        lost = [one for one in _tell_findings(store) if one.rule.stops is Stops.PRIMARY]
-        raise Broken(with_changes(str(broken), lost), broken.timeline) from None
-    found = _tell_findings(store)
-    for stop in stopped_by(found, data_loss=bool(world.installation.profile.allow.data_loss)):
-        first = next(one for one in found if one.rule.stops is stop)
-        attach_caveat(f"{the(store.name, 'The')}: {first.line}. So {stop.value}.")
+        risks = [finding for finding in _attach_findings(store) if finding.rule.stops is Stops.PRIMARY]
+        broken.explanation = replace(broken.explanation, advice=Advice(changes_of(risks)))
+        raise
+    findings = _attach_findings(store)
+    for restriction in stopped_by(findings, data_loss=bool(world.installation.profile.allow.data_loss)):
+        cause = next(finding for finding in findings if finding.rule.stops is restriction)
+        attach_caveat(f"{the(store.name, 'The')}: {cause.line}. So {restriction.value}.")
 
 
-def _tell_findings(store: BaseStore) -> list[Finding]:
-    """All of them, which go into the report. That they cannot be read changes no verdict."""
+def _attach_findings(store: BaseStore) -> list[Finding]:
+    """Attach all of the store's findings to the report, and return them. Failing to read them changes no verdict."""
+    findings: list[Finding] = []
     try:
-        of_pods = store.system.parts.state(store.name).findings() if store.entry.has_pods else []
-        found = [*of_pods, *store.findings(Deadline(LOOK_S))]
+        if store.entry.has_pods:
+            findings += store.system.parts.state(store.name).findings()
+        findings += store.findings(Deadline(LOOK_S))
     except (ApiError, ObserverError, QuestionFailed, RespError, Unknown) as error:
         attach_text("Findings could not be read", str(error))
         return []
-    if found:
-        allowed = bool(store.system.profile.allow.data_loss)
-        attach_text("Findings", "\n".join(listing({store.name: found}, data_loss=allowed)))
-    return found
+    if findings:
+        loss_allowed = bool(store.system.profile.allow.data_loss)
+        attach_text("Findings", "\n".join(listing({store.name: findings}, data_loss=loss_allowed)))
+    return findings
 
 
-def refuse_loss(world: World, store: BaseStore, more: Callable[[], Sequence[str]] = tuple) -> None:
-    """Raises Refusal when confirmed data could go with the primary, or for `more` reasons, unless that is allowed."""
-    allowed = world.installation.profile.allow.data_loss
-    found = as_findings(() if allowed else more(), rules.UNSAFE_SETTING) or safety.stopping(world, store, Stops.PRIMARY)
-    if found:
-        raise safety.refusal(world, store, found, nothing_stopped(world))
+def refuse_loss(world: World, store: BaseStore, more: Callable[[], Sequence[str]] | None = None) -> None:
+    """Raise Refusal if confirmed data could be lost with the primary, unless the profile allows that.
+
+    `more` returns the risks of one particular fault, which are checked first.
+    """
+    risks: Sequence[Finding] = ()
+    if more is not None and not world.installation.profile.allow.data_loss:
+        risks = as_findings(more(), rules.UNSAFE_SETTING)
+    if not risks:
+        risks = safety.stopping(world, store, Stops.PRIMARY)
+    if risks:
+        raise safety.refusal(world, store, risks, nothing_stopped(world))

@@ -1,4 +1,4 @@
-"""The seam for a store outside the cluster: it has no pods, only an address, and tells who answers there."""
+"""`OutsideStore`: a store outside the cluster. It has no pods, only an address at which some server responds."""
 
 from __future__ import annotations
 
@@ -13,13 +13,14 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import AccessDenied, Deadline, Unknown
 from holdfast.failover.access import access_denied
-from holdfast.failover.base import ReadPlace, any_store_of
+from holdfast.failover.base import any_store_of
 from holdfast.failover.led import Leadership, LedStore
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Stops
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.external import External
 from holdfast.profiles.stores import NO_PODS
+from holdfast.scenario.platform.store_abilities import ReadPlace, ReadsPlaces, RemovesTestData
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
@@ -27,56 +28,57 @@ from holdfast.verdicts.checkers import EXACTLY_ONCE
 from holdfast.verdicts.history import Checker
 from holdfast.verdicts.ledger import StoredRow
 
-ASK_S = 5.0  # seconds for one question on a new connection, with a lookup and TLS
-_LOOKS = 12  # new connections: a server that gets a third of all is missed by under 1 % of such samples
+ASK_S = 5.0  # for one query on a new connection, including DNS and TLS
+_SAMPLED_CONNECTIONS = 12  # a server that gets a third of all connections is missed by under 1 % of such samples
 
 
 class NoAnswer(Unknown):
-    """Nothing at the address has told who it is."""
+    """No server at the store's address has identified itself."""
 
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """Who has answered on one new connection."""
+    """The server that has responded on one new connection."""
 
-    server: str  # differs after a restart, too: its own address with its start time, or its run id
+    server: str  # must also change with a restart: for example its address and start time, or its run id
     primary: bool  # whether it takes writes
-    term: str = ""  # its timeline or replication id, where it tells one
+    term: str = ""  # its timeline or replication id, if it reports one
 
     def __str__(self) -> str:
         return f"{self.server}, {'a primary' if self.primary else 'read-only'}"
 
 
-class OutsideStore(LedStore):
-    """A store with `external`. A subclass has `identify`, `risks`, `start_writers`, `read_back` and `remove_own_data`.
+class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
+    """A store whose entry in the profile has `external`. Every method that needs a pod raises Skipped.
 
-    Whatever needs a pod raises Skipped.
+    A subclass implements `identify`, `risks`, `start_writers`, `read_back` and `remove_own_data`.
     """
 
     answers = ()
-    # Of the writers, a second: each steady write is a new connection to a server that others use.
+    # The steady and the highest writes per second. Each steady write opens a connection to a server that others use.
     rate: ClassVar[float] = 5.0
     most: ClassVar[float] = 50.0
     _settled = "a primary at its address"
-    _proven = False  # it has answered once: whatever fails later is the platform's doing
+    _proven = False  # the store has responded once, so any later failure is the platform's
 
     @abstractmethod
     def identify(self, within: float) -> Identity:
-        """Looks the name up afresh, connects and asks. Raises NoAnswer, or AccessDenied if the account is refused."""
+        """Resolve the name, connect, and identify the server. Raise NoAnswer, or AccessDenied for a rejected login."""
 
     @abstractmethod
     def start_writers(self) -> Traffic:
-        """Starts a writer named DIRECT, and registers the removal of what it writes.
+        """Start a writer named DIRECT, and register the removal of its data.
 
         Its confirmations have `Identity.server` as `answered_by`.
         """
 
     @abstractmethod
     def read_back(self, traffic: Traffic) -> Iterable[StoredRow]:
-        """The traffic's writes as the server at the address has them now. Raises Unknown or QuestionFailed."""
+        """Return the traffic's writes as the server at the address has them now. Raise Unknown or QuestionFailed."""
 
     @abstractmethod
-    def remove_own_data(self) -> str: ...
+    def remove_own_data(self) -> str:
+        """Remove the data of killed runs and describe it, or return an empty string if there was none."""
 
     @property
     def address(self) -> External:
@@ -84,49 +86,53 @@ class OutsideStore(LedStore):
         return self.entry.external
 
     def addresses(self) -> list[str]:
-        """What its name means in the cluster now; none when it does not resolve."""
+        """Resolve the store's name in the cluster. Return an empty list if that fails."""
         return self.system.observer.ask_dns(self.address.host)
 
     def identity(self, within: float = ASK_S) -> Identity:
-        """Raises NoAnswer. Until it has answered once, silence raises AccessDenied: holdfast may be kept out."""
-        try:
-            found = self.identify(within) if self._proven else self._first_answer(within)
-        except NoAnswer as silence:
-            if self._proven:
-                raise
-            raise self._kept_out(silence) from silence
-        except AccessDenied as refused:
-            if self._proven:  # a successor may lack the account
-                raise NoAnswer(str(refused).partition("Seen:")[2].strip().partition("\n")[0]) from refused
-            raise
-        self._proven = True
-        return found
+        """Identify the server at the address, or raise NoAnswer.
 
-    def _first_answer(self, within: float) -> Identity:
-        with contextlib.suppress(NoAnswer):  # one lost packet is no firewall
+        Until the store has responded once, raise AccessDenied instead, because holdfast may be kept out.
+        """
+        if not self._proven:
+            identity = self._first_identity(within)
+            self._proven = True
+            return identity
+        try:
             return self.identify(within)
-        return self.identify(within)
+        except AccessDenied as denial:  # a new primary may lack the account
+            server_message = "; ".join(denial.explanation.observations)
+            first_line = server_message.strip().partition("\n")[0]
+            raise NoAnswer(first_line) from denial
+
+    def _first_identity(self, within: float) -> Identity:
+        with contextlib.suppress(NoAnswer):  # try twice, because one lost packet does not prove a firewall
+            return self.identify(within)
+        try:
+            return self.identify(within)
+        except NoAnswer as error:
+            raise self._kept_out(error) from error
 
     def identities(self) -> list[Identity]:
-        """Everybody who answers on several new connections. Raises as `identity` does."""
-        return list(dict.fromkeys(self.identity() for _ in range(_LOOKS)))
+        """Open several new connections, and return each server that responded. Raise as `identity` does."""
+        return list(dict.fromkeys(self.identity() for _ in range(_SAMPLED_CONNECTIONS)))
 
-    def _kept_out(self, silence: NoAnswer) -> AccessDenied:
-        if found := self.addresses():
-            seen = f"{self.address} ({', '.join(found)}) does not answer: {silence}"
+    def _kept_out(self, error: NoAnswer) -> AccessDenied:
+        if addresses := self.addresses():
+            observation = f"{self.address} ({', '.join(addresses)}) does not answer: {error}"
             remedy = (
                 "If it is up, check `external.port` and `tls`, and let its firewall or security group admit "
                 f"the pods of the namespace {NAMESPACE}."
             )
         else:
-            seen = f"the name {self.address.host} does not resolve in the namespace {NAMESPACE}"
+            observation = f"the name {self.address.host} does not resolve in the namespace {NAMESPACE}"
             remedy = "Correct `external.host`. For a Service, write <name>.<namespace>.svc."
-        return access_denied(self.name, seen, remedy, certain=False)
+        return access_denied(self.name, observation, remedy, certain=False)
 
     def write(self) -> Traffic:
-        """Raises Skipped unless the profile allows test data there."""
-        if why := self.system.profile.allow.why_no_test_data(self.address.host):
-            raise Skipped(why)
+        """Start the writers. Raise Skipped unless the profile allows test data at this address."""
+        if reason := self.system.profile.allow.why_no_test_data(self.address.host):
+            raise Skipped(reason)
         self.identity()
         return self.start_writers()
 
@@ -138,14 +144,14 @@ class OutsideStore(LedStore):
         return EXACTLY_ONCE
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Its address is silent, or leads to a read-only server. It counts once the scenario deals with it."""
+        """Report an address that is down or read-only, but only once the scenario deals with this store."""
         if not (self.is_watched or self._proven):
             return []
-        del deadline  # a server that was given only the last milliseconds would look silent
+        del deadline  # a server that was given only the last milliseconds would seem to be down
         try:
-            return self._misled([self.identity()])
-        except NoAnswer as silence:
-            return [f"{self.address} does not answer: {silence}"]
+            return self._routing_problems([self.identity()])
+        except NoAnswer as error:
+            return [f"{self.address} does not answer: {error}"]
 
     def problems(self, deadline: Deadline) -> list[str]:
         return self.unsettled(deadline)
@@ -154,21 +160,29 @@ class OutsideStore(LedStore):
         return self.astray()
 
     def astray(self) -> list[str]:
-        """What is wrong with its address. A reader endpoint may lead to the primary now and then, so it asks often."""
-        return self._misled(self.identities())
+        """Report if the address leads anywhere but to one primary.
+
+        This samples several connections, because a reader endpoint may lead to the primary now and then.
+        """
+        return self._routing_problems(self.identities())
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
-        """Behind an address that leads astray, the settings are not those of the primary."""
-        astray = [] if only else self.astray()
-        promise = self.at_risk.get(Stops.PRIMARY, "")
-        return [rules.ADDRESS_ASTRAY.found(one, promise) for one in astray] or super().findings(deadline, only)
+        """Return the findings. A misrouted address hides the others, as its settings are not the primary's."""
+        routing_problems = [] if only else self.astray()
+        if not routing_problems:
+            return super().findings(deadline, only)
+        promises = self.at_risk.get(Stops.PRIMARY, "")
+        return [rules.ADDRESS_ASTRAY.found(problem, promises) for problem in routing_problems]
 
-    def _misled(self, found: Sequence[Identity]) -> list[str]:
-        if readers := [one.server for one in found if not one.primary]:
-            when = " sometimes" if len(readers) < len(found) else ""
-            return [f"{self.address}{when} leads to a server that is read-only: {', '.join(readers)}"]
-        servers = list(dict.fromkeys(one.server for one in found))
-        return [f"{self.address} leads to several primaries in turn: {', '.join(servers)}"] if servers[1:] else []
+    def _routing_problems(self, identities: Sequence[Identity]) -> list[str]:
+        read_only = [identity.server for identity in identities if not identity.primary]
+        if read_only:
+            leads = "sometimes leads" if len(read_only) < len(identities) else "leads"
+            return [f"{self.address} {leads} to a server that is read-only: {', '.join(read_only)}"]
+        primaries = dict.fromkeys(identity.server for identity in identities)
+        if len(primaries) > 1:
+            return [f"{self.address} leads to several primaries in turn: {', '.join(primaries)}"]
+        return []
 
     def leading(self) -> str:
         return self.identity().server
@@ -177,11 +191,11 @@ class OutsideStore(LedStore):
         del ip, port
         try:
             self.identity(within)
-        except NoAnswer as silence:
-            return f"does not answer: {silence}"
+        except NoAnswer as error:
+            return f"does not answer: {error}"
         return ""
 
-    # It has no pods, manifests or volumes.
+    # Such a store has no pods, manifests or volumes.
 
     def _no_pods(self) -> NoReturn:
         raise Skipped(NO_PODS)
@@ -232,7 +246,7 @@ class OutsideStore(LedStore):
 
 
 def outside_store_of(world: World, noun: str) -> OutsideStore:
-    """The store that a sentence calls by this noun. Raises Skipped when it runs in the cluster."""
+    """Return the store that steps call by this noun. Raise Skipped if it runs in the cluster."""
     store = any_store_of(world.installation, noun)
     if not isinstance(store, OutsideStore):
         raise Skipped(f"the {noun} runs in the cluster")
@@ -240,9 +254,10 @@ def outside_store_of(world: World, noun: str) -> OutsideStore:
 
 
 def demand_primary_at_address(store: LedStore) -> None:
-    """Raises Broken unless every new connection to its address reaches one primary."""
+    """Raise Broken unless every new connection to the store's address reaches the same primary."""
     if not isinstance(store, OutsideStore):
         raise Skipped(f"the {store.entry.noun} runs in the cluster")
-    one: ComplaintMatcher[list[str]] = without_complaints("one primary on every new connection", list)
+    one_primary: ComplaintMatcher[list[str]] = without_complaints("one primary on every new connection", list)
     reason = f"The address of the {store.entry.noun} does not lead to a server that takes changes"
-    expect(store.astray(), one, reason)  # no polling: a name that alternates would sooner or later look steady
+    # No polling: a name that alternates between servers would sooner or later look steady.
+    expect(store.astray(), one_primary, reason)

@@ -1,23 +1,26 @@
-"""Waits for what a store's own test data needs. That it does not come breaks no promise."""
+"""Waits for the preconditions of holdfast's test data. A timeout is inconclusive, and breaks no promise."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
 
 
 def await_none(complaints: Callable[[Deadline], list[str]], within: float, reason: str, remedy: str = "") -> None:
-    """Polls until there are no complaints. Raises Unknown, never Broken, with the reason and the last of them."""
-    seen: list[str] = []
+    """Poll until there are no complaints. On a timeout, raise Unknown with the reason and the last complaints."""
+    last_complaints: list[str] = []
 
-    def look(deadline: Deadline) -> list[str]:
-        seen[:] = complaints(deadline)
-        return list(seen)
+    def poll(deadline: Deadline) -> list[str]:
+        nonlocal last_complaints
+        last_complaints = list(complaints(deadline))
+        return last_complaints
 
-    none: ComplaintMatcher[list[str]] = without_complaints("nothing to wait for", list)
+    is_ready: ComplaintMatcher[list[str]] = without_complaints("nothing to wait for", list)
     try:
-        eventually(look, none, within, reason)
-    except Broken as late:
-        raise Unknown(f"{reason}: {'; '.join(seen)}" + (f"\nRemedy:    {remedy}" if remedy else "")) from late
+        eventually(poll, is_ready, within, reason)
+    except Broken as timeout:
+        headline = f"{reason}: {'; '.join(last_complaints)}"
+        raise Unknown(Explanation(headline, remedies=[remedy] if remedy else [])) from timeout

@@ -1,29 +1,41 @@
-"""A provider's failover under traffic: the write downtime, its causes, and the ledger."""
+"""The failover of a store outside the cluster, which its provider carries out on the owner's command.
+
+`fail_over` is the entry point. `FailedOver` is the fault: it runs the command, and proves the effect by which server
+responds at the store's address. `ProviderFailover` is the incident that later steps judge.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import hashlib
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 
-from holdfast.base.errors import ExitCode, Refusal, Skipped
+from holdfast.base.errors import ExitCode, Refusal, Skipped, explanation_of, unsafe_target
 from holdfast.base.expect import expect
+from holdfast.base.explanation import Advice, Detail, Explanation, Suggestion
 from holdfast.base.locks import alone
 from holdfast.base.paths import cache_dir, workspace_dir
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Deadline, Unknown
 from holdfast.failover import ledger
 from holdfast.failover.failover import demand_writes
 from holdfast.failover.leaders import refuse_loss
-from holdfast.failover.outside import NoAnswer, OutsideStore, outside_store_of
-from holdfast.failover.provider_consent import why_not
-from holdfast.failover.provider_fault import FailedOver, Sight, told
+from holdfast.failover.outside import Identity, NoAnswer, OutsideStore, outside_store_of
+from holdfast.failover.provider_command import Command, program_of
+from holdfast.failover.provider_consent import UNSTOPPABLE, why_not
 from holdfast.faults import means
+from holdfast.faults.base import NothingToRevert
+from holdfast.faults.proof import FaultFailed
+from holdfast.kube import Cluster
+from holdfast.kube.rbac import Permission
+from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.incident import Figure, Incident
+from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import warm_up
 from holdfast.scenario.judging.comparison import has_no_differences
+from holdfast.scenario.judging.judgement import Figure
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import DIRECT
 from holdfast.scenario.world import World
@@ -31,55 +43,294 @@ from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.ledger import LedgerVerdict, name_of
 from holdfast.verdicts.verdict import Measurement
 
-_DENSE_S = 30.0  # for which writers go fast; a provider may take minutes to begin, and all of it is read back
+_HIGH_RATE_S = 30.0  # then the writers slow down: a provider may take minutes to begin, and every write is read back
 _MISSING = "are missing after the takeover (copies are asynchronous)"
+_POLL_INTERVAL_S = 0.4
+# This many polls in a row must agree, because a name that alternates between servers proves nothing.
+_POLLS_BEFORE = 10
+_POLLS_AFTER = 5
+_OUTPUT_TAIL_CHARS = 600  # shown in a message; the attachment has more
+
+Sight = Identity | str  # the result of one poll: the server that responded, or the error if none did
+
+
+def fail_over(world: World, noun: str) -> ProviderFailover:
+    """Run the owner's command under the scenario's traffic. Raise FaultFailed unless a failover is observed."""
+    store = admit(world, noun)
+    traffic = world.traffic
+    hold(world, store.address.host)
+    store.identity()  # raises AccessDenied if holdfast is kept out
+    refuse_loss(world, store)
+    warm_up(world)
+
+    def before_each_poll(elapsed: float) -> None:
+        world.suite.check_lease()
+        if elapsed > _HIGH_RATE_S:
+            traffic.lower_rate()
+
+    fault = FailedOver(
+        namespace=store.system.namespace,
+        host=store.address.host,
+        words=store.entry.fail_over,
+        folder=workspace_dir(),
+        look=lambda: look_at(store),
+        back_within=store.entry.back_within_s,
+        begins_within=world.suite.limits.fault_effect,
+        meanwhile=before_each_poll,
+    )
+    return ProviderFailover(world, traffic, None, store, fault, missing=_MISSING).strike(fault)
 
 
 def hit_of(system: Installation, name: str) -> Hit:
-    """The record of the failover of the store of this name."""
+    """Describe the failover of the named store, for the guards and for `holdfast profile check`."""
     return Hit(means.PROVIDER, Whom.OTHER, name, target=f"the primary at {system.profile.stores[name].name}")
 
 
+def admit(world: World, noun: str) -> OutsideStore:
+    """Return the store. Raise Skipped unless it may be failed over."""
+    store = outside_store_of(world, noun)
+    if reason := why_not(world.installation.profile, store.entry):
+        raise Skipped(reason)
+    return store
+
+
+def hold(world: World, host: str) -> None:
+    """Lock the host until the scenario ends.
+
+    A cluster admits one run at a time. This lock is for runs on one machine against several clusters.
+    """
+    if world.find_incident(ProviderFailover) and ProviderFailover.of(world).asked.host == host:
+        return  # this scenario has the lock already
+
+    def refuse(holder: str) -> None:
+        raise Refusal(f"{host} is being failed over by {holder}.", "Wait until that is over.", ExitCode.IN_THE_WAY)
+
+    digest = hashlib.sha256(host.rstrip(".").encode()).hexdigest()[:16]
+    lock = contextlib.ExitStack()
+    lock.enter_context(alone(cache_dir() / f"fail-over-{digest}.lock", f"the run {world.suite.run}", refuse))
+    world.clean_ups.add(f"let other runs fail {host} over", lock.close)
+
+
 def look_at(store: OutsideStore) -> Sight:
-    """Without its term, which Redis also renews when its first replica attaches."""
+    """Poll the store's address. The term is left out, because Redis also renews it when its first replica attaches."""
     try:
         return replace(store.identity(), term="")
-    except NoAnswer as silence:
-        return str(silence).partition("\n")[0]
+    except NoAnswer as error:
+        return explanation_of(error).headline
+
+
+def told(sight: Sight) -> str:
+    """Describe the result of a poll."""
+    if isinstance(sight, str):
+        return f"no answer ({sight})"
+    role = "the primary" if sight.primary else "a replica"
+    return f"{role} ({sight.server})"
+
+
+# The fault.
+
+
+@dataclass(slots=True)
+class FailedOver(NothingToRevert):
+    """Runs the profile's `fail_over`.
+
+    `inject` waits for both the end of the command and its effect, because a cloud's command may return much earlier.
+    """
+
+    namespace: str
+    host: str
+    words: Sequence[str] = field(repr=False)  # the command, which may contain secrets
+    folder: Path  # the command's working directory
+    look: Callable[[], Sight]  # polls the address on a new connection
+    back_within: float  # the promised downtime in seconds
+    begins_within: float  # the seconds that the provider may take in addition
+    meanwhile: Callable[[float], None] = lambda _: None  # gets the elapsed seconds before each poll; may raise
+    clock: Clock = SYSTEM_CLOCK
+    kind: str = field(default=means.PROVIDER.kinds[0], init=False)
+    why: str = field(default="either server may lead; a failover is not taken back", init=False)
+    unstoppable: str = field(default=UNSTOPPABLE, init=False)
+    effect: _Effect = field(init=False)  # set by `precheck`
+
+    @property
+    def target(self) -> str:
+        return self.host
+
+    def rights(self) -> Sequence[Permission]:
+        return []
+
+    def precheck(self, cluster: Cluster) -> str:
+        """Raise Refusal unless the address steadily leads to one primary."""
+        del cluster
+        first = self.look()
+        if isinstance(first, str):
+            raise self._no_steady_primary(first)
+        for _ in range(_POLLS_BEFORE - 1):
+            self.clock.sleep(_POLL_INTERVAL_S)
+            latest = self.look()
+            if told(latest) != told(first):
+                raise self._no_steady_primary(first, latest)
+        if not first.primary:
+            raise self._no_steady_primary(first)
+        self.effect = _Effect(first, self.back_within, self.clock.now())
+        return f"{self.host} leads to {told(first)}"
+
+    def _no_steady_primary(self, *polls: Sight) -> Refusal:
+        sequence = ", then ".join(told(poll) for poll in polls)
+        return unsafe_target(
+            f"{self.host} does not lead to one and the same primary, so it was not failed over: {sequence}.",
+            "Name the endpoint for writes under `external`, and wait until an earlier failover is over.",
+        )
+
+    def inject(self, cluster: Cluster) -> None:
+        del cluster
+        command = Command(self.words, self.folder)
+        try:
+            waited = self._watch(command)
+            exit_code = command.code
+        finally:
+            command.end()
+            output = command.output()
+            attach_text("Output of fail_over", output or "(none)")
+        if exit_code or not self.effect.proof:
+            raise FaultFailed(self._explain_failure(exit_code, waited, output))
+        if exit_code is None:
+            attach_caveat(
+                f"{self.host} has failed over, but {self._command_title} still ran after {waited:.0f} s, and was ended."
+            )
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        del cluster, within
+        return f"at {self.host}: before, {told(self.effect.before)}; after, {self.effect.proof}"
+
+    def _watch(self, command: Command) -> float:
+        """Poll until the command fails, the failover is proved, or time runs out. Return the elapsed seconds."""
+        start = self.clock.now()
+        usual = Deadline(self.begins_within + self.back_within, self.clock)
+        extended = Deadline(self.begins_within + 2 * self.back_within + _POLLS_AFTER * _POLL_INTERVAL_S, self.clock)
+        while True:
+            self.meanwhile(self.clock.now() - start)
+            exit_code = command.code
+            poll_began = self.clock.now()
+            self.effect.add(self.look(), poll_began, self.clock.now())
+            succeeded = exit_code == 0 and self.effect.proof
+            deadline = extended if self.effect.under_way else usual
+            if exit_code or succeeded or deadline.over:
+                return self.clock.now() - start
+            self.clock.sleep(_POLL_INTERVAL_S)
+
+    @property
+    def _command_title(self) -> str:
+        return f"the command `fail_over` ({program_of(self.words)})"
+
+    def _explain_failure(self, exit_code: int | None, waited: float, output: str) -> Explanation:
+        if exit_code is None:
+            outcome = f"hangs: it was ended after {waited:.0f} s"
+            remedy = "It gets no input: add its option that asks no questions."
+        elif exit_code == 0:
+            outcome = f"changed nothing in {waited:.0f} s"
+            remedy = "See that it names this store. If the provider is slow to begin, raise HOLDFAST_PATIENCE."
+        else:
+            outcome = f"failed with exit code {exit_code}" if exit_code > 0 else f"failed with signal {-exit_code}"
+            remedy = "Make it work in a terminal without input, as the user who runs holdfast."
+        latest = self.effect.streak[-1]
+        adverb = "still" if latest == self.effect.before else "now"
+        output_tail = " | ".join(output[-_OUTPUT_TAIL_CHARS:].splitlines())
+        return Explanation(
+            f"{self._command_title} {outcome}, so nothing is known of a failover",
+            context=[Detail("Output", output_tail or "(none)")],
+            observations=[f"at {self.host} {adverb} {told(latest)}"],
+            remedies=[f"{remedy} A failover that the provider has accepted may still come."],
+        )
+
+
+@dataclass(slots=True)
+class _Effect:
+    """What the polls since the start of the command prove. Times are on the suite's clock."""
+
+    before: Identity
+    back_within: float
+    unchanged: float  # the start of the last poll that found the former primary
+    changed: float = 0.0  # the end of the first later poll that found another primary
+    streak: list[Sight] = field(default_factory=list)  # the latest polls that agree
+    streak_began: float = 0.0
+    proof: str = ""
+    by_silence: bool = False  # the proof is an outage longer than promised, and not another server
+
+    def add(self, poll: Sight, began: float, ended: float) -> None:
+        if not self._continues_streak(poll):
+            self.streak = []
+            self.streak_began = ended
+        self.streak.append(poll)
+
+        if isinstance(poll, str):
+            if began - self.streak_began > self.back_within:
+                self.proof = f"no answer for more than {self.back_within:g} s ({poll})"
+                self.by_silence = True
+        elif poll == self.before:
+            self.unchanged = began
+            self.changed = 0.0
+            if not self.by_silence:
+                self.proof = ""
+        else:
+            if poll.primary and not self.changed:
+                self.changed = ended
+            if len(self.streak) >= _POLLS_AFTER:
+                self.proof = told(poll)
+                self.by_silence = False
+
+    def _continues_streak(self, poll: Sight) -> bool:
+        if not self.streak:
+            return False
+        if isinstance(poll, str):  # all errors count as the same result
+            return isinstance(self.streak[-1], str)
+        return poll == self.streak[-1]
+
+    @property
+    def under_way(self) -> bool:
+        """Whether the next polls may complete a proof."""
+        return not self.proof and bool(self.streak) and self.streak[-1] != self.before
+
+
+# The incident and its verdicts.
 
 
 @dataclass(slots=True)
 class ProviderFailover(Incident):
-    """Its `fault` is the start of the command, and `in_effect` the proof: the outage lies anywhere after the first."""
+    """A provider's failover under traffic.
+
+    `fault` is the start of the command, and `in_effect` the time of the proof. The outage lies anywhere after `fault`.
+    """
 
     store: OutsideStore
     asked: FailedOver
-    counts_loss: bool = field(default=False, init=False)  # whether lost writes break no promise
+    counts_loss: bool = field(default=False, init=False)  # lost writes are only counted, and break no promise
     lost: int = field(default=0, init=False)
-    emptied: bool = field(default=False, init=False)  # whether all is gone that was confirmed before the command
+    emptied: bool = field(default=False, init=False)  # every write confirmed before the command is gone
 
     @property
     def patience(self) -> float:
-        """Seconds after the proof for which the store's return is awaited."""
+        """The seconds after the proof for which holdfast waits for the store to return."""
         return self.asked.back_within + self.world.suite.limits.settle
 
     @property
     def moved(self) -> Moment:
-        """Between when the address last led to the former primary, and first to the new one."""
-        effect, shift = self.asked.effect, self.traffic.run.to_suite_time(0.0)
-        return Moment(
-            max(self.fault, effect.unchanged - shift), effect.changed - shift if effect.changed else self.in_effect
-        )
+        """The time between the last poll that found the former primary and the first that found the new one."""
+        effect = self.asked.effect
+        clock_offset = self.traffic.run.to_suite_time(0.0)
+        earliest = max(self.fault, effect.unchanged - clock_offset)
+        latest = effect.changed - clock_offset if effect.changed else self.in_effect
+        return Moment(earliest, latest)
 
     def misled(self) -> list[str]:
-        """What is wrong with the address now."""
-        host, now = self.asked.host, look_at(self.store)
-        if isinstance(now, str):
-            return [f"{host} gives {told(now)}"]
-        if now.primary:
+        """Report if the address does not lead to a primary now."""
+        host = self.asked.host
+        poll = look_at(self.store)
+        if isinstance(poll, str):
+            return [f"{host} gives {told(poll)}"]
+        if poll.primary:
             return []
-        which = "it stays on the former primary" if now.server == self.asked.effect.before.server else now.server
-        return [f"the address leads to a replica, which takes no writes ({host}: {which})"]
+        server = "it stays on the former primary" if poll.server == self.asked.effect.before.server else poll.server
+        return [f"the address leads to a replica, which takes no writes ({host}: {server})"]
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         if seen.bounds.upper <= limit:
@@ -91,59 +342,15 @@ class ProviderFailover(Incident):
         return [("first sign after the command began", f"not before {self.moved.after - self.fault:.1f} s")]
 
     def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
-        earlier = {name_of(DIRECT, one.seq) for one in self.traffic.attempts(DIRECT) if one.ok and one.end < self.fault}
-        self.lost, self.emptied = len(verdict.lost), bool(earlier) and earlier <= set(verdict.lost)
+        """Record the loss. With `counts_loss`, return the verdict without it."""
+        writes = self.traffic.attempts(DIRECT)
+        confirmed_before = {name_of(DIRECT, write.seq) for write in writes if write.ok and write.end < self.fault}
+        self.lost = len(verdict.lost)
+        self.emptied = bool(confirmed_before) and confirmed_before <= set(verdict.lost)
         return replace(verdict, lost=()) if self.counts_loss else verdict
 
 
-def admit(world: World, noun: str) -> OutsideStore:
-    """The store. Raises Skipped unless it may be failed over."""
-    store = outside_store_of(world, noun)
-    if why := why_not(world.installation.profile, store.entry):
-        raise Skipped(why)
-    return store
-
-
-def fail_over(world: World, noun: str) -> ProviderFailover:
-    """Runs the owner's command under the scenario's traffic. Raises FaultFailed unless a failover was seen."""
-    store, traffic = admit(world, noun), world.traffic
-    hold(world, store.address.host)
-    store.identity()  # which tells if holdfast is kept out
-    refuse_loss(world, store)
-    warm_up(world)
-
-    def meanwhile(seconds: float) -> None:
-        world.suite.check_lease()
-        if seconds > _DENSE_S:
-            traffic.thin_out()
-
-    asked = FailedOver(
-        store.system.namespace,
-        store.address.host,
-        store.entry.fail_over,
-        workspace_dir(),
-        lambda: look_at(store),
-        store.entry.back_within_s,
-        world.suite.limits.fault_effect,
-        meanwhile,
-    )
-    return ProviderFailover(world, traffic, None, store, asked, missing=_MISSING).strike(asked)
-
-
-def hold(world: World, host: str) -> None:
-    """Until the scenario's end. A cluster has one run at a time; this is for runs against several from one machine."""
-
-    def refuse(holder: str) -> None:
-        raise Refusal(f"{host} is being failed over by {holder}.", "Wait until that is over.", ExitCode.IN_THE_WAY)
-
-    path = cache_dir() / f"fail-over-{hashlib.sha256(host.rstrip('.').encode()).hexdigest()[:16]}.lock"
-    if not world.find_incident(ProviderFailover) or ProviderFailover.of(world).asked.host != host:
-        held = contextlib.ExitStack()
-        held.enter_context(alone(path, f"the run {world.suite.run}", refuse))
-        world.clean_ups.add(f"let other runs fail {host} over", held.close)
-
-
-def _of(world: World, noun: str) -> ProviderFailover:
+def _failover_of(world: World, noun: str) -> ProviderFailover:
     incident = ProviderFailover.of(world)
     if incident.store.entry.noun != noun:
         raise Unknown(f"the {incident.store.entry.noun} was failed over, not the {noun}")
@@ -151,8 +358,8 @@ def _of(world: World, noun: str) -> ProviderFailover:
 
 
 def demand_writes_in_time(world: World, noun: str) -> None:
-    """Raises Broken when writes have stopped for longer than `back_within_s`."""
-    incident = _of(world, noun)
+    """Raise Broken if writes stopped for longer than the profile's `back_within_s`."""
+    incident = _failover_of(world, noun)
     demand_writes(incident, noun, incident.asked.back_within)
     effect = incident.asked.effect
     if not effect.by_silence and look_at(incident.store) == effect.before:
@@ -160,19 +367,18 @@ def demand_writes_in_time(world: World, noun: str) -> None:
 
 
 def demand_nothing_wrong(world: World, noun: str) -> None:
-    """Tells how many confirmed writes are gone. Raises Broken for a wrong one, and when the store came back empty."""
-    incident = _of(world, noun)
+    """Raise Broken if a stored write is wrong or the store came back empty. Lost writes are only reported."""
+    incident = _failover_of(world, noun)
+    host = incident.asked.host
     incident.counts_loss = True
     try:
-        found = ledger.confirmed_data(world, noun)
+        comparison = ledger.confirmed_data(world, noun)
     finally:
         incident.counts_loss = False
-    expect(found, has_no_differences(), f"The {noun} has data that is not as it was confirmed")
+    expect(comparison, has_no_differences(), f"The {noun} has data that is not as it was confirmed")
     if incident.emptied:
-        raise Broken(
-            f"The {noun} came back empty.\n"
-            f"Seen:      {incident.lost} confirmed writes are gone, among them all from before the failover\n"
-            f"Look at:   whether `fail_over` promotes a replica of {incident.asked.host}, or only restarts its server"
-        )
+        loss = f"{incident.lost} confirmed writes are gone, among them all from before the failover"
+        hint = Suggestion(f"whether `fail_over` promotes a replica of {host}, or only restarts its server")
+        raise Broken(Explanation(f"The {noun} came back empty.", observations=[loss], advice=Advice(look_at=(hint,))))
     if incident.lost:
-        attach_caveat(f"The {noun} at {incident.asked.host} has lost {incident.lost} confirmed writes in its failover.")
+        attach_caveat(f"The {noun} at {host} has lost {incident.lost} confirmed writes in its failover.")

@@ -1,4 +1,4 @@
-"""Runs the profile's `fail_over` on this machine, without a shell, and tells its output without its secrets."""
+"""Runs the profile's `fail_over` on this machine, without a shell, and masks the secrets in its output."""
 
 from __future__ import annotations
 
@@ -8,61 +8,85 @@ import re
 import signal
 import subprocess
 import threading
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
+from holdfast.base.explanation import Explanation
 from holdfast.faults.proof import FaultFailed
 from holdfast.report.redaction import MASK, SHORTEST_SECRET, readable, redact, spellings
 
-_KEPT = 32 * 1024  # bytes at the end of its output
+_OUTPUT_TAIL_BYTES = 32 * 1024
 _GRACE_S = 2.0  # between SIGTERM and SIGKILL
-# Leads the command's process group, and kills that when its input ends: so also when the run itself is killed.
+# Leads the command's process group, and kills the group when its input closes. That happens even if holdfast is killed.
 _KEEPER = ("sh", "-c", "trap '' TERM; echo; read _; kill -KILL 0")
 
 _SECRET_NAME = re.compile("pass|pwd|pw$|secret|token|key|cred|auth|sig", re.IGNORECASE)
 _PLAIN_NAME = re.compile("PATH|HOME|(OLD)?PWD|SHELL|TERM|LANG|LC_.*|USER|LOGNAME|TMPDIR|VIRTUAL_ENV|_")
-_SHORTEST_VALUE = 8  # of a variable whose name tells no secret: shorter ones are words such as "false"
+_SHORTEST_VALUE = 8  # unless its name suggests a secret, a shorter variable is a plain word such as "false"
 _OPTION = re.compile(r"--[a-z][a-z-]*|-\w")
-# What an argument or a variable may hold, and a program may print alone: name=value, user:password, -pvalue, 'words'.
+# The parts of a value that a program may print alone: name=value, user:password, -pvalue, 'words'.
 _PARTS = re.compile(r"""=([^\s&;'"]+)|:([^\s:/@]+)(?:@|$)|^-\w(\S+)|'([^']+)'|"([^"]+)"|(?:Bearer|Basic) (\S+)""")
 _QUERY = re.compile(r"""(\bhttps?://[^\s?"']+\?)[^\s"']+""")
 
 
 def program_of(words: Sequence[str]) -> str:
-    """All that is ever shown of a command: any argument may be a secret."""
-    return Path(words[0].split()[0].partition("=")[0]).name if words[0].strip() else '""'
+    """Return the program's name. Nothing else of a command is ever shown, because any argument may be a secret."""
+    if not words[0].strip():
+        return '""'
+    first_word = words[0].split()[0]
+    return Path(first_word.partition("=")[0]).name
 
 
 def without_secrets(text: str, words: Sequence[str], environment: Mapping[str, str]) -> str:
-    """With the name of each argument and variable in the place of its value: nobody can tell which are secrets."""
-    values = {
-        f"${name}": value
-        for name, value in environment.items()
-        if not _PLAIN_NAME.fullmatch(name) and (len(value) >= _SHORTEST_VALUE or _SECRET_NAME.search(name))
-    }
-    values |= {f"<argument {n}>": word for n, word in enumerate(words) if n and not _OPTION.fullmatch(word)}
-    names = {
-        form: name
-        for name, value in values.items()
-        for part in (value, *(one for found in _PARTS.findall(value) for one in found))
-        for form in spellings(part)
-        if len(part) >= SHORTEST_SECRET and form in text
-    }
-    if names:
-        longest_first = "|".join(map(re.escape, sorted(names, key=len, reverse=True)))
-        text = re.sub(longest_first, lambda found: names[found[0]], text)
-    return readable(redact(_QUERY.sub(rf"\g<1>{MASK}", text)))
+    """Replace the value of each argument and variable by its name, because any of them may be a secret."""
+    placeholders: dict[str, str] = {}
+    for placeholder, value in _possible_secrets(words, environment).items():
+        for spelling in _spellings_of_parts(value):
+            if spelling in text:
+                placeholders[spelling] = placeholder
+    if placeholders:
+        longest_first = sorted(placeholders, key=len, reverse=True)
+        pattern = "|".join(re.escape(spelling) for spelling in longest_first)
+        text = re.sub(pattern, lambda match: placeholders[match[0]], text)
+    text = _QUERY.sub(rf"\g<1>{MASK}", text)
+    return readable(redact(text))
+
+
+def _possible_secrets(words: Sequence[str], environment: Mapping[str, str]) -> dict[str, str]:
+    """Return the values to mask, by the placeholder that replaces each."""
+    values = {}
+    for name, value in environment.items():
+        if _PLAIN_NAME.fullmatch(name):
+            continue
+        if len(value) >= _SHORTEST_VALUE or _SECRET_NAME.search(name):
+            values[f"${name}"] = value
+    for position, argument in enumerate(words[1:], start=1):
+        if not _OPTION.fullmatch(argument):
+            values[f"<argument {position}>"] = argument
+    return values
+
+
+def _spellings_of_parts(value: str) -> Iterator[str]:
+    """Yield every form in which a program might print the value or a part of it."""
+    parts = [value]
+    for groups in _PARTS.findall(value):
+        parts.extend(groups)
+    for part in parts:
+        if len(part) >= SHORTEST_SECRET:
+            yield from spellings(part)
 
 
 class Command:
-    """One run of it, in a process group of its own and with no input. Raises FaultFailed when it cannot be started."""
+    """A running command, in its own process group and without input. Raises FaultFailed if it cannot be started."""
 
     def __init__(self, words: Sequence[str], folder: Path) -> None:
-        self._words, self._environment = words, dict(os.environ)
-        self._output, self._cut = b"", False
+        self._words = words
+        self._environment = dict(os.environ)
+        self._output = b""
+        self._truncated = False
         self._keeper = subprocess.Popen(_KEEPER, stdin=subprocess.PIPE, stdout=subprocess.PIPE, process_group=0)
         assert self._keeper.stdout
-        self._keeper.stdout.readline()  # from now on it outlives a SIGTERM to the group
+        self._keeper.stdout.readline()  # from now on the keeper survives a SIGTERM to the group
         try:
             self._process = subprocess.Popen(
                 words,
@@ -74,21 +98,20 @@ class Command:
             )
         except (OSError, ValueError) as error:
             self._dismiss_keeper()
-            why = error.strerror if isinstance(error, OSError) else error
-            raise FaultFailed(
-                f"the command `fail_over` ({program_of(words)}) could not be started: {why}\n"
-                "Remedy:    Install it where holdfast runs, and give each argument as a list item: no shell reads it."
-            ) from None
+            reason = error.strerror if isinstance(error, OSError) else error
+            headline = f"the command `fail_over` ({program_of(words)}) could not be started: {reason}"
+            remedy = "Install it where holdfast runs, and give each argument as a list item: no shell reads it."
+            raise FaultFailed(Explanation(headline, remedies=[remedy])) from None
         self._reader = threading.Thread(target=self._read, name="fail-over", daemon=True)
         self._reader.start()
 
     @property
     def code(self) -> int | None:
-        """Its exit code; None while it runs."""
+        """The exit code, or None while the command runs."""
         return self._process.poll()
 
     def end(self) -> None:
-        """Kills it and its children if it still runs. What a finished one has left running is its own. Idempotent."""
+        """Kill a running command and its children. Those of a finished command are left alone. Safe to repeat."""
         if self.code is None:
             os.killpg(self._keeper.pid, signal.SIGTERM)
             with contextlib.suppress(subprocess.TimeoutExpired):
@@ -100,19 +123,20 @@ class Command:
         self._reader.join(_GRACE_S)
 
     def output(self) -> str:
-        """The end of what it has printed."""
+        """Return the end of the command's output, with secrets masked."""
         text = self._output.decode("utf-8", "replace")
-        whole_lines = text.partition("\n")[2] if self._cut else text  # half a secret would not be recognised
-        return without_secrets(whole_lines, self._words, self._environment).strip()
+        if self._truncated:  # drop the partial first line, because half a secret would not be recognised
+            text = text.partition("\n")[2]
+        return without_secrets(text, self._words, self._environment).strip()
 
     def _read(self) -> None:
         assert self._process.stdout
         with self._process.stdout as pipe:
-            while chunk := os.read(pipe.fileno(), _KEPT):
-                self._cut |= len(self._output) + len(chunk) > _KEPT
-                self._output = (self._output + chunk)[-_KEPT:]
+            while chunk := os.read(pipe.fileno(), _OUTPUT_TAIL_BYTES):
+                self._truncated |= len(self._output) + len(chunk) > _OUTPUT_TAIL_BYTES
+                self._output = (self._output + chunk)[-_OUTPUT_TAIL_BYTES:]
 
     def _dismiss_keeper(self) -> None:
         self._keeper.kill()
-        with self._keeper:  # which closes its pipes, and waits
+        with self._keeper:  # leaving the block closes its pipes and waits for it
             pass

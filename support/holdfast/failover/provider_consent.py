@@ -1,4 +1,4 @@
-"""Whether a provider may be asked for a failover, and the warning before it. The runner imports it at its start."""
+"""Decides whether holdfast may ask a provider for a failover. The runner imports this at start, so keep it light."""
 
 from __future__ import annotations
 
@@ -15,24 +15,26 @@ UNSTOPPABLE = "a provider's failover cannot be taken back"
 
 
 def why_not_now(profile: Profile) -> str:
-    """Why this run asks no provider for a failover; empty when it may."""
+    """Return why this run cannot ask any provider for a failover, or an empty string if it can."""
     if os.environ.get(IN_CLUSTER_VARIABLE):
         return "with --in-cluster the suite's pod has neither the command `fail_over` nor its credentials"
-    return f"`stop_when` could not end this fault early: {UNSTOPPABLE}" if profile.stop_when else ""
+    if profile.stop_when:
+        return f"`stop_when` could not end this fault early: {UNSTOPPABLE}"
+    return ""
 
 
 def why_not(profile: Profile, entry: StoreSection) -> str:
-    """Why this store is not failed over; empty when it is."""
+    """Return why this store must not be failed over, or an empty string if it may be."""
     if not entry.fail_over:
         return "the profile names no `fail_over` for it"
     return profile.allow.why_no_fail_over(entry.name) or why_not_now(profile)
 
 
 def warning(entry: StoreSection) -> str:
-    """What the owner must know before a run."""
+    """Return the warning that the store's owner must see before a run."""
     program = entry.fail_over[0]
-    there = shutil.which(workspace_dir() / program if os.sep in program else program)
-    return (
-        f"A run would fail {entry.name} over with `{program_of(entry.fail_over)}`"
-        f"{'' if there else ' (which is missing on this machine)'}. That hits all its users, and cannot be taken back."
-    )
+    is_installed = shutil.which(workspace_dir() / program if os.sep in program else program)
+    command = f"`{program_of(entry.fail_over)}`"
+    if not is_installed:
+        command += " (which is missing on this machine)"
+    return f"A run would fail {entry.name} over with {command}. That hits all its users, and cannot be taken back."

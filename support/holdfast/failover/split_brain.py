@@ -1,4 +1,4 @@
-"""Split brain: whether two members of a store were ever the primary at the same time."""
+"""Checks for a split brain: two members of a store that were the primary at the same time."""
 
 from __future__ import annotations
 
@@ -14,91 +14,103 @@ from holdfast.failover.failover import Failover, term_of
 from holdfast.failover.led import store_of
 from holdfast.observer.run import ProbeRun
 from holdfast.profiles.stores import member_of
-from holdfast.scenario.incident import Judged, keeps_the_promise
 from holdfast.scenario.injection.injector import comeback_of
+from holdfast.scenario.judging.judgement import Figure, Judged, keeps_the_promise
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.history import History, Seen
 from holdfast.verdicts.overlap import OneWriter
 
-_WATCHED_S = 20.0  # seconds without a second primary once the store has settled: the length of a lease
+_WATCH_S = 20.0  # how long to poll for a second primary once the store has recovered: the length of a lease
 
 
 @dataclass(frozen=True, slots=True)
 class SplitBrainSigns:
-    """What speaks for a second holder of a role since the failure."""
+    """The evidence that two members have held one role since the fault."""
 
     doubled: Sequence[str]
 
 
 def look(world: World, role: str) -> SplitBrainSigns:
-    """Raises Unknown when too little was seen to say anything."""
-    nouns = {f"leading {member_of(noun)}": noun for noun in world.installation.profile.nouns}
-    if role not in nouns:
+    """Collect the evidence for a role such as "leading database". Raise Unknown if too little was observed."""
+    nouns_by_role = {f"leading {member_of(noun)}": noun for noun in world.installation.profile.nouns}
+    if role not in nouns_by_role:
         raise Unknown(f"the profile names no store with a {role}")
-    return SplitBrainSigns(store_of(world.installation, nouns[role]).second_leaders(world))
+    store = store_of(world.installation, nouns_by_role[role])
+    return SplitBrainSigns(store.second_leaders(world))
 
 
 def were_held_by_one() -> ComplaintMatcher[SplitBrainSigns]:
-    return without_complaints("one at a time", lambda seen: seen.doubled)
+    """Match if there is no evidence of a split brain."""
+    return without_complaints("one at a time", lambda evidence: evidence.doubled)
 
 
 def signs(world: World) -> list[str]:
-    """Every sign of a second primary since the fault: by confirmations, by timelines, and by polling for a while."""
+    """Return all evidence of a second primary since the fault: from confirmations, timelines, and a time of polling."""
     incident = Failover.of(world)
     incident.see_through()
     judged = judge_one_at_a_time(incident)
-    found = list(keeps_the_promise("one member at a time").complaints(judged))
-    found += turns(incident) if incident.once else []
-    overdue = comeback_of(world).overdue
+    evidence = list(keeps_the_promise("one member at a time").complaints(judged))
+    if incident.once:
+        evidence += turns(incident)
+
+    was_overdue = comeback_of(world).overdue
     try:
         incident.store.await_return(world)
-    except Broken as away:
-        if found:
-            return found
-        if overdue:  # another step has judged that
-            raise Unknown(f"the {incident.noun} is not complete again, so its members cannot be watched") from away
+    except Broken as timeout:
+        if evidence:
+            return evidence
+        if was_overdue:  # another step has already failed for that
+            raise Unknown(f"the {incident.noun} is not complete again, so its members cannot be watched") from timeout
         raise
+
     try:
-        incident.store.demand_no_second_leader(_WATCHED_S)
-    except Broken as second:
-        found.append(str(second).replace("\n", " "))
-    return found
+        incident.store.demand_no_second_leader(_WATCH_S)
+    except Broken as dispute:
+        evidence.append(str(dispute).replace("\n", " "))  # a complaint is one line
+    return evidence
 
 
 def judge_one_at_a_time(incident: Failover) -> Judged:
-    """Whether at any moment two members confirmed, by the member and timeline stored with each confirmation."""
+    """Judge whether two members ever confirmed writes at once, by the member and timeline of each confirmation."""
     checker = next((checker for checker in incident.store.checkers if isinstance(checker, OneWriter)), None)
     if checker is None:
         raise Skipped(f"the {incident.noun} does not promise that only one member confirms writes")
-    incident.traffic.stop_all()
-    history = History([_seen_by(run, incident.traffic) for run in (incident.traffic.run, *incident.traffic.others)])
-    terms = checker.terms(history).items()
-    figures = [(f"term of {key}" if key else "term", str(term)) for key, led in terms for term in led]
+    traffic = incident.traffic
+    traffic.stop_all()
+    history = History([_attempts_in_suite_time(run, traffic) for run in (traffic.run, *traffic.probes.extra_runs)])
+
+    figures: list[Figure] = []
+    for partition, terms in checker.terms(history).items():
+        title = f"term of {partition}" if partition else "term"
+        figures.extend((title, str(term)) for term in terms)
 
     @cache
     def nothing_lost() -> bool:
-        read = ledger.read_at_leader(incident)
-        return bool(read.verdicts) and not any(one.lost for one in read.verdicts)
+        verdicts = ledger.read_at_leader(incident).verdicts
+        return bool(verdicts) and not any(verdict.lost for verdict in verdicts)
 
     judged = Judged(checker.judge(history, nothing_lost), incident.why_missing(), figures)
     return judged.attach("Who confirmed when")
 
 
-def _seen_by(run: ProbeRun, traffic: Traffic) -> Seen:
+def _attempts_in_suite_time(run: ProbeRun, traffic: Traffic) -> Seen:
+    """Move a run's attempts to the suite's clock, so that runs on different nodes can be compared."""
     attempts = traffic.named(run.attempts())
-    return Seen([one.moved(run.to_suite_time(0.0)) for one in attempts], run.clock.uncertainty)
+    return Seen([attempt.moved(run.to_suite_time(0.0)) for attempt in attempts], run.clock.uncertainty)
 
 
 def turns(incident: Failover) -> list[str]:
-    """A primary that was lost once is followed once: it restarts in its place, or another member is promoted.
+    """Complain if more than one primary followed a single loss. Raise Unknown if no write was confirmed since.
 
-    Some managers promote it anew after a restart, others keep its timeline. Raises Unknown when nothing
-    was confirmed after the loss.
+    The lost primary may restart in place, or another member may be promoted. After a restart, some managers promote
+    the primary again, and others keep its timeline.
     """
-    later = incident.taken_over() or incident.confirmed_after()
-    found = list(dict.fromkeys((one.answered_by, term_of(one)) for one in later))
-    if not found:
+    writes = incident.taken_over() or incident.confirmed_after()
+    primaries = dict.fromkeys((write.answered_by, term_of(write)) for write in writes)
+    if not primaries:
         raise Unknown("nothing was confirmed after the leader was lost")
-    told = ", ".join(f"{member} on timeline {timeline}" for member, timeline in found)
-    return [] if len(found) == 1 else [f"more than one member or timeline confirmed: {told}"]
+    if len(primaries) == 1:
+        return []
+    listed = ", ".join(f"{member} on timeline {timeline}" for member, timeline in primaries)
+    return [f"more than one member or timeline confirmed: {listed}"]

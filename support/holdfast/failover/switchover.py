@@ -1,4 +1,4 @@
-"""A planned change of the primary that a store is asked for through its own API."""
+"""The fault that asks a store, through its own API, for a planned change of the primary."""
 
 from __future__ import annotations
 
@@ -18,7 +18,10 @@ from holdfast.scenario.platform.workloads import Pod
 
 @dataclass(slots=True)
 class Switchover(NothingToRevert):
-    """A planned change of primary, which `ask` requests. Unless it is `awaited`, the scenario judges its outcome."""
+    """A planned change of the primary, which the function `ask` requests.
+
+    With `awaited`, the fault is proved once the candidate leads. Otherwise the scenario's steps judge the outcome.
+    """
 
     store: Store
     leader: Pod
@@ -50,10 +53,10 @@ class Switchover(NothingToRevert):
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         del cluster
 
-        def look(deadline: Deadline) -> str:
+        def leader_name(deadline: Deadline) -> str:
             leader = self.store.leadership(deadline).leader
             return leader.name if leader else ""
 
         if self.awaited:
-            seen(look, equal_to(self.candidate.name), within, "The candidate must become the primary")
+            seen(leader_name, equal_to(self.candidate.name), within, "The candidate must become the primary")
         return f"{self.leader.name} has accepted to hand over to {self.candidate.name}"

@@ -1,7 +1,8 @@
-"""What stands behind the Service through which clients reach a store's primary: its members, or a proxy."""
+"""Finds out what is behind the Service through which clients reach a store's primary: its members, or a proxy."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 from holdfast.failover.access import access_denied, policies_of
@@ -9,66 +10,88 @@ from holdfast.kube import Json, policies
 from holdfast.kube.endpoints import read_endpoints
 from holdfast.scenario.platform.workloads import Workload
 
-_OWN_ONLY = "Name only ways to its own primary in the profile (`writes_to`, `service`)."
+_FOREIGN_SERVER_REMEDY = "Name only ways to its own primary in the profile (`writes_to`, `service`)."
 
 
 @dataclass(frozen=True, slots=True)
 class Behind:
     """The ready endpoints of a Service."""
 
-    endpoints: Json  # the object
+    endpoints: Json  # the Endpoints object
     addresses: list[str]
-    proxied: bool  # whether only a query through it tells where it leads
+    proxied: bool  # only a query through the Service can show which member it leads to
 
 
 @dataclass(slots=True)
 class WayIn:
-    """During one scenario."""
+    """A Service that should lead to a store's primary, with what one scenario has learnt about it."""
 
     store: Workload
     service: str
-    word: str = ""  # as the profile says it, which may be with a port
-    proven: bool = False  # a query has got through it
-    _proxies: list[Json] = field(default_factory=list)  # the pods, as last seen
+    word: str = ""  # the Service as the profile writes it, possibly with a port
+    proven: bool = False  # a query through it has succeeded
+    _proxies: list[Json] = field(default_factory=list)  # the proxy pods at the last poll
 
     def look(self) -> Behind:
+        """Read the Service's endpoints, and decide whether they are members or proxies."""
         system = self.store.system
-        body = read_endpoints(system.cluster, system.namespace, self.service)
-        if body is None:  # an ExternalName, or the name of a pod
+        endpoints = read_endpoints(system.cluster, system.namespace, self.service)
+        if endpoints is None:  # an ExternalName, or the name of a pod
             return Behind({"metadata": {}}, [], proxied=True)
-        found = [one for subset in body.get("subsets") or [] for one in subset.get("addresses") or []]
-        addresses, members = [str(one["ip"]) for one in found], self.store.pods()
-        if not found or any(pod.ip in addresses for pod in members):
-            return Behind(body, addresses, proxied=False)
-        # Endpoints may still name a member that has just gone.
-        names = {one["targetRef"]["name"] for one in found if "targetRef" in one}
-        strangers = names - {pod.name for pod in members}
-        pods = system.cluster.list("pods", system.namespace) if strangers else []
-        self._proxies = [pod for pod in pods if pod["metadata"]["name"] in strangers]
-        return Behind(body, addresses, proxied=bool(self._proxies) or not names)
+        addresses = _from_all_subsets(endpoints, "addresses")
+        ips = [str(address["ip"]) for address in addresses]
+        members = self.store.pods()
+        if not ips or any(pod.ip in ips for pod in members):
+            return Behind(endpoints, ips, proxied=False)
+        pod_names = _pod_names(addresses)
+        self._proxies = self._existing_pods(pod_names - {pod.name for pod in members})
+        return Behind(endpoints, ips, proxied=bool(self._proxies) or not pod_names)
 
     def demand_no_neighbour(self) -> None:
-        """AccessDenied: if the Service shares the connections for a member with a pod of something else."""
-        system, members = self.store.system, {pod.name for pod in self.store.pods()}
+        """Raise AccessDenied if the Service balances connections between a member and a pod of something else."""
+        members = {pod.name for pod in self.store.pods()}
         for subset in self.look().endpoints.get("subsets") or []:
-            names = {one["targetRef"]["name"] for one in subset.get("addresses") or [] if "targetRef" in one}
-            pods = system.cluster.list("pods", system.namespace) if names & members and names - members else []
-            if others := sorted((names - members) & {pod["metadata"]["name"] for pod in pods}):
-                seen = f"the Service {self.service} leads to a member, and also to {', '.join(others)}"
-                raise access_denied(self.store.name, seen, _OWN_ONLY)
+            pod_names = _pod_names(subset.get("addresses") or [])
+            if pod_names.isdisjoint(members):
+                continue
+            foreign = sorted(pod["metadata"]["name"] for pod in self._existing_pods(pod_names - members))
+            if foreign:
+                observation = f"the Service {self.service} leads to a member, and also to {', '.join(foreign)}"
+                raise access_denied(self.store.name, observation, _FOREIGN_SERVER_REMEDY)
 
     def refuse_stranger(self) -> None:
-        """For when a server has answered through it that is no member. AccessDenied: unless one has done so before."""
+        """Handle a response from a server that is no member: raise AccessDenied, unless a member responded earlier."""
         if not self.proven:
-            seen = f"{self.word or self.service} leads to a server that is none of its members"
-            raise access_denied(self.store.name, seen, _OWN_ONLY, certain=False)
+            observation = f"{self.word or self.service} leads to a server that is none of its members"
+            raise access_denied(self.store.name, observation, _FOREIGN_SERVER_REMEDY, certain=False)
 
     def demand_access(self, behind: Behind, error: str) -> None:
-        """AccessDenied: if a NetworkPolicy explains why no query has ever got through."""
+        """Raise AccessDenied if a NetworkPolicy explains why no query has ever got through the proxy."""
+        if self.proven:
+            return
         system = self.store.system
-        ports = [one["port"] for subset in behind.endpoints.get("subsets") or [] for one in subset.get("ports") or []]
-        for pod in () if self.proven else self._proxies:
-            labels = pod["metadata"].get("labels") or {}
-            if remedy := policies.shut_out(system.namespace, policies_of(system), labels, ports):
-                seen = f"the proxy behind the Service {self.word or self.service} does not answer ({error})"
-                raise access_denied(self.store.name, seen, remedy[0].upper() + remedy[1:], certain=False)
+        ports = [port["port"] for port in _from_all_subsets(behind.endpoints, "ports")]
+        for proxy in self._proxies:
+            labels = proxy["metadata"].get("labels") or {}
+            remedy = policies.shut_out(system.namespace, policies_of(system), labels, ports)
+            if remedy:
+                observation = f"the proxy behind the Service {self.word or self.service} does not answer ({error})"
+                raise access_denied(self.store.name, observation, remedy[0].upper() + remedy[1:], certain=False)
+
+    def _existing_pods(self, names: set[str]) -> list[Json]:
+        """Return those of the named pods that exist. Endpoints may still name a member that has just gone."""
+        if not names:
+            return []
+        system = self.store.system
+        return [pod for pod in system.cluster.list("pods", system.namespace) if pod["metadata"]["name"] in names]
+
+
+def _from_all_subsets(endpoints: Json, key: str) -> list[Json]:
+    items: list[Json] = []
+    for subset in endpoints.get("subsets") or []:
+        items.extend(subset.get(key) or [])
+    return items
+
+
+def _pod_names(addresses: Iterable[Json]) -> set[str]:
+    return {address["targetRef"]["name"] for address in addresses if "targetRef" in address}

@@ -14,7 +14,7 @@ from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.settings import IN_CLUSTER_VARIABLE
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken
 from holdfast.failover import provider, provider_consent
-from holdfast.failover.provider_fault import FailedOver
+from holdfast.failover.provider import FailedOver
 from holdfast.faults.proof import FaultFailed
 from holdfast.profiles import load_profile
 from holdfast.runner.needs import Needs
