@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.failover import failover, isolation, readers
-from holdfast.failover.base import any_store_of
+from holdfast.failover.base import any_store_of, begin_writing
 from holdfast.runner.grammar import given, then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.traffic import guard as traffic_guard
@@ -13,7 +13,7 @@ from holdfast.scenario.world import BehaveContext
 @given("messages are being sent to the {store:Store} all the time")
 def messages_are_sent(context: BehaveContext, store: str) -> None:
     """To a queue of holdfast's own, with the settings of the team's. Without a reader they pile up."""
-    traffic_guard.begin(context.world, any_store_of(context.world.installation, store).begin_writing())
+    traffic_guard.begin(context.world, begin_writing(any_store_of(context.world.installation, store)))
 
 
 @given("a reader takes the messages from the {store:Store}")

@@ -2,8 +2,7 @@
 
 To follow a scenario, read these in order:
 
-    holdfast.failover.words         maps a step's words, such as "the leading database", to a function
-    holdfast.failover.failures      picks the member and injects the fault
+    holdfast.failover.failures      maps words such as "the leading database" to a fault, and injects it
     holdfast.failover.failover      runs the checks before the fault, and judges the downtime
     holdfast.failover.ledger        reads the confirmed writes back
 

@@ -26,7 +26,7 @@ PortState = Literal["dropped", "refused", "cut", "open"]
 def access_denied(name: str, seen: str, remedy: str, *, certain: bool = True) -> AccessDenied:
     """Return the error that holdfast cannot get into the profile's entry `name`, with an observation and a remedy."""
     headline = f'The suite cannot get into "{name}", so nothing is known of it.'
-    return AccessDenied(Explanation(headline, observations=[seen], remedies=[remedy]), certain=certain)
+    return AccessDenied(Explanation(headline, observations=[seen], remedies=[remedy]), certain=certain, store=name)
 
 
 def together(denials: Sequence[AccessDenied]) -> AccessDenied:
@@ -39,7 +39,7 @@ def together(denials: Sequence[AccessDenied]) -> AccessDenied:
             if section[-1] not in known_endings:
                 known_endings.add(section[-1])
                 notes.extend(section)
-    return AccessDenied(replace(first, notes=notes), certain=denials[0].certain)
+    return AccessDenied(replace(first, notes=notes), certain=denials[0].certain, store=denials[0].store)
 
 
 def _sections(explanation: Explanation) -> list[list[Detail]]:

@@ -137,7 +137,7 @@ def test_a_topic_that_has_gone_is_a_loss_of_all_that_it_had(store):
     assert kafka.unsettled(Deadline(1))
     verdict = compare(sent, kafka.read_places(traffic)[0].read(), "the topic", sent[-1].end)
     assert len(verdict.lost) == len(sent)
-    traffic.journal = SimpleNamespace(attempts=traffic.run.attempts)
+    traffic.probes.final_journal = SimpleNamespace(attempts=traffic.run.attempts)
     assert kafka.why_lost([verdict]) == ["no broker knows the topic any more"]
     end(kafka)
 

@@ -145,7 +145,7 @@ def test_a_database_with_little_cpu_gets_fewer_connections(members, tmp_path, li
     system.cluster.objects["pods", SPACE, "db-0"]["spec"]["containers"][0]["resources"] = {"limits": limits}
     traffic = writer.write(system)
     system.database.own_table.forget(traffic.ledger)
-    assert (*traffic.run.journal.rates.values(), traffic.dense) == (rate, rate == 10)
+    assert (*traffic.run.journal.rates.values(), traffic.spec.dense_during_fault) == (rate, rate == 10)
 
 
 @pytest.mark.parametrize("recovers", [True, False])

@@ -19,6 +19,7 @@ from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.failover import failures, leaders, outside
+from holdfast.failover.base import begin_writing
 from holdfast.observer.agent.sql import Account, Connection
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import slots
@@ -163,7 +164,7 @@ def test_who_is_kept_out_knows_nothing_and_who_was_in_sees_an_outage(rented: Ren
 
 def test_nothing_is_written_without_consent(rented: Rented) -> None:
     with pytest.raises(Skipped, match=r"allow\.test_data"):
-        rented.store(allowed=False).begin_writing()
+        begin_writing(rented.store(allowed=False))
     assert rented.members.do(_LEFT) == 0
     rented.members.do("REVOKE CREATE ON DATABASE postgres FROM tenant")
     assert rented.store(allowed=False).try_out() == []
@@ -177,7 +178,7 @@ def test_its_ledger_is_written_read_back_and_removed(rented: Rented, timeline: b
     store: Any = world.installation.database
     rented.members.do(f"GRANT {function} TO PUBLIC" if timeline else f"REVOKE {function} FROM PUBLIC")
     try:
-        traffic = store.begin_writing()
+        traffic = begin_writing(store)
         assert [write(traffic), write(traffic)] == [("ok", store.identity().server)] * 2
     finally:
         rented.members.do(f"GRANT {function} TO PUBLIC")

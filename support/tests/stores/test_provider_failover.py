@@ -14,6 +14,7 @@ from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.settings import IN_CLUSTER_VARIABLE
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken
 from holdfast.failover import provider, provider_consent
+from holdfast.failover.base import begin_writing
 from holdfast.failover.provider import FailedOver
 from holdfast.faults.proof import FaultFailed
 from holdfast.profiles import load_profile
@@ -146,7 +147,7 @@ def test_a_name_that_stays_on_the_demoted_server_is_the_cause(cache, servers, tm
 
 @pytest.mark.parametrize("promoted", [True, False], ids=["a replica that lags", "an empty server"])
 def test_a_cache_may_lose_its_last_writes_but_not_all(cache, servers, tmp_path, monkeypatch, promoted):
-    traffic = cache.begin_writing()
+    traffic = begin_writing(cache)
     write(traffic)
     until(lambda: servers.do(NEW, "DBSIZE") == 1, "the write on the replica")
     servers.do(NEW, "REPLICAOF", "NO", "ONE")

@@ -98,7 +98,7 @@ def read_back(store, traffic):
     until(lambda: not store.unsettled(Deadline(1)), "the cluster is whole again")
     traffic.stop_all()
     (place,) = store.read_places(traffic)
-    history = History([Seen(traffic.attempts(*traffic.writers, *traffic.consumers), 0.0)], ledger=traffic.ledger)
+    history = History([Seen(traffic.attempts(*traffic.writers, *traffic.spec.consumers), 0.0)], ledger=traffic.ledger)
     return ReadBack.of(history, [Reading(place.name, list(place.read()), place.drains)])
 
 

@@ -10,6 +10,7 @@ import yaml
 
 from holdfast.base.errors import Refusal, Skipped
 from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.failover.base import begin_writing
 from holdfast.failover.outside import NoAnswer
 from holdfast.findings.finding import Stops
 from holdfast.stores.redis import memory, rules
@@ -53,7 +54,7 @@ def test_identity_and_ledger_follow_the_name_through_a_failover(servers: Servers
     rented = Rented(servers)
     cache, before = rented.cache, rented.cache.identity()
     assert (before.primary, cache.try_out(), cache.findings(Deadline(5))) == (True, [], [])
-    traffic = cache.begin_writing()
+    traffic = begin_writing(cache)
     assert write(traffic) == ("ok", before.server)
     until(lambda: servers.do(SECOND, "DBSIZE") == 1, "the write on the replica")
     servers.do(SECOND, "REPLICAOF", "NO", "ONE")
@@ -84,7 +85,7 @@ def test_without_consent_nothing_is_written_or_searched(servers: Servers) -> Non
     assert (cache.try_out(), cache.findings(Deadline(5)), cache.remove_own_data()) == ([], [], "")
     assert memory.throws_nothing_away().matches([memory.unwritten(cache.memory())])
     with pytest.raises(Skipped, match=r"allow\.test_data"):
-        cache.begin_writing()
+        begin_writing(cache)
     asked = {line.partition(":")[0] for line in servers.do(FIRST, "INFO", "commandstats").splitlines()[1:]}
     assert asked == {"cmdstat_auth", "cmdstat_info"}
 
@@ -95,14 +96,14 @@ def test_a_full_server_is_red_and_gets_no_test_data(servers: Servers, policy: st
     cache = Rented(servers).cache
     assert not memory.throws_nothing_away().matches([memory.unwritten(cache.memory())])
     with pytest.raises(Refusal, match="too little room"):
-        cache.begin_writing()
+        begin_writing(cache)
 
 
 def test_only_our_keys_are_removed(servers: Servers) -> None:
     alone(servers)
     rented = Rented(servers)
     servers.do(FIRST, "SET", "hf:a-team:of:theirs", "1")
-    traffic = rented.cache.begin_writing()
+    traffic = begin_writing(rented.cache)
     write(traffic)
     assert rented.cache.remove_own_data() == "1 keys hf:*"
     write(traffic)
@@ -149,7 +150,7 @@ def test_tls_verifies_the_name(servers: Servers, certified: str, trusted: bool) 
     rented = Rented(servers, host=FIRST, tls={"authority": "ca/crt"})
     rented.cluster.secret("ca", crt=certificate.read_text())
     if trusted:
-        assert write(rented.cache.begin_writing()) == ("ok", rented.cache.identity().server)
+        assert write(begin_writing(rented.cache)) == ("ok", rented.cache.identity().server)
     else:
         with pytest.raises(AccessDenied, match="a name that its certificate has"):
             rented.cache.identity()

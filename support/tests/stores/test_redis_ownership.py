@@ -2,6 +2,7 @@
 
 import pytest
 
+from holdfast.failover.base import begin_writing
 from holdfast.stores.redis import memory
 from support.tests.stores.lab import write
 from support.tests.stores.test_redis_outside import FIRST, Rented, alone
@@ -13,7 +14,7 @@ pytestmark = pytest.mark.servers
 def test_uninstall_leaves_the_keys_of_a_run_in_another_cluster(servers):
     alone(servers)
     here, elsewhere = Rented(servers), Rented(servers)
-    traffic = elsewhere.cache.begin_writing()
+    traffic = begin_writing(elsewhere.cache)
     write(traffic)
     assert here.cache.remove_own_data() == ""
     assert list(here.world.installation.left_data.spared) == [f"1 keys hf:{traffic.ledger}:*"]
@@ -33,7 +34,7 @@ def test_uninstall_removes_a_key_of_a_release_that_kept_no_record(servers, proof
 def test_uninstall_leaves_a_teams_keys_with_the_names_of_a_writers(servers):
     alone(servers)
     cache = Rented(servers).cache
-    ledger = cache.begin_writing().ledger
+    ledger = begin_writing(cache).ledger
     servers.do(FIRST, "SET", f"hf:{ledger}:direct:000007", "theirs")
     servers.do(FIRST, "RPUSH", f"hf:{ledger}:direct:000008", "theirs")
     assert (cache.remove_own_data(), servers.do(FIRST, "DBSIZE")) == ("", 2)

@@ -119,7 +119,7 @@ def test_a_proxy_is_asked_where_it_leads(pair: Servers, tmp_path: Path, target: 
         for found in (wrong_with(cache), cache.try_out()):
             assert told in found[0] if told else found == []
         made = write(traffic := cache.write())
-    assert (made[0], traffic.proxied) == (outcome, [traffic.leading])
+    assert (made[0], traffic.spec.proxied_probes) == (outcome, [traffic.leading])
     assert told or made[1] == "redis-0", "named by the server itself"
 
 

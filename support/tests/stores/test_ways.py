@@ -42,9 +42,9 @@ def both_ways(servers: Servers, behind: str) -> Any:
 def test_the_keys_of_every_way_are_read_back_and_removed(watched: Servers) -> None:
     cache = both_ways(watched, "redis-0")
     traffic = cache.write()
-    probes = [traffic.leading, *traffic.beside]
+    probes = [traffic.leading, *traffic.spec.peer_probes]
     assert [traffic.all_titles[one] for one in probes] == ["asking the Sentinels", "through the Service master"]
-    assert not traffic.proxied
+    assert not traffic.spec.proxied_probes
     assert [write(traffic, one)[1] for one in probes] == ["redis-0"] * 2
     until(lambda: write(traffic, probes[1])[0] == "ok", "a write is copied")
     watched.do(ADDRESSES[0], "DEL", max(watched.do(ADDRESSES[0], "KEYS", "*:way-2:*")))
@@ -58,7 +58,7 @@ def test_a_second_way_that_leads_to_a_replica(watched: Servers) -> None:
     cache = both_ways(watched, "redis-1")
     assert cache.try_out() == ["master leads to no master"]
     traffic = cache.write()
-    assert write(traffic, traffic.beside[0])[1].startswith("READONLY")
+    assert write(traffic, traffic.spec.peer_probes[0])[1].startswith("READONLY")
 
 
 def test_all_ways_together_keep_to_the_rate_of_the_profile(watched: Servers) -> None:
@@ -77,7 +77,7 @@ def test_a_second_way_to_a_postgresql(members: Any, tmp_path: Path, behind: list
     database = members.within(cluster, tmp_path, writes_to=["db", "other"]).installation.database
     assert [told in one for one in database.try_out()] == [True] * bool(told)
     with postgres_lab.writing(database) as traffic:
-        outcomes = [write(traffic, one)[0] for one in (traffic.leading, *traffic.beside)]
+        outcomes = [write(traffic, one)[0] for one in traffic.endpoint_probes]
         kept = compare(traffic.attempts(*traffic.writers), database.stored(database.leading_pod(), traffic), "db-0")
     assert outcomes == ["ok", "ok" if behind[0] == "db-0" else "fail"]
     assert (kept.clean, kept.confirmed) == (True, outcomes.count("ok"))

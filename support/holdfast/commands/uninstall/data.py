@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Collection
 
-from holdfast.base.errors import ExitCode
+from holdfast.base.errors import ExitCode, explanation_of
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.checks.web.generic_system import GenericSystem
@@ -61,7 +61,7 @@ def remove_data(removal: Removal, platform: ClusterProvider, profile: Profile, d
             for spared, reason in world.installation.left_data.spared.items():
                 removal.stays(f"{spared} in {name}", reason)
         except TROUBLE as error:
-            why = f"it could not be asked ({redact(str(error).splitlines()[0].rstrip('.'))}). {_AGAIN}"
+            why = f"it could not be asked ({redact(explanation_of(error).headline.rstrip('.'))}). {_AGAIN}"
             code = ExitCode.PLATFORM_FAILED if dead else ExitCode.OK
             removal.stays(f"whatever a killed run has written into {name}", why, code)
 

@@ -27,6 +27,7 @@ from holdfast.profiles.stores import Server
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_abilities import GuardsSwitchover
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod, Workload
 
@@ -85,10 +86,12 @@ class Mechanisms:
         return True
 
     def _declines(self, hit: Hit, name: str) -> bool:
-        """Whether the store itself would have the run skip its switchover."""
+        """Return whether the store itself would make a run skip its switchover."""
         try:
             if name in self._system.profile.stores:
-                self._system.the(StoreWorkload, name).demand_switchable()
+                store = self._system.the(StoreWorkload, name)
+                if isinstance(store, GuardsSwitchover):
+                    store.demand_switchable()
         except Skipped as why:
             self.denied.setdefault(hit, str(why))
             return True
