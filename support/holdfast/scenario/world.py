@@ -16,6 +16,7 @@ from hamcrest.core.matcher import Matcher
 
 from holdfast.base import waiting
 from holdfast.base.cleaning import CleanUps
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Broken, Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Injection
@@ -100,7 +101,7 @@ class World:
     clean_ups: CleanUps = field(default_factory=CleanUps)
     remarks: list[str] = field(default_factory=list)
     ending: bool = False  # whether the current step is the scenario's last
-    contradiction: str = ""  # how this attempt contradicts an earlier one, if it passes
+    contradiction: Explanation | str = ""  # how this attempt contradicts an earlier one, if it passes
     # The promises that apply to every scenario, and whether this one has seen them kept.
     invariants: dict[str, bool] = field(default_factory=dict)
     _traffic: Traffic | None = None

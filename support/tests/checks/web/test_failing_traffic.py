@@ -24,6 +24,7 @@ from holdfast.runner import lifecycle
 from holdfast.scenario import traffic
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.judging.outages import outages_of
+from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.traffic import guard as traffic_guard
 from holdfast.scenario.traffic.guard import TrafficFails
 from support.tests.checks.web.test_any_website import PROFILE, world_of
@@ -35,7 +36,7 @@ WITHIN_S = 120.0  # never waited for, unless a test fails
 NEEDED = 20
 FAULTS = {
     "a release": rollout.release,
-    "a lost pod": lambda world: replacement.lose_instance(world, "server", "deleted gently"),
+    "a lost pod": lambda world: replacement.lose_instance(world, "server", PodLoss.SHUTDOWN),
 }
 
 
