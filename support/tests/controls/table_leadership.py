@@ -66,7 +66,7 @@ _CALM: dict[str, Any] = {
     "split_brain.judge_one_at_a_time": _ONE,
     "split_brain.turns": [],
     "installation.database.await_rejoin": None,
-    "split_brain._WATCHED_S": 0.05,
+    "split_brain._WATCH_S": 0.05,
     "installation.database.view": DATABASE,
 }
 

@@ -76,7 +76,7 @@ def _addressed(*primaries: bool) -> Leader:
     """A database outside the cluster, at whose address such servers answer in turn."""
     found = [Identity(f"db-{number}", primary) for number, primary in enumerate(primaries)]
     store = MagicMock(spec=OutsideStore, entry=SHOP.postgres["database"], address="db")
-    store.astray = partial(OutsideStore._misled, store, found)
+    store.astray = partial(OutsideStore._routing_problems, store, found)
     return Leader(store)
 
 

@@ -62,7 +62,7 @@ def servers(*wrong: str) -> Servers:
 _SENT = sent()
 _INCIDENT, _WHOLE = read_by(_SENT, polls(_SENT)), stored(_SENT, _SENT)
 _ORDERED: dict[str, Any] = {"readers.any_store_of": fake(checkers=[InOrder()])}
-_NO_MORE: dict[str, Any] = {"leaders._tell_findings": []}
+_NO_MORE: dict[str, Any] = {"leaders._attach_findings": []}
 
 CONTROLS: dict[str, Control] = {
     "presence of all servers": thing(servers(), servers("log-1 does not answer")),
