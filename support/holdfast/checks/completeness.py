@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from functools import partial
 
 from holdfast.base.english import the
@@ -77,9 +78,8 @@ def _await_rejoin(world: World, store: BaseStore, deadline: Deadline, elapsed: f
     try:
         store.await_rejoin(world, deadline.left())
     except Broken as late:
-        headline, *details = str(late).split("\n")
-        headline += f" The wait began {elapsed:.0f} s after the fault."
-        raise Broken("\n".join([headline, *details]), late.timeline) from late
+        headline = f"{late.explanation.headline} The wait began {elapsed:.0f} s after the fault."
+        raise Broken(replace(late.explanation, headline=headline), late.timeline) from late
 
 
 def _demand_system(world: World, limit: float) -> None:

@@ -15,7 +15,7 @@ from holdfast.faults.load import Rush
 from holdfast.observer.load import LoadResult, LoadRun
 from holdfast.report.attach import attach_table
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.traffic import NORMAL, answers_of
+from holdfast.scenario.traffic.response_times import NORMAL, answers_of
 from holdfast.scenario.world import World
 
 _STARTING_S = 60.0  # seconds for the generator to start and to end beside the load itself

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import cast
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, briskly
 from holdfast.checks import budgets, places
@@ -120,13 +121,16 @@ def empty_members_node(world: World, noun: str) -> Incident:
 
 
 def empty_websites_node(world: World) -> Incident:
-    """See `places.choose`."""
+    """Drain a node whose pods receive the website's traffic. `places.choose` says which one."""
     _demand_allowed(world)
     system = world.installation
-    world.traffic.dense = False  # what all pods could take may overload those that are left, for as long as it lasts
+    # A rate that all pods can take may overload the remaining ones, for as long as the drain lasts.
+    world.traffic.spec = replace(world.traffic.spec, dense_during_fault=False)
     node, only_there = places.node_with_traffic(world)
     begin_to_count(world)
-    causes: list[str] = [one for name in system.serving for one in budgets.unprotected(system, name, node)]
+    causes: list[str] = []
+    for name in system.serving:
+        causes.extend(budgets.unprotected(system, name, node))
     causes += [f"{name} was on {node}" for name in only_there if name not in system.serving]
     return _empty(places.LostPlace(world, world.traffic, None, causes=causes), node)
 
@@ -157,7 +161,7 @@ def _empty(incident: Incident, node: str) -> Incident:
     still: ComplaintMatcher[list[str]] = without_complaints("no pod on its way", list)
     world.eventually(moving, still, LONGEST_S, "The drain must go on", pause=briskly(0.5), must_take_it=True)
     if drain.own():
-        incident.traffic.thin_out()
+        incident.traffic.lower_rate()
         world.remarks.append(f"The machine was not empty yet when the next step began: {', '.join(drain.own())}.")
     return incident
 
@@ -165,7 +169,8 @@ def _empty(incident: Incident, node: str) -> Incident:
 def demand_empty(world: World, limit: float) -> None:
     """Raises Broken unless all pods of the system have left the node in time. Other teams' pods are not its promise."""
     drain = world.things.get(Drain)
-    fault, reason = drain.fault, f"The machine could not be emptied for maintenance within {limit:g} s"
+    fault = drain.fault
+    reason = f"The machine could not be emptied for maintenance within {limit:g} s"
     if limit > LONGEST_S - _REFUSED_S:
         raise Unknown(f"a drain is given up after {LONGEST_S - _REFUSED_S:g} s: promise no more than that")
     gone: ComplaintMatcher[Sequence[str]] = without_complaints("no pod of the system on the node", list)
@@ -175,7 +180,7 @@ def demand_empty(world: World, limit: float) -> None:
     rows = [("node", fault.machine), ("evicted", ", ".join(fault.pods)), ("empty after", f"{took:.0f} s")]
     attach_table("The drain", ["figure", "value"], [*rows, ("promised", f"{limit:g} s")])
     if took > limit:
-        raise Broken(f"{reason}.\nSeen:      {fault.machine} was empty after {took:.0f} s")
+        raise Broken(Explanation(f"{reason}.", observations=[f"{fault.machine} was empty after {took:.0f} s"]))
     if held := ["/".join(pod) for pod in fault.staying if pod in fault.refused]:
         attach_caveat(f"Pods of other teams could not be evicted from {fault.machine}: {', '.join(held)}.")
 

@@ -29,16 +29,16 @@ def demand_at_most(world: World, percent: Decimal) -> None:
 
 
 def demand_never_away(world: World, site: str, seconds: float) -> None:
-    """Raises Broken when no request has succeeded for longer on any way in."""
+    """Raise Broken if, at any endpoint, no request has succeeded for longer than `seconds`."""
     matcher = served.were_never_all_refused_for(seconds)
 
-    def reason(seen: Served) -> str:
-        return f"The {site} served nobody for longer than {seconds}" + "".join(
-            f": {worst}" for worst in matcher.complaints(seen)[:1]
-        )
+    def reason(statistics: Served) -> str:
+        headline = f"The {site} served nobody for longer than {seconds}"
+        complaints = matcher.complaints(statistics)
+        return f"{headline}: {complaints[0]}" if complaints else headline
 
     if traffic := world.find_traffic():
-        traffic.promised_gap = float(seconds)
+        traffic.results.gap_limit_s = float(seconds)
     _demand(world, matcher, reason)
 
 

@@ -13,8 +13,8 @@ from holdfast.base.waiting import Unknown
 from holdfast.journeys import fresh, script, step_text
 from holdfast.journeys.customer import Shared
 from holdfast.journeys.script import Names, Script
+from holdfast.observer.plan import LONGEST_S
 from holdfast.profiles import Profile
-from holdfast.scenario.traffic import LONGEST_S
 
 _STEP = re.compile(rf"(again and again )?(?:{step_text.WHO}) (.+)")
 _USUAL = 700  # attempts: 200 before the fault, 300 during one of half a minute, 200 after it

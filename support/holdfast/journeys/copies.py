@@ -8,7 +8,7 @@ from collections.abc import Collection, Mapping, Sequence
 from holdfast.journeys.script import Step
 from holdfast.profiles.actions import placeholders
 
-Places = Mapping[str, int]  # see agent/occurrences.py
+Places = Mapping[str, int]  # see observer/agent/journeys/occurrences.py
 
 
 def counts_records(read: Sequence[Step], kept: Collection[str]) -> bool:

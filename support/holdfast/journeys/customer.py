@@ -7,10 +7,11 @@ import copy
 import itertools
 import secrets
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from holdfast.base import interrupts
+from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.terminal import activity
 from holdfast.base.waiting import Unknown
 from holdfast.journeys import script
@@ -31,6 +32,10 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.attempts import Attempt
 
 Session = Mapping[str, Any]
+
+# The labels in the explanation of a wrong answer.
+ACTION = "Action"
+EXPECTED = "Expected"
 
 ONCE = "000000"  # in the place of an attempt's number; the three digits after it differ
 _PATIENCE_S = 65.0  # for a rate limit, which is often counted by the minute
@@ -148,26 +153,36 @@ class Customer:
         }
 
     def perform(self, steps: Sequence[Step], attempt: str = ONCE) -> Done:
-        """Its session changes only by a renewal. Raises Unknown when a value is lacking, or at a rate limit."""
-        question = {"kind": "actions", "seq": attempt, **self.told(steps)}
-        done = _read(self.system.observer.ask(question, script.seconds(steps) + _PATIENCE_S), steps)
-        _register(map(done.values.get, question["private"]), {}, {})
+        """Have the observer send these requests, until one fails.
+
+        The customer's session changes only if the observer has renewed the sign-in; `go_on` takes over the rest.
+        Raises Unknown if a request has failed for a reason that says nothing about the website.
+        """
+        query = {"kind": "actions", "seq": attempt, **self.told(steps)}
+        response = self.system.observer.ask(query, script.seconds(steps) + _PATIENCE_S)
+        result = _read(response, steps)
+        _register([result.values.get(name) for name in query["private"]], {}, {})
         if not any(step.get("grants") for step in steps):
-            self._take(done.grant)
-        if done.no_value:
-            raise Unknown(lacking(steps[done.step]["sentence"], done.no_value, self.actions))
-        if done.failure == NetworkFailure.UNREADABLE:
-            raise Unknown(f"An answer could not be read, so nothing is known.\n{wrong_answer(done, steps)}")
-        if done.failure == NetworkFailure.UNRESOLVED:
+            self._take(result.grant)
+        self._raise_if_inconclusive(result, steps)
+        return result
+
+    def _raise_if_inconclusive(self, result: Done, steps: Sequence[Step]) -> None:
+        if result.no_value:
+            raise Unknown(lacking(steps[result.step]["sentence"], result.no_value, self.actions))
+        if result.failure == NetworkFailure.UNREADABLE:
+            raise Unknown(explain_wrong_answer("An answer could not be read, so nothing is known.", result, steps))
+        if result.failure == NetworkFailure.UNRESOLVED:
+            headline = "The cluster's DNS does not know a host, so nothing is known."
             remedy = "Correct the host in the profile. A `url` whose name has no dot is a Service of its namespace."
-            told = f"The cluster's DNS does not know a host, so nothing is known.\n{wrong_answer(done, steps)}"
-            raise Unknown(f"{told}\nRemedy:    {remedy}")
-        if done.step >= 0 and done.status == TOO_MANY and TOO_MANY not in steps[done.step]["expect"]["status"]:
-            remedy = "raise its rate limit, or exempt the observer's pods from it"
-            raise Unknown(
-                f"the website answers {request_of(steps[done.step])} with 429 for longer than a minute: {remedy}"
-            )
-        return done
+            raise Unknown(replace(explain_wrong_answer(headline, result, steps), remedies=[remedy]))
+        if result.step >= 0 and result.status == TOO_MANY:
+            failed_step = steps[result.step]
+            if TOO_MANY not in failed_step["expect"]["status"]:
+                raise Unknown(
+                    f"the website answers {request_of(failed_step)} with 429 for longer than a minute: "
+                    "raise its rate limit, or exempt the observer's pods from it"
+                )
 
     def go_on(self, done: Done, performed: Script) -> None:
         """Takes over the session with which a script has ended."""
@@ -244,11 +259,18 @@ def request_of(step: Step) -> str:
     return f"the form of {step['target']}" if step["verb"] == "submit" else f"{step['method']} {step['target']}"
 
 
-def wrong_answer(done: Done, steps: Sequence[Step]) -> str:
-    """The action, what was expected and what came, as lines of a failure."""
-    step = steps[done.step]
-    action = f"{step['sentence']} ({request_of(step)}{f', {done.filled}' if done.filled else ''})"
-    return redact(f"Action:    {action}\nExpected:  {done.expected}\nSeen:      {done.came}")
+def explain_wrong_answer(headline: str, result: Done, steps: Sequence[Step]) -> Explanation:
+    """Explain which of the steps has failed, what it expected and what it got. Secrets are masked."""
+    step = steps[result.step]
+    request = request_of(step)
+    if result.filled:
+        request += f", {result.filled}"
+    action = f"{step['sentence']} ({request})"
+    return Explanation(
+        headline,
+        context=[Detail(ACTION, redact(action)), Detail(EXPECTED, redact(result.expected))],
+        observations=[redact(result.came)],
+    )
 
 
 def lacking(sentence: str, name: str, actions: Mapping[str, Action]) -> str:
@@ -258,3 +280,8 @@ def lacking(sentence: str, name: str, actions: Mapping[str, Action]) -> str:
         f"{keepers} must come before it" if keepers else "give it in the sentence, a column of a table, or `values`"
     )
     return f'"{sentence}" needs {{{name}}}, which no earlier step has kept or given: {remedy}'
+
+
+def wrong_answer(done: Done, steps: Sequence[Step]) -> str:
+    """Return `explain_wrong_answer` as text without a headline, for plugins of earlier releases."""
+    return "\n".join(str(entry) for entry in explain_wrong_answer("", done, steps).entries())

@@ -6,6 +6,7 @@ import base64
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
 from holdfast.base.waiting import Unknown
 from holdfast.journeys.script import Step, other_hosts
@@ -39,15 +40,16 @@ def uploads_of(actions: Mapping[str, Action]) -> list[str]:
 
 
 def uploaded(path: str) -> str:
-    """The content in base64. Raises Unknown when the file cannot be read, or is too large."""
+    """Return the content of a file in base64. Raises Unknown when the file cannot be read, or is too large."""
     file = workspace_dir() / path
     try:
         with file.open("rb") as source:
             content = source.read(_LARGEST_UPLOAD + 1)
     except (OSError, ValueError) as error:
-        why = error.strerror if isinstance(error, OSError) else error
+        reason = error.strerror if isinstance(error, OSError) else error
         remedy = f"Under `files`, write its path from {workspace_dir()}."
-        raise Unknown(f"the file {path} cannot be uploaded: {why}\nRemedy:    {remedy}") from error
+        raise Unknown(Explanation(f"the file {path} cannot be uploaded: {reason}", remedies=[remedy])) from error
     if len(content) > _LARGEST_UPLOAD:
-        raise Unknown(f"the file {path} has more than {_LARGEST_UPLOAD // 1024} KiB\nRemedy:    Upload a smaller one.")
+        headline = f"the file {path} has more than {_LARGEST_UPLOAD // 1024} KiB"
+        raise Unknown(Explanation(headline, remedies=["Upload a smaller one."]))
     return base64.b64encode(content).decode()

@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import takewhile
 from typing import Any
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Unknown
 from holdfast.journeys.script import Step
 from holdfast.observer.agent.journeys.performer import SEQ
@@ -46,17 +47,27 @@ def variants(steps: Sequence[Step], new: Callable[[], str]) -> Iterator[list[Ste
 
 
 def refuse_one_key(steps: Sequence[Step]) -> None:
-    """Raises Unknown when every attempt would send the same idempotency key."""
-    differing = set[str]()
+    """Raise Unknown if every attempt would send the same idempotency key."""
+    varying_names: set[str] = set()
     for step in steps:
-        differing |= _NAMES if SEQ in step["id"] else {"uuid"} if step.get("uuid") else set()
-        for header, value in step["headers"].items() if changes(step) else ():
-            if "idempoten" in header.lower() and value and differing.isdisjoint(_used(step, value)):
-                raise Unknown(
-                    f'every attempt of "{step["sentence"]}" would send the same {header}, so the website could repeat '
-                    f'its first answer\nRemedy:    Write {header}: "{{uuid}}", and use {{uuid}} for nothing else.'
-                )
-        differing |= step["keep"].keys()
+        if SEQ in step["id"]:
+            varying_names.update(_NAMES)
+        elif step.get("uuid"):
+            varying_names.add("uuid")
+        if changes(step):
+            _require_varying_key(step, varying_names)
+        varying_names.update(step["keep"])
+
+
+def _require_varying_key(step: Step, varying_names: set[str]) -> None:
+    for header, value in step["headers"].items():
+        if "idempoten" in header.lower() and value and varying_names.isdisjoint(_used(step, value)):
+            headline = (
+                f'every attempt of "{step["sentence"]}" would send the same {header}, '
+                "so the website could repeat its first answer"
+            )
+            remedy = f'Write {header}: "{{uuid}}", and use {{uuid}} for nothing else.'
+            raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
 def _request(step: Step) -> dict[str, Any]:

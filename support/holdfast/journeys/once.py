@@ -1,56 +1,96 @@
-"""Performs a script once, tells a wrong answer, and removes afterwards what it has created."""
+"""Performs a script once, explains a wrong answer, and removes afterwards what it has created."""
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
-from holdfast.journeys.customer import Customer, request_of, wrong_answer
+from holdfast.journeys.customer import Customer, explain_wrong_answer, request_of
 from holdfast.journeys.keys import Keys, asks_by_id
 from holdfast.journeys.records import Records, count_outcomes, leftover_of
 from holdfast.journeys.removal import Removal, Written
-from holdfast.journeys.script import Script
+from holdfast.journeys.script import Script, Step
+from holdfast.observer.agent.journeys.performer import Done
 from holdfast.observer.leftovers import Share
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 
 
 def perform(customer: Customer, made: Script, sentence: str) -> None:
-    """Does it once, and registers the removal of what it has created."""
+    """Perform the script once, and register the removal of what it has created.
+
+    Raises Broken for a wrong answer, and Unknown if the customer could not sign in.
+    """
     shares = [customer.system.left_data.expect(leftover_of(customer, write)) for write in made.writes]
-    begun, done = SYSTEM_CLOCK.now(), customer.perform(made.steps)
-    for place, share in enumerate(shares):
-        share.stays(*count_outcomes(filter(None, [done.writes.get(str(place))])))
-    customer.go_on(done, made)
-    changes, since = customer.shared.changes, dict[int, int]()
-    for step in made.steps[: done.step] if done.step >= 0 else made.steps:
-        changes += [(step, {"values": customer.known})] if step["method"] not in ("GET", "HEAD") else []
-        since |= dict.fromkeys(step["writes"], len(changes))
-    for number, write in done.writes.items():
-        if (records := Records(customer, made, made.writes[int(number)])).write.undo:
-            as_now = replace(records, customer=replace(customer, values=customer.known))
-            name = f'remove what "{records.write.sentence}" has written'
-            later = since.get(int(number), len(changes))
-            customer.system.clean_up(name, partial(_remove, as_now, Written(write, begun), shares[int(number)], later))
-    ends = ["as expected"] * (done.step if done.step >= 0 else len(made.steps)) + [done.came]
-    rows = [(step["sentence"], request_of(step), end) for step, end in zip(made.steps, ends, strict=False)]
-    attach_table("Requests", ["action", "request", "answer"], rows)
-    if done.step < 0:
+    started_at = SYSTEM_CLOCK.now()
+    result = customer.perform(made.steps)
+    for number, share in enumerate(shares):
+        write = result.writes.get(str(number))
+        share.stays(*count_outcomes([write] if write else []))
+    customer.go_on(result, made)
+    _register_removals(customer, made, result, shares, started_at)
+    _attach_requests(made, result)
+    if result.step < 0:
         return
-    step, told = made.steps[done.step], wrong_answer(done, made.steps)
+    if _is_rejected_sign_in(customer, made.steps[result.step], result.status):
+        headline = f"The tests could not sign in, so nothing is known: {sentence}."
+        remedy = "Check the account, its password and this action in the profile."
+        raise Unknown(replace(explain_wrong_answer(headline, result, made.steps), remedies=[remedy]))
+    raise Broken(explain_wrong_answer(f"This did not work: {sentence}.", result, made.steps))
+
+
+def _passed_steps(script: Script, result: Done) -> Sequence[Step]:
+    return script.steps[: result.step] if result.step >= 0 else script.steps
+
+
+def _attach_requests(script: Script, result: Done) -> None:
+    rows = [(step["sentence"], request_of(step), "as expected") for step in _passed_steps(script, result)]
+    if result.step >= 0:
+        failed_step = script.steps[result.step]
+        rows.append((failed_step["sentence"], request_of(failed_step), result.came))
+    attach_table("Requests", ["action", "request", "answer"], rows)
+
+
+def _is_rejected_sign_in(customer: Customer, step: Step, status: int) -> bool:
+    """Return whether the website has rejected a sign-in that was meant to succeed."""
     is_sign_in = step["signs_in"] and (step.get("grants") or not customer.sign_in or step["basic"])
-    if is_sign_in and 0 < done.status < 500 and not any(one >= 400 for one in step["expect"]["status"]):
-        remedy = "Remedy:    Check the account, its password and this action in the profile."
-        raise Unknown(f"The tests could not sign in, so nothing is known: {sentence}.\n{told}\n{remedy}")
-    raise Broken(f"This did not work: {sentence}.\n{told}")
+    expects_rejection = any(expected >= 400 for expected in step["expect"]["status"])
+    return bool(is_sign_in) and 0 < status < 500 and not expects_rejection
 
 
-def _remove(records: Records, one: Written, share: Share, since: int) -> None:
-    """`since`: the first change after it. Any of these may hide the record from its reading action, or remove it."""
-    keys, later = Keys(records), records.customer.shared.changes[since:]
-    undoing = (session for step, session in later if step["sentence"] == records.write.undo[-1]["sentence"])
-    one.undone = asks_by_id(records) and keys.of(one.session) in map(keys.of, undoing)
-    one.may_be_hidden = bool(later) and not one.undone
-    for caveat in Removal(records, [one], share).run():
+def _register_removals(
+    customer: Customer, script: Script, result: Done, shares: Sequence[Share], started_at: float
+) -> None:
+    """Record the changes that the script has made, and register a clean-up for each write that can be undone."""
+    changes = customer.shared.changes
+    next_change_by_write: dict[int, int] = {}
+    for step in _passed_steps(script, result):
+        if step["method"] not in ("GET", "HEAD"):
+            changes.append((step, {"values": customer.known}))
+        for number in step["writes"]:
+            next_change_by_write[number] = len(changes)
+
+    for key, write in result.writes.items():
+        number = int(key)
+        action = script.writes[number]
+        if not action.undo:
+            continue
+        # A copy of the customer, because later steps change the values that name this record.
+        records = Records(replace(customer, values=customer.known), script, action)
+        next_change = next_change_by_write.get(number, len(changes))
+        remove = partial(_remove, records, Written(write, started_at), shares[number], next_change)
+        customer.system.clean_up(f'remove what "{action.sentence}" has written', remove)
+
+
+def _remove(records: Records, written: Written, share: Share, next_change: int) -> None:
+    """Remove one record. Any change from index `next_change` on may have removed it, or hidden it from its reader."""
+    keys = Keys(records)
+    later_changes = records.customer.shared.changes[next_change:]
+    undo_sentence = records.write.undo[-1]["sentence"]
+    undone_keys = (keys.of(session) for step, session in later_changes if step["sentence"] == undo_sentence)
+    written.undone = asks_by_id(records) and keys.of(written.session) in undone_keys
+    written.may_be_hidden = bool(later_changes) and not written.undone
+    for caveat in Removal(records, [written], share).run():
         attach_caveat(caveat)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown, eventually
 from holdfast.journeys.customer import Session
@@ -81,9 +82,8 @@ def _shown(records: Records, sessions: Sequence[Session]) -> list[bool]:
     return [bool(times) for times, _ in records.found(sessions)]
 
 
-def _unproved(records: Records, why: str) -> Unknown:
+def _unproved(records: Records, reason: str) -> Unknown:
     reading = records.write.read[-1]["sentence"]
-    return Unknown(
-        f'It is not known whether everything is there: "{reading}" {why}.\n'
-        f'Remedy:    Send {{id}} in "{records.write.sentence}", and let "{reading}" ask for it, as in /orders?q={{id}}.'
-    )
+    headline = f'It is not known whether everything is there: "{reading}" {reason}.'
+    remedy = f'Send {{id}} in "{records.write.sentence}", and let "{reading}" ask for it, as in /orders?q={{id}}.'
+    return Unknown(Explanation(headline, remedies=[remedy]))

@@ -10,10 +10,12 @@ from functools import cached_property
 from itertools import chain, islice, takewhile
 from typing import Any, Self
 
+from holdfast.base.errors import explanation_of
+from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Broken, Unknown, eventually
 from holdfast.journeys import copies, script
-from holdfast.journeys.customer import Customer, Session, hangs, target_of, wrong_answer
+from holdfast.journeys.customer import Customer, Session, explain_wrong_answer, hangs, target_of
 from holdfast.journeys.script import Script, Step, WritingAction
 from holdfast.observer.agent.journeys.performer import Done
 from holdfast.observer.agent.web import TOO_MANY
@@ -27,6 +29,16 @@ _REMOVED_AT_ONCE = 4
 _REPEATS = 4  # further rounds for what has failed, while each leaves less
 _GONE = (404, 410)
 _NO_NUMBER = 1_999_999_999  # fits an integer column, and is hardly ever used
+
+_Writes = list[Mapping[str, Any]]  # as the agent has noted them
+
+
+@dataclass(frozen=True, slots=True)
+class _FailedRemoval:
+    """Writes that one request should have removed, and the result of that request."""
+
+    writes: _Writes
+    result: Done
 
 
 def is_short_form(customer: Customer, write: WritingAction) -> bool:
@@ -101,32 +113,50 @@ class Records:
         return {name for step in steps for name in step["keep"]}
 
     def calibrated(self, tried: Session, before: Session | None = None) -> Self:
-        """By a record that was just confirmed, and one that nobody wrote. Raises Unknown if they look alike.
+        """Return a copy that knows how the reading action shows a stored record, and one that nobody wrote.
 
-        `before`: an attempt that has ended before this write, where an earlier one has the same {id}.
+        `tried` is a write that was just confirmed. If an earlier write of the script has the same {id}, `before` is an
+        attempt that ended before this write. Raises Unknown if a stored record cannot be distinguished from none.
         """
-        values = {name: _unlike(one) if name in self.kept else one for name, one in tried["values"].items()}
-        nobody = {**tried, "values": values | {"id": self.customer.shared.name()}}
-        never = self._read([{**before, "values": values | before["values"]} if before else nobody], closely=True)[0]
+        unused_values = {
+            name: _unlike(value) if name in self.kept else value for name, value in tried["values"].items()
+        }
+        unused_id = self.customer.shared.name()
+        if before:
+            unwritten = {**before, "values": unused_values | before["values"]}
+        else:
+            unwritten = {**tried, "values": unused_values | {"id": unused_id}}
+        never = self._read([unwritten], closely=True)[0]
+        once = self._await_shown(tried, never)
+        records = replace(
+            self,
+            once=once.count,
+            never=never.count,
+            absent=never.status if never.signed_out else 0,
+            places=(once.places, never.places),
+            trial=tried,
+        )
+        if "cookies" not in tried or any(step["signs_in"] for step in self.made_by.steps):
+            return records
+        as_stranger = self._do(self.write.read, [{"values": tried["values"]}])[0]
+        return replace(records, public=as_stranger.step < 0 and as_stranger.count == once.count)
 
-        def complaints(seen: Done) -> list[str]:
-            if seen.step >= 0:
-                return [self._told(seen)]
-            alike = never.step < 0 and seen.count <= never.count
-            return [f'"{self.write.read[-1]["sentence"]}" shows it as often as a name that was never written'] * alike
+    def _await_shown(self, session: Session, never: Done) -> Done:
+        """Read a confirmed record until the result differs from `never`, the result for one that nobody wrote."""
 
-        shown: ComplaintMatcher[Done] = without_complaints("what was written", complaints)
+        def complaints(result: Done) -> list[str]:
+            if result.step >= 0:
+                return [self._describe_failed_read(result)]
+            if never.step < 0 and result.count <= never.count:
+                return [f'"{self.write.read[-1]["sentence"]}" shows it as often as a name that was never written']
+            return []
+
+        is_shown: ComplaintMatcher[Done] = without_complaints("what was written", complaints)
         reason = "Something that was just confirmed cannot be found again, and nothing was broken on purpose"
         try:
-            once = eventually(lambda _: self._read([tried], closely=True)[0], shown, self.shown_s, reason)
+            return eventually(lambda _: self._read([session], closely=True)[0], is_shown, self.shown_s, reason)
         except Broken as broken:
-            raise Unknown(str(broken)) from broken  # it may be the profile that is wrong
-        found = replace(self, once=once.count, never=never.count, absent=never.status if never.signed_out else 0)
-        found = replace(found, places=(once.places, never.places), trial=tried)
-        if "cookies" not in tried or any(step["signs_in"] for step in self.made_by.steps):
-            return found
-        anybody = self._do(self.write.read, [{"values": tried["values"]}])[0]
-        return replace(found, public=anybody.step < 0 and anybody.count == once.count)
+            raise Unknown(explanation_of(broken)) from broken  # it may be the profile that is wrong
 
     def found(self, sessions: Sequence[Session]) -> Iterator[tuple[int, bool]]:
         """For each: how often it is there, up to twice, and whether as expected. Raises Unknown for a silent page."""
@@ -139,7 +169,7 @@ class Records:
             if len(odd) in (0, before):
                 break
         for one in filter(self._says_nothing, seen):
-            raise Unknown(f"the written records could not be read: {self._told(one)}")
+            raise Unknown(f"the written records could not be read: {self._describe_failed_read(one)}")
         if self.once <= self.never:
             yield from ((int(one.step < 0), True) for one in seen)
             return
@@ -155,43 +185,72 @@ class Records:
         other = {**session, "values": session["values"] | {"id": self.customer.shared.name()}}
         seen, never = self._read([session, other])
         if self._says_nothing(seen):
-            raise Unknown(f"the written records could not be read: {self._told(seen)}")
+            raise Unknown(f"the written records could not be read: {self._describe_failed_read(seen)}")
         return not self._says_nothing(never) and (seen.count > never.count or seen.step < 0 <= never.step)
 
     def remove(self, writes: Sequence[Mapping[str, Any]], share: Share | None = None, spared: int = 0) -> int:
-        """Raises Unknown when one stays. An action that needs nothing of the single record is done once.
+        """Remove the records of these writes. Return how many stay because the responses that named them were lost.
 
-        What was not confirmed is removed only by a name of its own: any other may be that of somebody's record.
-        `share` is told how many stay, with `spared` others. Returns how many stay because their answers were lost.
+        `share` is updated with the number of records that stay, including `spared` others.
+        Raises Unknown if a removal fails.
         """
-        needs, alike = sorted(script.used(self.write.undo)), dict[str, list[Mapping[str, Any]]]()
-        by_own_name = not {"id", "prefix", *self.kept}.isdisjoint(needs)
-        named, unnamed = (writes, 0) if {"id", "prefix"} & set(needs) else self._named(writes, needs)
-        for one in named:
-            if one["outcome"] == "ok" or (one["outcome"] == "info" and by_own_name):
-                values, cookies = one["session"]["values"], None if "prefix" in needs else one["session"].get("cookies")
-                alike.setdefault(repr([cookies, *map(values.get, needs)]), []).append(one)
-        left, ends = list(alike.values()), list[Done]()
-        for at_once in (_REMOVED_AT_ONCE, *[1] * _REPEATS):  # a website may refuse concurrent changes to one list
-            sessions = [group[0]["session"] for group in left]
-            if not (_all_hang(ends) and hangs(self._do(self.write.undo, sessions[:1], 1)[0])):
-                ends = self._do(_sharing(self.write.undo) if at_once > 1 else self.write.undo, sessions, at_once)
-            failed = [(group, end) for group, end in zip(left, ends, strict=True) if self._stays(group, end)]
-            if self.write.read and not _all_hang(ends):  # what was never stored cannot be removed
-                with contextlib.suppress(Unknown):
-                    there = iter([times for times, _ in self.found([one["session"] for g, _ in failed for one in g])])
-                    failed = [(group, end) for group, end in failed if sum(islice(there, len(group)))]
-            before, left = len(left), [group for group, _ in failed]
-            if at_once == 1 and len(left) in (0, before):
-                break
-        staying = list(chain.from_iterable(left))
+        needed_names = sorted(script.used(self.write.undo))
+        unnamed = 0
+        if {"id", "prefix"}.isdisjoint(needed_names):
+            writes, unnamed = self._named(writes, needed_names)
+        failures = self._remove_groups(self._group_by_removal(writes, needed_names))
+        staying = list(chain.from_iterable(failure.writes for failure in failures))
         if share:
             confirmed, unknown = count_outcomes(staying)
             share.stays(confirmed, unknown + spared + unnamed)
-        if failed:
+        if failures:
             headline = not_deleted(staying, self.customer.shared.prefix)
-            raise Unknown(f"{headline}\n{_why(failed[0][1], self.write.undo)}")
+            raise Unknown(_explain_failure(headline, failures[0].result, self.write.undo))
         return unnamed
+
+    def _group_by_removal(self, writes: Sequence[Mapping[str, Any]], needed_names: Sequence[str]) -> list[_Writes]:
+        """Group the writes that one and the same request removes, so that it is sent only once."""
+        # An unconfirmed write is removed only by a name of its own. Any other name may be that of somebody's record.
+        by_own_name = not {"id", "prefix", *self.kept}.isdisjoint(needed_names)
+        groups: dict[str, _Writes] = {}
+        for write in writes:
+            if write["outcome"] == "ok" or (write["outcome"] == "info" and by_own_name):
+                session = write["session"]
+                cookies = None if "prefix" in needed_names else session.get("cookies")
+                values = [session["values"].get(name) for name in needed_names]
+                groups.setdefault(repr([cookies, values]), []).append(write)
+        return list(groups.values())
+
+    def _remove_groups(self, groups: list[_Writes]) -> list[_FailedRemoval]:
+        """Remove the groups, and retry for as long as each round leaves fewer. Return the last round's failures."""
+        undo = self.write.undo
+        results: list[Done] = []
+        failures: list[_FailedRemoval] = []
+        # Retries go one at a time, because a website may reject concurrent changes to one list.
+        for concurrency in [_REMOVED_AT_ONCE] + [1] * _REPEATS:
+            sessions = [group[0]["session"] for group in groups]
+            still_hangs = _all_hang(results) and hangs(self._do(undo, sessions[:1], 1)[0])
+            if not still_hangs:
+                results = self._do(_sharing(undo) if concurrency > 1 else undo, sessions, concurrency)
+            failures = []
+            for group, result in zip(groups, results, strict=True):
+                if self._stays(group, result):
+                    failures.append(_FailedRemoval(group, result))
+            if self.write.read and not _all_hang(results):
+                with contextlib.suppress(Unknown):
+                    failures = self._still_stored(failures)
+            if concurrency == 1 and len(failures) in (0, len(groups)):
+                break
+            groups = [failure.writes for failure in failures]
+        return failures
+
+    def _still_stored(self, failures: Sequence[_FailedRemoval]) -> list[_FailedRemoval]:
+        """Return the failures whose records the website shows. What was never stored cannot be removed."""
+        sessions: list[Session] = []
+        for failure in failures:
+            sessions.extend(write["session"] for write in failure.writes)
+        counts = iter([count for count, _ in self.found(sessions)])
+        return [failure for failure in failures if sum(islice(counts, len(failure.writes)))]
 
     def _named(self, writes: Sequence[Mapping[str, Any]], needs: Sequence[str]) -> tuple[list[Mapping[str, Any]], int]:
         """A write whose answer was lost gets what the reading action keeps of it. Also how many others may stay."""
@@ -232,8 +291,10 @@ class Records:
             return False
         return seen.signed_out or seen.status in (0, TOO_MANY) or seen.status >= 500
 
-    def _told(self, seen: Done) -> str:
-        return " ".join(_why(seen, self.write.read).replace("\n", "; ").split())
+    def _describe_failed_read(self, result: Done) -> str:
+        """Describe on one line why the reading action has failed."""
+        entries = _explain_failure("", result, self.write.read).entries()
+        return "; ".join(" ".join(str(entry).split()) for entry in entries)
 
     def _read(self, sessions: Sequence[Session], *, closely: bool = False) -> list[Done]:
         """A list is fetched as one customer for all; only what that one is not shown is read in its own session."""
@@ -306,10 +367,13 @@ def _all_hang(ends: Sequence[Done]) -> bool:
     return len(ends) > 1 and all(map(hangs, ends))
 
 
-def _why(end: Done, steps: Sequence[Step]) -> str:
-    if end.no_value:
-        return f"nothing was kept for {{{end.no_value}}}"
-    return wrong_answer(end, steps) if end.step >= 0 else "the website asks to sign in"
+def _explain_failure(headline: str, result: Done, steps: Sequence[Step]) -> Explanation:
+    """Explain why the steps that read or remove a record have not worked."""
+    if result.no_value:
+        return Explanation(headline, details=[Detail("", f"nothing was kept for {{{result.no_value}}}")])
+    if result.step < 0:
+        return Explanation(headline, details=[Detail("", "the website asks to sign in")])
+    return explain_wrong_answer(headline, result, steps)
 
 
 def _unlike(value: Any) -> Any:

@@ -84,34 +84,52 @@ class Removal:
             seen.add(self._name(one))
         return until
 
-    def _missing(self, some: Sequence[Written], until: float) -> set[Written]:
-        """Those that do not appear in time. None is asked for where neither answer would matter."""
-        records, now = self.records, SYSTEM_CLOCK.now()
-        proves = bool(records.trial) or (asks_by_id(records) and not records.is_list)
-        unseen = [one for one in some if records.write.read and not one.lost and one.shown <= min(until, now)]
-        left = [one for one in unseen if one.at <= until or (proves and not one.may_be_hidden)]
+    def _missing(self, writes: Sequence[Written], until: float) -> set[Written]:
+        """Return the writes that the website does not show in time. A fault may have lost those up to `until`.
 
-        def look(_: Deadline) -> int:
-            asked, left[:] = set(left), self._unshown(left)
-            for one in asked.difference(left):
-                one.shown = inf
-            return sum(not one.undone for one in left)
+        A record is read only if the answer would matter.
+        """
+        records = self.records
+        if not records.write.read:
+            return set()
+        absence_proves_loss = bool(records.trial) or (asks_by_id(records) and not records.is_list)
+        stale_until = min(until, SYSTEM_CLOCK.now())
+        unverified = [write for write in writes if not write.lost and write.shown <= stale_until]
+        missing = []
+        for write in unverified:
+            if write.at <= until or (absence_proves_loss and not write.may_be_hidden):
+                missing.append(write)
 
-        none: ComplaintMatcher[int] = without_complaints("all records", lambda seen: [f"{seen} missing"] * bool(seen))
+        def count_missing(_: Deadline) -> int:
+            nonlocal missing
+            still_missing = self._unshown(missing)
+            for write in set(missing).difference(still_missing):
+                write.shown = inf
+            missing = still_missing
+            return sum(not write.undone for write in missing)
+
+        none_missing: ComplaintMatcher[int] = without_complaints(
+            "all records", lambda count: [f"{count} missing"] if count else []
+        )
         try:
-            if left and records.trial and records.is_list:
-                by_age = sorted(self._keys, key=lambda one: one.at)
-                self._paged |= bool(self._unshown([by_age[0], by_age[-1]]))
-                left[:] = [one for one in left if not self._paged or one.at <= until]
-            if left and look(Deadline(0)) and proves and not (self._paged or interrupts.is_stopping()):
+            if missing and records.trial and records.is_list:
+                by_age = sorted(self._keys, key=lambda write: write.at)
+                if self._unshown([by_age[0], by_age[-1]]):
+                    self._paged = True
+                if self._paged:
+                    missing = [write for write in missing if write.at <= until]
+            any_missing = bool(missing) and count_missing(Deadline(0)) > 0
+            if any_missing and absence_proves_loss and not (self._paged or interrupts.is_stopping()):
                 with contextlib.suppress(Broken):
-                    eventually(look, none, records.shown_s, "Records are missing")
+                    eventually(count_missing, none_missing, records.shown_s, "Records are missing")
         except Unknown as error:
-            if not records.trial and all(one.at > until for one in unseen):  # it has never been seen to work
+            # Without a trial, the reading action has never been seen to work.
+            if not records.trial and all(write.at > until for write in unverified):
                 return set()
             headline = not_deleted((written.write for written in self.writes), records.customer.shared.prefix)
-            raise Unknown(f"{headline}\nTheir keys may name other records by now, and {error}") from error
-        return set(left)
+            reason = error.explanation.prefixed("Their keys may name other records by now, and ")
+            raise Unknown(reason.under(headline)) from error
+        return set(missing)
 
     def _unshown(self, some: Sequence[Written]) -> list[Written]:
         if not self.records.trial:

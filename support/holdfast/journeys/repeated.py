@@ -9,21 +9,25 @@ from itertools import takewhile
 from math import inf
 from typing import Any
 
+from holdfast.base.errors import explanation_of
+from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.journeys import fresh, proof, script
-from holdfast.journeys.customer import Customer, Session, target_of, wrong_answer
+from holdfast.journeys.customer import Customer, Session, explain_wrong_answer, target_of
 from holdfast.journeys.once import perform
 from holdfast.journeys.records import SHOWN_S, Records, count_outcomes, leftover_of, stored
 from holdfast.journeys.removal import Removal, Written
 from holdfast.journeys.script import Script
 from holdfast.observer.agent.journeys.performer import SEQ, Done
-from holdfast.observer.plan import JourneyProbe, ProbePlan
+from holdfast.observer.leftovers import Share
+from holdfast.observer.plan import LONGEST_S, JourneyProbe, ProbePlan
 from holdfast.profiles.actions import Action
 from holdfast.profiles.website import Journey
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import demand_room_behind
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, OUTSIDE, THROUGH, Traffic
+from holdfast.scenario.traffic import OUTSIDE, THROUGH, Traffic
+from holdfast.scenario.traffic.spec import IN_RELEASE, TrafficSpec
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, name_of
 
@@ -61,17 +65,18 @@ class Journeys(Traffic):
         return max([SHOWN_S, *(one.shown_s for one in self.records.values())])
 
     def estimate(self, since: float) -> tuple[int, int]:
-        """How many attempts were made since then, and how many there will be if the run is killed now."""
+        """Estimate how many attempts were made since then, and how many there will be if the run is killed now."""
         assert self.customer is not None
         assert self.probe is not None
-        made = sum(run.journal.count_without(OUTSIDE) for run in (self.run, *self.others))
-        seconds = SYSTEM_CLOCK.now() - since
-        if self.journal:
-            return made + 1, made + 1  # with the trial
-        made = max(made, int(self.probe.rate * seconds)) + 1  # the journal is not read all the time
-        goes_on = _ORPHANED_S if self.customer.system.left_data.has_janitor else max(0.0, LONGEST_S - seconds)
-        most = len(self.trials) + self.allowed * (1 + len(self.others)) if self.allowed else inf
-        return int(min(most, made)), int(min(most, made + self.probe.rate * goes_on))
+        runs = self.probes.own_runs
+        journalled = sum(run.journal.count_without(OUTSIDE) for run in runs)
+        if self.probes.stopped:
+            return journalled + 1, journalled + 1  # with the trial
+        elapsed = SYSTEM_CLOCK.now() - since
+        so_far = max(journalled, int(self.probe.rate * elapsed)) + 1  # the journal is not read all the time
+        remaining_s = _ORPHANED_S if self.customer.system.left_data.has_janitor else max(0.0, LONGEST_S - elapsed)
+        limit = len(self.trials) + self.allowed * len(runs) if self.allowed else inf
+        return int(min(limit, so_far)), int(min(limit, so_far + self.probe.rate * remaining_s))
 
     def largest_sample(self, made: int) -> int:
         """As that of pages, as far as `most_journeys` allows."""
@@ -92,10 +97,16 @@ class Journeys(Traffic):
         return sum(not write and one.facts[str(number)] != "fail" for one, write in self._noted(number))
 
     def _noted(self, number: int) -> Iterator[tuple[Attempt, dict[str, Any]]]:
-        private = {name: run.private for run in self.others for name in run.journal.rates}
-        for one in self.attempts(self.leading, *private):
-            if str(number) in one.facts and (facts := private.get(one.probe, self.run.private)):
-                yield one, facts.of(one).get(str(number), {})
+        """Yield each attempt that has sent this write, with the agent's private note of it, which may be empty."""
+        extra_facts_by_probe = {}
+        for run in self.probes.extra_runs:
+            for probe_name in run.journal.rates:
+                extra_facts_by_probe[probe_name] = run.private
+        key = str(number)
+        for attempt in self.attempts(self.leading, *extra_facts_by_probe):
+            private_facts = extra_facts_by_probe.get(attempt.probe, self.run.private)
+            if key in attempt.facts and private_facts:
+                yield attempt, private_facts.of(attempt).get(key, {})
 
     def ids_of(self, names: Sequence[str]) -> str:
         """The {id} of each write that the ledger calls so."""
@@ -162,109 +173,161 @@ class Journeys(Traffic):
             yield from [StoredRow(attempt.probe, attempt.seq, checksum)] * times
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
+        """Repeat the journey at each of these ingress addresses too."""
         assert self.customer is not None
         assert self.probe is not None
-        journey, probes = self.probe.journey, []
+        journey = self.probe.journey
+        scheme = journey["site"]["base"].partition(":")[0]
+        rate = min(self.probe.rate, _ENTRANCE_RATE)
+        probes = []
         for number, (name, address) in enumerate(entrances.items()):
-            site = journey["site"] | {"base": f"{journey['site']['base'].partition(':')[0]}://{address}"}
-            own = {**journey, "site": site, "steps": _named(journey["steps"], f"{SEQ}e{number}")}
-            probes.append(
-                JourneyProbe(f"{THROUGH}-{name}", min(self.probe.rate, _ENTRANCE_RATE), self.probe.within, own)
-            )
+            site = journey["site"] | {"base": f"{scheme}://{address}"}
+            at_ingress = {**journey, "site": site, "steps": _named(journey["steps"], f"{SEQ}e{number}")}
+            probes.append(JourneyProbe(f"{THROUGH}-{name}", rate, self.probe.within, at_ingress))
         if probes:
             plan = ProbePlan(probes, LONGEST_S, yields=True, most=self.allowed)
-            self.others.append(self.customer.system.observer.start(plan))
+            self.probes.extra_runs.append(self.customer.system.observer.start(plan))
 
 
 def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys:
-    """Tries the journey once, then starts it. Raises Unknown when it fails, or a write of it cannot be read back."""
+    """Try the journey once, then start it. Raises Unknown if it fails, or if a write cannot be read back."""
     system = customer.system
     shares = [system.left_data.expect(leftover_of(customer, write)) for write in made.writes]
-    trials, first = list[Done](), SYSTEM_CLOCK.now()
-    made = _with_own_names(customer, made, trials)
-    tried, person = trials[-1], customer
-    customer = replace(person, values=dict(person.values))  # a later step may sign out, or in to another account
-    records = {number: Records(customer, made, write) for number, write in enumerate(made.writes)}
-    begun: list[Journeys] = []
+    trials: list[Done] = []
+    started_at = SYSTEM_CLOCK.now()
+    journey = _with_own_names(customer, made, trials)
+    trial = trials[-1]
+    # The traffic has a copy of the customer, because a later step may sign out, or in to another account.
+    repeater = replace(customer, values=dict(customer.values))
+    records = [Records(repeater, journey, write) for write in journey.writes]
+    cleanup = _Cleanup(records, shares, trials, started_at)
+    cleanup.register(system)  # before anything raises: a failed trial may have written too
+    _require_success(trial, journey.steps, title)
+    fresh.refuse_one_key(journey.steps)
 
-    def sent(number: int) -> list[Written]:
-        writes = filter(None, (one.writes.get(str(number)) for one in trials))
-        own = (Written(one, first, first if one["session"] is records[number].trial else -inf) for one in writes)
-        return [*own, *(write for one in begun for write in one.sent(number))]
+    readable = {}
+    for number, write in enumerate(journey.writes):
+        if write.read:
+            before = _try_up_to_write(records[number], number, trial, trials, title)
+            readable[number] = records[number].calibrated(trial.writes[str(number)]["session"], before)
+    for number, calibrated in readable.items():
+        cleanup.records[number] = calibrated
 
-    def count(number: int) -> None:
-        shares[number].stays(*count_outcomes(written.write for written in sent(number) if not written.lost))
-
-    def remove(number: int) -> None:
-        for caveat in Removal(records[number], sent(number), shares[number]).run():
-            attach_caveat(caveat)
-
-    def before(number: int) -> Session | None:
-        """An attempt up to this write, if an earlier one has its {id}: that one must not be taken for it."""
-        ids = {key: write["session"]["values"].get("id") for key, write in tried.writes.items()}
-        steps = list(takewhile(lambda step: number not in step["writes"], made.steps))
-        if ids[str(number)] not in (ids[str(key)] for step in steps for key in step["confirms"]):
-            return None
-        trials.append(part := customer.perform(steps, f"part{number:02d}"))
-        if part.step >= 0:
-            raise Unknown(f"the journey fails before any fault is injected: {title}\n{wrong_answer(part, steps)}")
-        return {"values": part.values, "cookies": part.cookies, "headers": part.headers}
-
-    def tell_forgotten(number: int) -> None:
-        """An action that removes by {prefix} alone has removed them, too."""
-        needs = script.used(undo := made.writes[number].undo)
-        if begun and ("id" in needs or "prefix" not in needs) and (forgotten := begun[0].forgotten(number)):
-            least, most = shares[number].count()
-            shares[number].stays(least, most - least + forgotten)
-            if undo:
-                told = f"their names begin with {customer.shared.prefix}\n{_FORGOTTEN.capitalize()}."
-                raise Unknown(f"{forgotten} written records could not be deleted; {told}")
-
-    for number, write in enumerate(made.writes):  # after the removal
-        system.clean_up(f'tell what is left of "{write.sentence}"', partial(tell_forgotten, number))
-    for number in (number for number, one in records.items() if one.write.undo):
-        system.clean_up(f'remove what "{made.writes[number].sentence}" has written', partial(remove, number))
-    for number, write in enumerate(made.writes):  # before the removal, which may be left out or fail
-        system.clean_up(f'count what "{write.sentence}" has written', partial(count, number))
-    if tried.step >= 0:
-        raise Unknown(f"the journey fails before any fault is injected: {title}\n{wrong_answer(tried, made.steps)}")
-    fresh.refuse_one_key(made.steps)
-    readable = {
-        key: one.calibrated(tried.writes[str(key)]["session"], before(key))
-        for key, one in records.items()
-        if one.write.read
-    }
-    records |= readable
-    probe = JourneyProbe(WRITES, rate, _within(made.steps), customer.told(made.steps))
+    probe = JourneyProbe(WRITES, rate, _within(journey.steps), repeater.told(journey.steps))
     limit = system.profile.most_journeys
-    writes = made.writes or any(map(fresh.changes, made.steps))
-    allowed = max(1, limit - len(trials) - _FOR_PROOF * len(readable)) if writes else 0
+    allowed = 0  # no limit for a journey that changes nothing
+    if journey.writes or any(fresh.changes(step) for step in journey.steps):
+        allowed = max(1, limit - len(trials) - _FOR_PROOF * len(readable))
     for share in shares:
         share.count = lambda: (1, limit)
     system.left_data.record()
     run = system.observer.start(ProbePlan([probe], LONGEST_S, yields=True, most=allowed))
-    most = _MOST_REQUESTS / script.requests(made.steps)
-    begun.append(
-        Journeys(
-            run,
-            customer.shared.prefix,
-            WRITES,
-            titles={WRITES: title},
-            most=most,
-            target=target_of(system),
-            customer=customer,
-            probe=probe,
-            records=readable,
-            trials=trials,
-            allowed=allowed,
-            needed_in_release=_SAMPLE,
-        )
+    spec = TrafficSpec(
+        titles={WRITES: title},
+        max_rate=_MOST_REQUESTS / script.requests(journey.steps),
+        target=target_of(system),
+        min_requests_in_release=_SAMPLE,
     )
-    customer.follow(begun[0])
-    person.traffic = begun[0]
+    traffic = Journeys(
+        run,
+        repeater.shared.prefix,
+        WRITES,
+        spec=spec,
+        customer=repeater,
+        probe=probe,
+        records=readable,
+        trials=trials,
+        allowed=allowed,
+    )
+    cleanup.traffic = traffic
+    repeater.follow(traffic)
+    customer.traffic = traffic
     for share in shares:
-        share.count = partial(begun[0].estimate, SYSTEM_CLOCK.now())
-    return begun[0]
+        share.count = partial(traffic.estimate, SYSTEM_CLOCK.now())
+    return traffic
+
+
+def _require_success(trial: Done, steps: Sequence[script.Step], title: str) -> None:
+    if trial.step >= 0:
+        raise Unknown(explain_wrong_answer(f"the journey fails before any fault is injected: {title}", trial, steps))
+
+
+def _try_up_to_write(records: Records, number: int, trial: Done, trials: list[Done], title: str) -> Session | None:
+    """Perform the steps before this write, add the attempt to `trials`, and return its session.
+
+    That is needed only if an earlier write has the same {id}, and so could be mistaken for this one. Else return None.
+    """
+    ids = {int(key): write["session"]["values"].get("id") for key, write in trial.writes.items()}
+    steps = list(takewhile(lambda step: number not in step["writes"], records.made_by.steps))
+    earlier_ids: list[object] = []
+    for step in steps:
+        earlier_ids.extend(ids[earlier] for earlier in step["confirms"])
+    if ids[number] not in earlier_ids:
+        return None
+    result = records.customer.perform(steps, f"part{number:02d}")
+    trials.append(result)
+    _require_success(result, steps, title)
+    return {"values": result.values, "cookies": result.cookies, "headers": result.headers}
+
+
+@dataclass(slots=True)
+class _Cleanup:
+    """Counts and removes what the trials and the traffic of a journey have written."""
+
+    # Both lists have an item for each write of the script.
+    records: list[Records]
+    shares: Sequence[Share]
+    trials: Sequence[Done]
+    started_at: float
+    traffic: Journeys | None = None  # None until it has started
+
+    def register(self, system: Installation) -> None:
+        """Register the clean-ups, which run in reverse order.
+
+        So the records are counted before their removal, which may fail or be left out.
+        """
+        writes = [records.write for records in self.records]
+        for number, write in enumerate(writes):
+            system.clean_up(f'tell what is left of "{write.sentence}"', partial(self._report_forgotten, number))
+        for number, write in enumerate(writes):
+            if write.undo:
+                system.clean_up(f'remove what "{write.sentence}" has written', partial(self._remove, number))
+        for number, write in enumerate(writes):
+            system.clean_up(f'count what "{write.sentence}" has written', partial(self._count, number))
+
+    def _count(self, number: int) -> None:
+        writes = [written.write for written in self._sent(number) if not written.lost]
+        self.shares[number].stays(*count_outcomes(writes))
+
+    def _remove(self, number: int) -> None:
+        for caveat in Removal(self.records[number], self._sent(number), self.shares[number]).run():
+            attach_caveat(caveat)
+
+    def _report_forgotten(self, number: int) -> None:
+        """Count the records whose sessions the observer has lost. Raises Unknown if they were to be removed."""
+        records = self.records[number]
+        needed_names = script.used(records.write.undo)
+        if "prefix" in needed_names and "id" not in needed_names:
+            return  # an action that removes by {prefix} alone has removed them too
+        forgotten = self.traffic.forgotten(number) if self.traffic else 0
+        if not forgotten:
+            return
+        least, most = self.shares[number].count()
+        self.shares[number].stays(least, most - least + forgotten)
+        if records.write.undo:
+            prefix = records.customer.shared.prefix
+            headline = f"{forgotten} written records could not be deleted; their names begin with {prefix}"
+            raise Unknown(Explanation(headline, details=[Detail("", f"{_FORGOTTEN.capitalize()}.")]))
+
+    def _sent(self, number: int) -> list[Written]:
+        sent = []
+        for trial in self.trials:
+            if write := trial.writes.get(str(number)):
+                was_read_back = write["session"] is self.records[number].trial
+                sent.append(Written(write, self.started_at, shown=self.started_at if was_read_back else -inf))
+        if self.traffic:
+            sent.extend(self.traffic.sent(number))
+        return sent
 
 
 def _with_own_names(customer: Customer, made: Script, trials: list[Done]) -> Script:
@@ -279,20 +342,23 @@ def _with_own_names(customer: Customer, made: Script, trials: list[Done]) -> Scr
 def start_usual(
     system: Installation, actions: Mapping[str, Action], journey: Journey, rate: float, patience: float = 0.0
 ) -> Journeys:
-    """The journey of the profile; no timeout is shorter than `patience` seconds. Raises Unknown as `start` does."""
+    """Start the profile's journey, with timeouts of at least `patience` seconds. Raises Unknown as `start` does."""
     customer = Customer(system, actions)
     for sentence in journey.first:
         try:
             perform(customer, customer.script().add(script.said_in(actions, sentence), _WHO), f"a customer {sentence}")
         except Broken as broken:
-            raise Unknown(f"the journey fails before any fault is injected. {broken}") from broken
-    made = customer.script(repeated=True)
+            explanation = explanation_of(broken).prefixed("the journey fails before any fault is injected. ")
+            raise Unknown(explanation) from broken
+    repeated = customer.script(repeated=True)
     for sentence in journey.again:
-        made.add(script.said_in(actions, sentence), _WHO)
-    for step in made.steps if patience else ():
-        step["timeout_s"], step["connect_s"] = max(step["timeout_s"], patience), patience
-    demand_room(customer, made)
-    return start(customer, made, " and ".join(journey.again), rate)
+        repeated.add(script.said_in(actions, sentence), _WHO)
+    if patience:
+        for step in repeated.steps:
+            step["timeout_s"] = max(step["timeout_s"], patience)
+            step["connect_s"] = patience
+    demand_room(customer, repeated)
+    return start(customer, repeated, " and ".join(journey.again), rate)
 
 
 def demand_room(customer: Customer, made: Script) -> None:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import urlsplit
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Unknown
 from holdfast.journeys.signing_in import Claim, claim_of, is_signed_in, replaces, signs_out
 from holdfast.observer.agent.journeys import templates
@@ -205,15 +206,22 @@ def places(part: Any) -> list[str]:
 
 
 def secrets_of(part: Any, read: Callable[[str], str]) -> dict[str, str]:
-    """Each secret that it names; `read` gets <secret>/<key>. Raises Unknown for one that is not there."""
-    found = {}
-    for place in places(part):
-        kind, _, name = place.partition(":")
-        if kind == "env" and not os.environ.get(name):
-            raise Unknown(f"the variable {name} is not set\nRemedy:    Export it, or use {{secret:<secret>/<key>}}.")
-        found[place] = os.environ[name] if kind == "env" else read(name)
-    REDACTOR.register(*found.values())
-    return found
+    """Return the value of each secret that a part of a script names, and register it for redaction.
+
+    `read` is called with <secret>/<key>. Raises Unknown if a secret or an environment variable is missing.
+    """
+    values = {}
+    for placeholder in places(part):
+        kind, _, name = placeholder.partition(":")
+        if kind != "env":
+            values[placeholder] = read(name)
+        elif os.environ.get(name):
+            values[placeholder] = os.environ[name]
+        else:
+            remedy = "Export it, or use {secret:<secret>/<key>}."
+            raise Unknown(Explanation(f"the variable {name} is not set", remedies=[remedy]))
+    REDACTOR.register(*values.values())
+    return values
 
 
 def other_hosts(actions: Mapping[str, Action]) -> list[str]:

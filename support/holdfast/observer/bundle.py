@@ -66,7 +66,7 @@ class Bundle:
                 raise BundleRejected("It has restarted, and takes only the code of another version of holdfast.")
             distributions.needed(self.requires, [distributions.PodPython(needs["python"], needs["machine"])])
         except Refusal as refusal:
-            raise BundleRejected(str(refusal)) from refusal
+            raise BundleRejected(refusal.explanation) from refusal
         starts = range(0, len(self._archive), _PIECE)
         upload = {"archive": hashlib.sha256(self._archive).hexdigest(), "of": len(starts)}
         for number, start in enumerate(starts):

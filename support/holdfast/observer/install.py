@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 
 from holdfast.base import ownership
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import ExplainedError, Skipped
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.kube import Json
 from holdfast.kube.admission import not_admitted
@@ -27,7 +27,7 @@ _EARLY = "looking up service account"  # a new namespace has none yet: its contr
 _GONE_S = 120.0  # for a deleted namespace to go
 
 
-class NotInstalled(Exception):
+class NotInstalled(ExplainedError):
     """A workload of the suite did not become ready; nothing is known of the system under test."""
 
 

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from functools import cached_property, partial
 from typing import Any
 
+from holdfast.base.errors import explanation_of
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.http import Call
 from holdfast.clients.sql import SqlAnswer
@@ -78,7 +79,7 @@ class Observer:
             with ThreadPoolExecutor(_SENT_AT_ONCE) as pool:
                 list(pool.map(self._greet, [pods[node] for node in self._agents.new if node in pods]))
         except BundleRejected as error:
-            raise NotInstalled(f"The suite's observer does not run. {error}") from error
+            raise NotInstalled(error.explanation.prefixed("The suite's observer does not run. ")) from error
         if reason := self._lacking(unusable):
             raise NotInstalled(f"The suite's observer cannot ask the profile's stores: {reason}")
         return self._agents.without
@@ -256,7 +257,8 @@ class Observer:
             try:
                 self._agents.extend_to(node)
             except (ApiError, NotInstalled) as error:
-                raise ObserverError(f"no agent of the observer is ready on {node}: {error}") from error
+                explanation = explanation_of(error).prefixed(f"no agent of the observer is ready on {node}: ")
+                raise ObserverError(explanation) from error
         pods = self._pods()
         wanted = node or next(iter(self._in_order(pods)), "")
         if wanted not in pods:

@@ -12,7 +12,7 @@ from datetime import datetime
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, explanation_of
 from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
 from holdfast.kube import Cluster, Json
 from holdfast.kube.admission import admitting
@@ -98,7 +98,7 @@ class ProbePods:
         return self.add(title, namespace, word, {_MARK: name})
 
     def wait(self, strangers: Sequence[ProbePod]) -> dict[str, str]:
-        """Waits until all are ready; their addresses by name. Raises Unknown when they do not come."""
+        """Wait until the pods are ready, and return their addresses by name. Raises Unknown on timeout."""
 
         def observe(_: Deadline) -> list[str]:
             waiting = [body for body in map(self._body, strangers) if not is_ready(body)]
@@ -106,11 +106,12 @@ class ProbePods:
 
         try:
             eventually(observe, equal_to([]), _READY_S, "The suite's own pods must run")
-        except Broken as error:  # our own means are not there: that is no broken promise
-            raise Unknown(str(error)) from error
-        for one in filter(lambda one: self._needs_copy(one.namespace), strangers):
-            self.cluster.delete("secrets", one.name, one.namespace)  # at once: a run that is killed would leave it
-        return {one.name: str(self._body(one)["status"]["podIP"]) for one in strangers}
+        except Broken as error:  # these are holdfast's own pods, so no promise is broken
+            raise Unknown(explanation_of(error)) from error
+        for pod in strangers:
+            if self._needs_copy(pod.namespace):
+                self.cluster.delete("secrets", pod.name, pod.namespace)  # now, because a killed run would leave it
+        return {pod.name: str(self._body(pod)["status"]["podIP"]) for pod in strangers}
 
     def _needs_copy(self, namespace: str) -> bool:
         """Whether the pull secret must be copied: a pod can use only Secrets of its own namespace."""

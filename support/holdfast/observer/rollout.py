@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
+from holdfast.base.errors import explanation_of
+from holdfast.base.explanation import look_at
 from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import Broken, Deadline, eventually
 from holdfast.kube import Json
@@ -87,8 +89,9 @@ def await_ready(
     except Broken as error:
         if (rollout := _look(instance, role, nodes, within)).ready:  # what needs another node will say so
             return rollout
-        # Our own tool is not there: that is no broken promise.
-        raise NotInstalled(f"{error.whole or error}\nLook at: kubectl -n {NAMESPACE} get events") from error
+        # This is holdfast's own workload, so no promise is broken. Nothing is cut, since there may be no report.
+        explanation = error.explanation if error.whole else explanation_of(error)
+        raise NotInstalled(replace(explanation, advice=look_at(f"kubectl -n {NAMESPACE} get events"))) from error
 
 
 def _body(instance: Instance) -> Json:

@@ -7,6 +7,7 @@ from typing import Any, Protocol
 
 from hamcrest import equal_to
 
+from holdfast.base.errors import ExplainedError, explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Unknown, eventually, steadily
 from holdfast.observer.clock import ClockReading
@@ -21,7 +22,7 @@ _LAST_PIECE = 250_000  # bytes: the agent has not cut off a shorter one
 _READ_S = 3.0  # seconds for one piece: reading is repeated anyway, and a node that was cut off must not hold it up
 
 
-class ObserverError(Exception):
+class ObserverError(ExplainedError):
     """The observer could not be reached, or refused: nothing was learnt about the system under test."""
 
 
@@ -110,18 +111,19 @@ class ProbeRun:
         self._agent.call("POST", f"runs/{self.name}/brake", {"armed": armed}, self._within)
 
     def read_past(self, mark: str) -> Journal:
-        """Reads no further than needed to know all that had ended before this mark. ObserverError, Unknown."""
+        """Read the journal until it has every attempt that ended before this mark. Raises ObserverError or Unknown."""
 
         def arrived(_: object) -> bool:
             if mark not in self._journal.read_marks and not self._journal.ended:
                 self._read_piece()
             return mark in self._journal.read_marks or self._journal.ended
 
-        reason, pause = "The observer's journal cannot be read", steadily(_FLUSH_S, self._suite_clock)
+        reason = "The observer's journal cannot be read"
+        pause = steadily(_FLUSH_S, self._suite_clock)
         try:
             eventually(arrived, equal_to(True), self._within, reason, pause=pause, clock=self._suite_clock)
         except Broken as error:
-            raise Unknown(str(error)) from error
+            raise Unknown(explanation_of(error)) from error
         return self._journal
 
     def _read_piece(self) -> int:
@@ -206,4 +208,4 @@ class ProbeRun:
                 clock=self._suite_clock,
             )
         except Broken as error:
-            raise Unknown(str(error)) from error
+            raise Unknown(explanation_of(error)) from error

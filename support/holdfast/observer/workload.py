@@ -199,17 +199,17 @@ def _withdraw(
     needed: Callable[[], bool],
     error: BaseException,
 ) -> None:
-    """Takes a failed installation away. Raises Refusal if it has to stay."""
+    """Remove a failed installation. Raises Refusal if it has to stay."""
     try:
         if instance.works() or needed() or is_foreign(instance.cluster, instance.kind, instance.name, NAMESPACE):
             return
         present.drop(instance.name)
         with presence.removing(instance.cluster) as runs:
-            if not any(instance.name in one.uses for one in runs):  # else the last one that gives up does it
+            if not any(instance.name in run.uses for run in runs):  # otherwise the last run to give up removes it
                 _release(instance, namespaces)
     except ApiError as trouble:
         if isinstance(error, NotInstalled) and not isinstance(trouble, NotFound):
-            sentence = f"{str(error).splitlines()[0].rstrip('.')}. It could not be removed again ({trouble})."
+            sentence = f"{error.explanation.headline.rstrip('.')}. It could not be removed again ({trouble})."
             raise Refusal(sentence, "Remove it: holdfast uninstall", ExitCode.PLATFORM_FAILED) from error
 
 

@@ -7,9 +7,10 @@ from functools import partial
 from typing import Any
 
 from holdfast.base.waiting import Unknown
-from holdfast.checks.web import outside, visitors
+from holdfast.checks.web import outside
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
+from holdfast.checks.web.pages import open_page
 from holdfast.journeys import repeated
 from holdfast.journeys.customer import Customer, Shared
 from holdfast.journeys.once import perform
@@ -22,7 +23,7 @@ from holdfast.scenario.world import World
 
 @dataclass(slots=True)
 class Customers:
-    """Those of one scenario, by name and website."""
+    """The customers of one scenario, by name and website."""
 
     shared: Shared = field(default_factory=Shared)
     systems: dict[str, GenericSystem] = field(default_factory=dict)
@@ -30,37 +31,46 @@ class Customers:
 
 
 def demand_done(world: World, who: str, text: str, table: Any = None, within: float = 0.0) -> None:
-    """Raises Broken when an answer is not as its action expects. `within`: seconds for which the last one may take."""
-    customer, said = _customer(world, who, text)
-    for row in rows_of(table, customer.actions, said):
-        made = filled(customer.script(), said, [row], customer.name)
+    """Perform the actions once for each row of the table. Raises Broken for an answer that an action does not expect.
+
+    The last request is repeated for up to `within` seconds, until its answer is right.
+    """
+    customer, actions = _customer(world, who, text)
+    for row in rows_of(table, customer.actions, actions):
+        script = filled(customer.script(), actions, [row], customer.name)
         if within:
-            refuse_waiting(made)
-            made.steps[-1]["wait_s"] = float(within)
-        perform(customer, made, f"{who} {text}")
+            refuse_waiting(script)
+            script.steps[-1]["wait_s"] = float(within)
+        perform(customer, script, f"{who} {text}")
 
 
 def repeat(world: World, who: str, text: str, table: Any = None) -> None:
-    """Makes these actions the scenario's traffic; with a table, each attempt goes through all its rows."""
+    """Make the actions the scenario's traffic. With a table, each attempt goes through all its rows."""
     if world.find_traffic():
         raise Unknown('the scenario has its traffic already: name all actions in one step, joined by "and"')
-    customer, said = _customer(world, who, text)
-    made = filled(customer.script(repeated=True), said, rows_of(table, customer.actions, said), customer.name)
+    customer, actions = _customer(world, who, text)
+    rows = rows_of(table, customer.actions, actions)
+    script = filled(customer.script(repeated=True), actions, rows, customer.name)
     if not guard_of(world).struck:
-        repeated.demand_room(customer, made)
-    system, begin = customer.system, partial(repeated.start, customer, made, text)
-    traffic_guard.begin(world, outside.beside(system, begin, system.pace(repeated.RATE)))
+        repeated.demand_room(customer, script)
+    start_at_rate = partial(repeated.start, customer, script, text)
+    traffic = outside.beside(customer.system, start_at_rate, customer.system.pace(repeated.RATE))
+    traffic_guard.begin(world, traffic)
 
 
 def _customer(world: World, who: str, text: str) -> tuple[Customer, list[Said]]:
-    site, said = understood(world.installation.profile, text)
-    if not (all_of := world.things.find(Customers)):
-        world.things.put(all_of := Customers())
-    if site not in all_of.systems:
-        system = all_of.systems[site] = GenericSystem(
-            World(world.suite, world.scenario, site, things=world.things, clean_ups=world.clean_ups)
-        )
-        refuse_if_blocked(system, [visitors.open_page(system.website, system.profile.site)])
-    system, name = all_of.systems[site], name_of(who)
-    new = Customer(system, system.profile.site.actions, name, all_of.shared)
-    return all_of.known.setdefault((name, site), new), said
+    """Return the customer and the actions that a step names. A customer is created on first mention."""
+    site, actions = understood(world.installation.profile, text)
+    customers = world.things.find(Customers)
+    if customers is None:
+        customers = Customers()
+        world.things.put(customers)
+    system = customers.systems.get(site)
+    if system is None:
+        site_world = World(world.suite, world.scenario, site, things=world.things, clean_ups=world.clean_ups)
+        system = customers.systems[site] = GenericSystem(site_world)
+        refuse_if_blocked(system, [open_page(system.website, system.profile.site)])
+    name = name_of(who)
+    if (name, site) not in customers.known:
+        customers.known[name, site] = Customer(system, system.profile.site.actions, name, customers.shared)
+    return customers.known[name, site], actions

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks.web.metrics import figures_of
@@ -43,37 +44,39 @@ class Endurance:
 
 
 def watch(world: World, doing: str, seconds: float) -> Endurance:
-    """Runs this traffic for `seconds`, counted from the end of its warm-up. Raises Unknown when that is too long.
+    """Run this traffic for `seconds`, counted from the end of its warm-up. Raises Unknown if that is too long.
 
-    When most of it fails it is ended: Refusal in the first tenth of the time, Broken later.
+    If most requests fail, the traffic ends early: with a Refusal in the first tenth of the time, later with Broken.
     """
     if seconds > _LONGEST_S:
         raise Unknown(
             f"the traffic runs for {_LONGEST_S / 60:g} minutes at most: repeat the scenario for a longer soak test"
         )
     system = world.installation
-    traffic_guard.begin(world, customers := system.customers(doing))
-    customers.warm_up(world.suite.limits.warm_up)
-    customers.run.keep_rate()
-    rates, begun = customers.run.journal.rates, SYSTEM_CLOCK.now()
-    needed = int(seconds * sum(rates[name] for name in customers.groups or rates))
-    world.things.put(Taken(customers.run.mark("watched"), needed))
-    guard_of(world).arm()  # that mark is no fault's
-    _go_on(world, begun + _SETTLED * seconds)
+    traffic = system.customers(doing)
+    traffic_guard.begin(world, traffic)
+    traffic.warm_up(world.suite.limits.warm_up)
+    traffic.run.keep_rate()
+    started_at = SYSTEM_CLOCK.now()
+    rates = traffic.run.journal.rates
+    needed = int(seconds * sum(rates[name] for name in traffic.spec.groups or rates))
+    world.things.put(Taken(traffic.run.mark("watched"), needed))
+    guard_of(world).arm()  # that mark is not the start of a fault
+    _go_on(world, started_at + _SETTLED * seconds)
     guard_of(world).demand_going()
-    early = _read(system)
-    if braked := _go_on(world, begun + seconds):  # no overload: it had borne this rate until then
-        guard_of(world).let_fail()
-        raise Broken(
-            f"The system stopped serving after {SYSTEM_CLOCK.now() - begun:.0f} s of a load that it had borne at first."
-            f"\nSeen:      {braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
-        )
-    seen = Endurance(early, _read(system))
-    rows = [
-        (name, what, f"{first:.0f}{unit}", f"{last:.0f}{unit}") for name, what, unit, first, last, _ in _resources(seen)
-    ]
+    early_usage = _read(system)
+    if braked := _go_on(world, started_at + seconds):
+        guard_of(world).let_fail()  # this is no overload, because the system has handled the same rate until now
+        elapsed = SYSTEM_CLOCK.now() - started_at
+        headline = f"The system stopped serving after {elapsed:.0f} s of a load that it had borne at first."
+        observation = f"{braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
+        raise Broken(Explanation(headline, observations=[observation]))
+    endurance = Endurance(early_usage, _read(system))
+    rows = []
+    for pod, resource, unit, first, last, _ in _resources(endurance):
+        rows.append((pod, resource, f"{first:.0f}{unit}", f"{last:.0f}{unit}"))
     attach_table(f"Resources of each pod over {seconds:g} s", ["pod", "resource", "first", "last"], rows)
-    return seen
+    return endurance
 
 
 def _go_on(world: World, until: float) -> Braked | None:

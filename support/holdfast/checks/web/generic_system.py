@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import ClassVar
 
 from holdfast.checks.web import visitors
+from holdfast.checks.web.pages import open_page, wrong_with
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.scenario.traffic import Traffic
 
@@ -28,5 +29,5 @@ class GenericSystem(SiteInstallation):
         """See Installation: requests the profile's page, if the profile promises `web`."""
         if not (self.profile.web and "web" in self.profile.promises):
             return []
-        wrong = visitors.wrong_with(visitors.open_page(self.website, self.profile.site), self.profile.site)
+        wrong = wrong_with(open_page(self.website, self.profile.site), self.profile.site)
         return [f"the website does not serve: {wrong}"] if wrong else []

@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import Collection
 from ipaddress import ip_address, ip_network
 
+from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.ingress import unserved_ingresses
 from holdfast.checks.web.site import SiteInstallation
@@ -24,20 +25,27 @@ _RETRIES = 10  # retries per ingress address: a single response shows that the o
 
 
 def refuse_if_blocked(system: SiteInstallation, pages: Collection[Answer]) -> None:
-    """Raises Unknown with the remedy when these responses, one per address, suggest that only the observer is blocked.
+    """Raise Unknown with the remedy if these responses, one per address, suggest that only the observer is blocked.
 
-    A Service without endpoints or an Ingress without a controller fails real clients, too, and is left to the caller.
+    A Service without endpoints or an Ingress without a controller fails real clients too, and is left to the caller.
     """
     site = system.profile.site
     if not pages or any(map(_got_in, pages)) or _has_no_endpoints(system):
         return
-    silent = not any(page.status for page in pages)
-    why = (_by_policy(system) if silent else "") or _by_mesh(system, pages)
-    if silent and not why and not unserved_ingresses(system, site):
-        why = _by_network(system, pages)
-    again = [Call("GET", site.page)] * _RETRIES
-    if why and not any(_got_in(page) for way in system.ways.values() for page in way.send_all(again)):
-        raise Unknown(f"The observer cannot get to {site.url}, so nothing is known of its customers.\n{why}")
+    unanswered = not any(page.status for page in pages)
+    obstacle = _by_policy(system) if unanswered else ""
+    if not obstacle:
+        obstacle = _by_mesh(system, pages)
+    if not obstacle and unanswered and not unserved_ingresses(system, site):
+        obstacle = _by_network(system, pages)
+    if not obstacle:
+        return
+    retries = [Call("GET", site.page)] * _RETRIES
+    for client in system.ways.values():
+        if any(_got_in(page) for page in client.send_all(retries)):
+            return
+    headline = f"The observer cannot get to {site.url}, so nothing is known of its customers."
+    raise Unknown(Explanation(headline, details=[Detail("", obstacle)]))
 
 
 def _got_in(page: Answer) -> bool:

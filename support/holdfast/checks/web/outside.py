@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import urlsplit
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import bracketed
 from holdfast.base.waiting import Unknown
 from holdfast.checks.web.pages import BROWSER, open_page, wrong_with
@@ -18,11 +19,11 @@ from holdfast.journeys.customer import target_of
 from holdfast.observer.host_network import HostNetwork
 from holdfast.observer.joint_run import joined
 from holdfast.observer.on_host import HostAgent
-from holdfast.observer.plan import HttpProbe, ProbePlan
+from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan
 from holdfast.observer.run import ObserverError
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import ANSWER_S, Installation
-from holdfast.scenario.traffic import LONGEST_S, OUTSIDE, Traffic
+from holdfast.scenario.traffic import OUTSIDE, Traffic
 
 _PROXIES = ("https_proxy", "http_proxy", "all_proxy")
 
@@ -52,41 +53,50 @@ class _HostClient:
 
 
 def beside(system: Installation, begin: Callable[[float], Traffic], rate: float) -> Traffic:
-    """Begins traffic at this rate, and as many requests for the page from outside if the profile asks for that.
+    """Begin traffic at this rate. If the profile asks for it, request the page from this machine at the same rate.
 
-    Raises Unknown when this machine does not get the page.
+    Raises Unknown if this machine does not get the page.
     """
     if not _is_asked(system):
-        made = begin(rate)
+        traffic = begin(rate)
         _attach_caveat(system)
-        return made
-    agent, network = HostAgent(), HostNetwork(system.cluster.version)
+        return traffic
+    agent = HostAgent()
+    network = HostNetwork(system.cluster.version)
     system.clean_up("end the observer on this machine", agent.close)
     system.clean_up("stop watching the network of this machine", network.close)
-    shared = 2 * rate > system.profile.most_per_second
-    rate = system.profile.most_per_second / 2 if shared else rate
-    page = _page_probe(system, agent, rate)
-    made = begin(rate)
-    page = replace(page, sending_s=made.sending_s, within=max(page.within, made.patience), connect_s=made.patience)
+    shares_rate_limit = 2 * rate > system.profile.most_per_second
+    if shares_rate_limit:
+        rate = system.profile.most_per_second / 2
+    probe = _page_probe(system, agent, rate)
+    traffic = begin(rate)
+    timeout_s = traffic.spec.response_timeout_s
+    probe = replace(probe, sending_s=traffic.spec.sending_s, within=max(probe.within, timeout_s), connect_s=timeout_s)
     try:
-        made.run = joined(made.run, agent, ProbePlan([page], LONGEST_S, yields=True), network)
+        traffic.run = joined(traffic.run, agent, ProbePlan([probe], LONGEST_S, yields=True), network)
     except BaseException:  # no clean-up knows of that run yet
         with contextlib.suppress(ObserverError, Unknown):
-            made.run.stop(0.0)
+            traffic.run.stop(0.0)
         raise
-    _add_way(made, shared=shared)
-    return made
+    _add_outside_group(traffic, shares_rate_limit=shares_rate_limit)
+    return traffic
 
 
-def _add_way(made: Traffic, *, shared: bool) -> None:
-    """Each way is judged alone, on as many requests as a single one, unless they have `shared` `most_per_second`."""
-    inside = made.groups or {made.leading: "inside"}
-    made.beside, made.groups = [*made.beside, OUTSIDE], {**inside, OUTSIDE: OUTSIDE}
-    made.titles = {name: f"{title} from inside the cluster" for name, title in made.titles.items()}
-    made.titles = {**made.titles, OUTSIDE: "looks at pages from outside the cluster"}
-    if not shared:  # a larger sample could outlast the run
-        made.needed_in_release += made.needed_in_release // len(inside)
-        made.needed_in_failure += made.needed_in_failure // len(inside)
+def _add_outside_group(traffic: Traffic, *, shares_rate_limit: bool) -> None:
+    """Have the requests from outside judged as a group of their own, and enlarge the samples by that group's share."""
+    spec = traffic.spec
+    inside = spec.groups or {traffic.leading: "inside"}
+    if not shares_rate_limit:  # at a lowered rate, a larger sample could outlast the run
+        spec = replace(
+            spec,
+            min_requests_in_release=spec.min_requests_in_release + spec.min_requests_in_release // len(inside),
+            min_requests_since_fault=spec.min_requests_since_fault + spec.min_requests_since_fault // len(inside),
+        )
+    titles = {name: f"{title} from inside the cluster" for name, title in spec.titles.items()}
+    titles[OUTSIDE] = "looks at pages from outside the cluster"
+    traffic.spec = replace(
+        spec, peer_probes=[*spec.peer_probes, OUTSIDE], groups={**inside, OUTSIDE: OUTSIDE}, titles=titles
+    )
 
 
 def try_out(system: Installation) -> list[str]:
@@ -134,17 +144,21 @@ def _is_asked(system: Installation) -> bool:
 
 
 def _page_probe(system: Installation, agent: HostAgent, rate: float) -> HttpProbe:
+    """Return the probe that requests the page from this machine. Raises Unknown if a first request fails."""
     base, site = system.profile.site.seen_from_outside()
     client = _HostClient(agent, base, site.host)
     page = open_page(client, site)
-    if wrong := wrong_with(page, site):
-        proxies = [name for name, value in os.environ.items() if value and name.lower() in _PROXIES]
-        unused = f" It connects directly, not through the proxy in {proxies[0]}." if proxies else ""
-        raise Unknown(
-            f"the machine that runs holdfast does not get the page from {base} before any fault is injected: {wrong}\n"
-            "Remedy:    Run holdfast on a machine that reaches the website, or correct or remove `from_outside` in "
-            f"the profile.{unused}"
+    if problem := wrong_with(page, site):
+        headline = (
+            f"the machine that runs holdfast does not get the page from {base} before any fault is injected: {problem}"
         )
+        remedy = (
+            "Run holdfast on a machine that reaches the website, or correct or remove `from_outside` in the profile."
+        )
+        proxy_variables = [name for name, value in os.environ.items() if value and name.lower() in _PROXIES]
+        if proxy_variables:
+            remedy += f" It connects directly, not through the proxy in {proxy_variables[0]}."
+        raise Unknown(Explanation(headline, remedies=[remedy]))
     headers = {"Host": site.host, **BROWSER}
     return HttpProbe(
         OUTSIDE, rate, [client.base + page.path], headers, expect_status=[site.status], expect_words=site.contains

@@ -5,8 +5,9 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from math import inf
 
+from holdfast.base.errors import explanation_of
+from holdfast.base.explanation import Detail, Explanation, look_at
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
-from holdfast.base.seen import TIMELINE
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, not_counted
 from holdfast.checks.workloads import fault_window
 from holdfast.journeys.records import SHOWN_S
@@ -49,38 +50,42 @@ class _Change:
         return self.traffic.run.marks.get("over", inf)
 
     def stop_all(self) -> None:
-        if self.traffic.journal is None:
+        if not self.traffic.probes.stopped:
             self.traffic.settle(fault_window.await_end(self.world), self.world.suite.limits.settle, lambda: True)
         self.traffic.stop_all()
 
 
 @dataclass(slots=True)
-class _Looks:
-    """Reads the ledger again and again: what is missing is lost only once no more of it appears."""
+class _Reader:
+    """Reads the ledger again and again. A missing write counts as lost only when no more writes appear."""
 
     incident: Incident | _Change
-    within: float  # seconds without progress
-    seen: list[LedgerVerdict] = field(default_factory=list)  # the last look
-    waited: float = 0.0  # seconds from the end of the first look to the start of the last
+    stall_after_s: float
+    latest: LedgerVerdict = field(init=False)
+    waited: float = 0.0  # seconds from the end of the first read to the start of the last
     stalled: bool = False
-    appeared: bool = False  # whether a look has found what an earlier one missed
-    _first: float = inf
-    _fewest: float = inf
-    _progress: float = inf
+    appeared: bool = False  # whether a read has found what an earlier one missed
+    _first_read_at: float = inf
+    _fewest_awaited: float = inf
+    _progress_at: float = inf
 
-    def look(self, _: Deadline) -> LedgerVerdict:
-        begun = SYSTEM_CLOCK.now()
-        self.seen[:] = [seen := read(self.incident, proved=False)]
-        self._first, awaited = min(self._first, SYSTEM_CLOCK.now()), {*seen.lost, *seen.altered}
-        if len(awaited) < self._fewest:
-            self.appeared = self._fewest < inf
-            self._fewest, self._progress = len(awaited), SYSTEM_CLOCK.now()
-        confirmed = (one for one in self.incident.traffic.to_be_listed() if one.ok)
-        newest = max(confirmed, key=lambda one: one.end, default=None)
-        lags = newest is not None and name_of(newest.probe, newest.seq) in awaited
-        self.waited = max(0.0, begun - self._first)
-        self.stalled = begun - self._progress >= max(self.within, _LAGGING_S if lags else 0.0)
-        return seen
+    def poll(self, _: Deadline) -> LedgerVerdict:
+        started_at = SYSTEM_CLOCK.now()
+        self.latest = read(self.incident, proved=False)
+        self._first_read_at = min(self._first_read_at, SYSTEM_CLOCK.now())
+        awaited = {*self.latest.lost, *self.latest.altered}
+        if len(awaited) < self._fewest_awaited:
+            self.appeared = self._fewest_awaited < inf
+            self._fewest_awaited = len(awaited)
+            self._progress_at = SYSTEM_CLOCK.now()
+        confirmed = [write for write in self.incident.traffic.to_be_listed() if write.ok]
+        newest = max(confirmed, key=lambda write: write.end, default=None)
+        stall_after_s = self.stall_after_s
+        if newest is not None and name_of(newest.probe, newest.seq) in awaited:
+            stall_after_s = max(stall_after_s, _LAGGING_S)
+        self.waited = max(0.0, started_at - self._first_read_at)
+        self.stalled = started_at - self._progress_at >= stall_after_s
+        return self.latest
 
 
 def read(incident: Incident | _Change, *, proved: bool = True) -> LedgerVerdict:
@@ -129,39 +134,50 @@ def is_all_there(needed: int = NEEDED) -> ComplaintMatcher[LedgerVerdict]:
 
 
 def demand_all_there(world: World) -> None:
-    """Raises Broken unless the website eventually shows every acknowledged write exactly once."""
-    made = world.things.find(Injector)
-    changed = made and made.struck and not world.find_incident(Incident)
-    incident = _Change(world, world.traffic) if changed else incident_of(world)
-    traffic, within = incident.traffic, SHOWN_S
+    """Raise Broken unless the website eventually shows every acknowledged write exactly once."""
+    incident = _incident_or_change(world)
+    traffic = incident.traffic
+    within = SHOWN_S
     if isinstance(traffic, Journeys):
         within = traffic.shown_s
         _attach_blind_spots(traffic)
-    looks, all_there = _Looks(incident, within), is_all_there(traffic.needed_writes)
+    reader = _Reader(incident, within)
+    all_there = is_all_there(traffic.spec.min_writes)
 
-    def complaints(seen: LedgerVerdict) -> list[str]:
-        found = all_there.complaints(_proved(traffic, seen) if looks.stalled else seen)
-        return [Final(one) if looks.stalled else one for one in found]
+    def complaints(ledger: LedgerVerdict) -> list[str]:
+        if reader.stalled:
+            return [Final(complaint) for complaint in all_there.complaints(_proved(traffic, ledger))]
+        return list(all_there.complaints(ledger))
 
     matcher: ComplaintMatcher[LedgerVerdict] = without_complaints(_PROMISED, complaints)
     reason = "Something that was confirmed to a customer is missing, or there twice"
     try:
-        seen = world.eventually(looks.look, matcher, within + _LONGEST_S, reason, must_take_it=True)
+        ledger = world.eventually(reader.poll, matcher, within + _LONGEST_S, reason, must_take_it=True)
     except Broken as broken:
-        appearing = looks.appeared and not looks.stalled
-        seen = looks.seen[0] if appearing else _proved(traffic, looks.seen[0])
-        if appearing and not (seen.duplicates or seen.phantom):
-            raise Unknown(
-                f"Confirmed writes were still appearing after {looks.waited:.0f} s, so none is known to be lost: "
-                f"{seen.in_words}.\nRemedy:    Raise `wait_s` of the reading action, or lower most_per_second."
-            ) from broken
-        raise _broken(incident, seen, broken, looks.waited) from broken
-    if traffic.journal and traffic.journal.end_reason == SPENT:  # the fault may have outlasted the writes
+        still_appearing = reader.appeared and not reader.stalled
+        ledger = reader.latest if still_appearing else _proved(traffic, reader.latest)
+        if still_appearing and not (ledger.duplicates or ledger.phantom):
+            headline = (
+                f"Confirmed writes were still appearing after {reader.waited:.0f} s, so none is known to be lost: "
+                f"{ledger.in_words}."
+            )
+            remedy = "Raise `wait_s` of the reading action, or lower most_per_second."
+            raise Unknown(Explanation(headline, remedies=[remedy])) from broken
+        raise _report_wrong_writes(incident, ledger, broken, reader.waited) from broken
+    journal = traffic.probes.final_journal
+    if journal and journal.end_reason == SPENT:  # the fault may have outlasted the writes
         raise Unknown(f"the customers were interrupted: {SPENT}")
-    if looks.waited > within:
-        attach_caveat(f"Nothing was lost, but the last confirmed writes were shown only after {looks.waited:.0f} s.")
-    attach_writes([seen])
-    attach_text("What was read back", str(seen))
+    if reader.waited > within:
+        attach_caveat(f"Nothing was lost, but the last confirmed writes were shown only after {reader.waited:.0f} s.")
+    attach_writes([ledger])
+    attach_text("What was read back", str(ledger))
+
+
+def _incident_or_change(world: World) -> Incident | _Change:
+    injector = world.things.find(Injector)
+    if injector and injector.struck and not world.find_incident(Incident):
+        return _Change(world, world.traffic)
+    return incident_of(world)
 
 
 def _attach_blind_spots(traffic: Journeys) -> None:
@@ -173,43 +189,59 @@ def _attach_blind_spots(traffic: Journeys) -> None:
         )
 
 
-def _broken(incident: Incident | _Change, seen: LedgerVerdict, broken: Broken, waited: float) -> Broken:
+def _report_wrong_writes(incident: Incident | _Change, ledger: LedgerVerdict, broken: Broken, waited: float) -> Broken:
+    """Attach the wrong writes, mark the lost ones in the traffic, and return the error that explains them."""
     traffic = incident.traffic
-    attach_writes([seen])
-    lost_writes.attach_wrong([seen])
-    headline = f"{seen.confirmed} things were confirmed to customers, and {seen.in_words}."
-    lines = [headline, *(line for line in str(broken).splitlines()[1:] if not line.startswith(TIMELINE))]
+    attach_writes([ledger])
+    lost_writes.attach_wrong([ledger])
+    headline = f"{ledger.confirmed} things were confirmed to customers, and {ledger.in_words}."
+    explanation = replace(explanation_of(broken), headline=headline, timeline=())
     if isinstance(traffic, Journeys):
-        traffic.gone |= {*seen.lost}
-        wrong = [name for names in seen.defects.values() for name in names]
-        lines.insert(2, f"Look at:   the records with the {{id}} {traffic.ids_of(wrong[:_NAMED])}")
-        if seen.lost or seen.altered:
-            lines.append(f"Waited:    {waited:.0f} s; if writes are shown later, raise `wait_s` of the reading action")
-    if placed := _place_lost(incident, seen):
-        lines[0] += f" {placed[0].capitalize()}."
-        lines[1] += f"; {placed[1]}"
-    return Broken("\n".join(lines), broken.timeline)
+        traffic.gone.update(ledger.lost)
+        explanation = _with_record_ids(explanation, traffic, ledger)
+        if ledger.lost or ledger.altered:
+            hint = Detail("Waited", f"{waited:.0f} s; if writes are shown later, raise `wait_s` of the reading action")
+            explanation = replace(explanation, details=[*explanation.details, hint])
+
+    lost_names = set(ledger.lost)
+    lost = [write for write in traffic.to_be_listed() if name_of(write.probe, write.seq) in lost_names]
+    if lost:
+        _count_as_failed(traffic, lost)
+        when = lost_writes.placed(lost, incident.fault, incident.felt_until)
+        example = lost[len(lost) // 2]
+        response = lost_writes.answered("for example, one", example, _response_to(traffic, example))
+        explanation = replace(
+            explanation, headline=f"{headline} {when.capitalize()}.", observations=[*explanation.observations, response]
+        )
+    return Broken(explanation, broken.timeline)
 
 
-def _place_lost(incident: Incident | _Change, seen: LedgerVerdict) -> list[str]:
-    """When the lost writes were confirmed, and what one of them was answered; they count as failed from here."""
-    traffic, names = incident.traffic, set(seen.lost)
-    lost = [one for one in traffic.to_be_listed() if name_of(one.probe, one.seq) in names]
-    if not lost:
-        return []
-    # The ledger calls the second write of a journey "<probe>-2".
-    probes = {name for run in traffic.runs for name in run.journal.rates}
-    lost_writes.note(traffic, [one if one.probe in probes else replace(one, probe=_probe(one)) for one in lost])
-    shown = lost[len(lost) // 2]
-    answer = _answer_to(traffic, shown) if isinstance(traffic, Journeys) else ""
-    when = lost_writes.placed(lost, incident.fault, incident.felt_until)
-    return [when, lost_writes.answered("for example, one", shown, answer)]
+def _with_record_ids(explanation: Explanation, traffic: Journeys, ledger: LedgerVerdict) -> Explanation:
+    """Add the advice to look at the first few wrong records."""
+    wrong_names: list[str] = []
+    for names in ledger.defects.values():
+        wrong_names.extend(names)
+    return replace(explanation, advice=look_at(f"the records with the {{id}} {traffic.ids_of(wrong_names[:_NAMED])}"))
 
 
-def _probe(write: Attempt) -> str:
-    return write.probe.rpartition("-")[0]
+def _count_as_failed(traffic: Traffic, lost: list[Attempt]) -> None:
+    """Make the attempts that sent these lost writes count as failed, from now on."""
+    probe_names: set[str] = set()
+    for run in traffic.runs:
+        probe_names.update(run.journal.rates)
+    attempts = []
+    for write in lost:
+        # The ledger calls the second write of a journey "<probe>-2".
+        probe = write.probe if write.probe in probe_names else write.probe.rpartition("-")[0]
+        attempts.append(replace(write, probe=probe))
+    lost_writes.note(traffic, attempts)
 
 
-def _answer_to(traffic: Journeys, write: Attempt) -> str:
-    writes = (pair for number in traffic.records for pair in traffic.writes(number))
-    return next((str(told.get("answer", "")) for one, told in writes if one == write), "")
+def _response_to(traffic: Traffic, write: Attempt) -> str:
+    """Return an excerpt of the response that confirmed a write. Only journeys keep one."""
+    if isinstance(traffic, Journeys):
+        for number in traffic.records:
+            for attempt, noted in traffic.writes(number):
+                if attempt == write:
+                    return str(noted.get("answer", ""))
+    return ""

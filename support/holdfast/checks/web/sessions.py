@@ -7,7 +7,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from math import inf
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, explanation_of
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks.web.generic_system import GenericSystem
@@ -15,7 +16,7 @@ from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page
 from holdfast.checks.workloads import fault_window
 from holdfast.journeys import script
-from holdfast.journeys.customer import Customer, request_of, wrong_answer
+from holdfast.journeys.customer import Customer, explain_wrong_answer, request_of
 from holdfast.journeys.repeated import Journeys
 from holdfast.journeys.script import Script, Step
 from holdfast.observer.agent.journeys.performer import Done
@@ -32,7 +33,7 @@ _UNAUTHORIZED = 401
 _NO_RECORD = "1999999999"  # in the place of a value that a write would keep
 _SIGN_OUT = re.compile(r"(?<![a-z])(?:log|sign)s?[-_ ]?(?:out|off)\b|abmeld|deconnex", re.IGNORECASE)
 _REMEDY = (
-    "Remedy:    Keep sessions in a store that all pods share and that outlives them, and sign cookies and tokens with "
+    "Keep sessions in a store that all pods share and that outlives them, and sign cookies and tokens with "
     "a key from a Secret."
 )
 
@@ -74,39 +75,57 @@ class SignedOut:
 
 
 def sign_in(world: World) -> None:
-    """Raises Unknown when that fails, Skipped when no page tells who is signed in, Broken when only some pods do."""
-    if not isinstance(system := world.installation, GenericSystem):
+    """Sign in several customers, and find a page that shows whether they are still signed in.
+
+    Raises Unknown if signing in fails, Skipped if there is no such page, and Broken if only some pods know a session.
+    """
+    system = world.installation
+    if not isinstance(system, GenericSystem):
         raise Unknown("this step needs a website of the profile, with a `journey`")
-    site, made = system.profile.site, Customer(system, system.profile.site.actions).script()
-    for sentence in (*site.journey.first, *site.journey.again) if site.journey else ():
-        made.add(script.said_in(site.actions, sentence), [("customer", "customer")])
-    if not made.sign_in:
+    site = system.profile.site
+    journey = Customer(system, site.actions).script()
+    if site.journey:
+        for sentence in (*site.journey.first, *site.journey.again):
+            journey.add(script.said_in(site.actions, sentence), [("customer", "customer")])
+    if not journey.sign_in:
         raise Skipped("the `journey` of the website does not sign in")
     refuse_if_blocked(system, [open_page(system.website, site)])
-    end = max(number for number, step in enumerate(made.steps) if step.get("grants")) + 1
-    steps = [
-        step for step in made.steps[:end] if step.get("grants") or (step["method"] == "GET" and not step["writes"])
-    ]
-    sessions = [_signed_in(Customer(system, site.actions), steps) for _ in range(CUSTOMERS)]
-    for step in _pages([*made.steps[end:], *(step for write in made.writes for step in write.read)]):
-        stranger = _ask(Customer(system, site.actions), step)
-        if not 0 < stranger.status < 500:
-            raise Unknown(f"the website fails before any fault is injected\n{wrong_answer(stranger, [step])}")
-        page = Page(step, stranger.status)
-        if page.refuses(stranger) and (lasting := _recognised(sessions, page)):
-            world.things.put(SignedIn(page, lasting))
+
+    sign_in_steps, later_steps = _split_after_sign_in(journey)
+    sessions = [_signed_in(Customer(system, site.actions), sign_in_steps) for _ in range(CUSTOMERS)]
+    for step in _pages(later_steps):
+        as_stranger = _ask(Customer(system, site.actions), step)
+        if not 0 < as_stranger.status < 500:
+            raise Unknown(explain_wrong_answer("the website fails before any fault is injected", as_stranger, [step]))
+        page = Page(step, as_stranger.status)
+        if page.refuses(as_stranger) and (valid_sessions := _recognised(sessions, page)):
+            world.things.put(SignedIn(page, valid_sessions))
             return
     raise Skipped("no page of the `journey` tells a customer from a stranger: add a `get` that needs the sign-in")
 
 
+def _split_after_sign_in(journey: Script) -> tuple[list[Step], list[Step]]:
+    """Return the steps that sign in without changing anything else, and those that a signed-in customer sends."""
+    end = max(number for number, step in enumerate(journey.steps) if step.get("grants")) + 1
+    sign_in_steps = []
+    for step in journey.steps[:end]:
+        if step.get("grants") or (step["method"] == "GET" and not step["writes"]):
+            sign_in_steps.append(step)
+    later_steps = list(journey.steps[end:])
+    for write in journey.writes:
+        later_steps.extend(write.read)
+    return sign_in_steps, later_steps
+
+
 def _signed_in(customer: Customer, steps: list[Step]) -> Session:
-    begun, done = SYSTEM_CLOCK.now(), customer.perform(steps)
-    if done.step >= 0:
-        raise Unknown(
-            f"The tests could not sign in {CUSTOMERS} times, so nothing is known.\n{wrong_answer(done, steps)}"
-        )
-    customer.go_on(done, Script(customer.actions, steps=steps))  # it has no `sign_in`, so none is ever repeated
-    return Session(customer, begun + (done.grant.get("lasts") or inf))
+    started_at = SYSTEM_CLOCK.now()
+    result = customer.perform(steps)
+    if result.step >= 0:
+        headline = f"The tests could not sign in {CUSTOMERS} times, so nothing is known."
+        raise Unknown(explain_wrong_answer(headline, result, steps))
+    # This script has no `sign_in`, so the customer never signs in again.
+    customer.go_on(result, Script(customer.actions, steps=steps))
+    return Session(customer, started_at + (result.grant.get("lasts") or inf))
 
 
 def _pages(steps: Sequence[Step]) -> Iterator[Step]:
@@ -127,85 +146,105 @@ def _ask(customer: Customer, step: Step) -> Done:
 
 
 def _recognised(sessions: Sequence[Session], page: Page) -> list[Session]:
-    """Those that the page tells from a stranger. An account may have only so many at a time."""
-    found, now_and_then = list[Session](), list[Done]()
+    """Return the sessions that the page serves: an account may have only so many at a time.
+
+    Raises Broken if it serves a session only now and then.
+    """
+    valid: list[Session] = []
+    sporadic_rejections: list[Done] = []
     for session in sessions:
-        looks = session.look(page)
-        refused = [*filter(page.refuses, looks)]
-        if served := [one for one in looks if not page.refuses(one) and 0 < one.status < 500]:
+        results = session.look(page)
+        rejected = [result for result in results if page.refuses(result)]
+        served = [result for result in results if not page.refuses(result) and 0 < result.status < 500]
+        if served:
             session.status = served[-1].status
-            found.append(session)
-            now_and_then += refused[:1] if SYSTEM_CLOCK.now() < session.ends else []
-    if now_and_then:
-        raise Broken(
-            f"{len(now_and_then)} of {len(sessions)} customers were signed out from one page to the next, "
-            f"although nothing was broken.\nSeen:      {_told(page, now_and_then[0])}, but not every time\n{_REMEDY}"
+            valid.append(session)
+            if rejected and SYSTEM_CLOCK.now() < session.ends:
+                sporadic_rejections.append(rejected[0])
+    if sporadic_rejections:
+        headline = (
+            f"{len(sporadic_rejections)} of {len(sessions)} customers were signed out from one page to the next, "
+            "although nothing was broken."
         )
-    if 0 < len(found) < len(sessions):
+        observation = f"{_describe(page, sporadic_rejections[0])}, but not every time"
+        raise Broken(Explanation(headline, observations=[observation], remedies=[_REMEDY]))
+    if 0 < len(valid) < len(sessions):
         attach_caveat(
-            f"Only {len(found)} of {len(sessions)} sessions of one account were valid at once and are judged."
+            f"Only {len(valid)} of {len(sessions)} sessions of one account were valid at once and are judged."
         )
-    return found
+    return valid
 
 
-def _told(page: Page, done: Done) -> str:
+def _describe(page: Page, done: Done) -> str:
     return f"{request_of(page.step)} is answered with {done.came or 'the page for signing in'}"
 
 
 def demand_signed_in(world: World) -> None:
-    """Raises Broken if a session has ended before its announced time."""
-    seen = signed_out(world)
-    if seen.ended:
-        who = f"{seen.ended} of {seen.of} customers" if seen.of > 1 else "Customers"
-        raise Broken(f"{who} were signed out, and would have had to sign in again.\nSeen:      {seen.seen}\n{_REMEDY}")
-    attach_text("Sessions", f"{seen.of} of {seen.of} are still valid")
+    """Raise Broken if a session has ended before its announced time."""
+    sessions = signed_out(world)
+    if sessions.ended:
+        who = f"{sessions.ended} of {sessions.of} customers" if sessions.of > 1 else "Customers"
+        headline = f"{who} were signed out, and would have had to sign in again."
+        raise Broken(Explanation(headline, observations=[sessions.seen], remedies=[_REMEDY]))
+    attach_text("Sessions", f"{sessions.of} of {sessions.of} are still valid")
 
 
 def signed_out(world: World) -> SignedOut:
-    """After the fault: of the customers who have signed in, else of the traffic. Raises Unknown without either."""
+    """Wait for the end of the fault, and count the sessions that have ended.
+
+    They are the sessions from `sign_in`, or else the one of the traffic. Raises Unknown without either.
+    """
     traffic = world.find_traffic()
     if incident := world.find_incident(Incident):
         incident.await_end()
-    elif traffic and traffic.journal is None and guard_of(world).struck:
+    elif traffic and not traffic.probes.stopped and guard_of(world).struck:
         fault_window.await_end(world)
-    if waiting := world.things.find(SignedIn):
-        return _of_sessions(world, waiting)
+    if signed_in := world.things.find(SignedIn):
+        return _of_sessions(world, signed_in)
     if not (isinstance(traffic, Journeys) and traffic.customer and traffic.customer.sign_in):
         raise Unknown('no customer has stayed signed in: begin with "Given several customers have signed in"')
-    if traffic.journal is None:
+    if not traffic.probes.stopped:
         traffic.run.wait_confirmed(_LOOKS, traffic.leading, world.suite.limits.settle, traffic.run.mark("signed-in"))
-    times = len(traffic.customer.signed_out())
-    if not (times or traffic.journal is None or any(one.ok for one in traffic.attempts(traffic.leading)[-_LOOKS:])):
-        raise Unknown("the last attempts of the traffic failed, so it is not known whether its session is still valid")
-    return SignedOut(min(times, 1), 1, f"customers were signed out; new sign-ins of the traffic: {times}")
+    sign_ins = len(traffic.customer.signed_out())
+    if not sign_ins and traffic.probes.stopped:
+        last_attempts = traffic.attempts(traffic.leading)[-_LOOKS:]
+        if not any(attempt.ok for attempt in last_attempts):
+            raise Unknown(
+                "the last attempts of the traffic failed, so it is not known whether its session is still valid"
+            )
+    return SignedOut(min(sign_ins, 1), 1, f"customers were signed out; new sign-ins of the traffic: {sign_ins}")
 
 
-def _of_sessions(world: World, waiting: SignedIn) -> SignedOut:
-    page, left = waiting.page, list(waiting.sessions)
-    ended, expired = list[Done](), list[Session]()
+def _of_sessions(world: World, signed_in: SignedIn) -> SignedOut:
+    """Request the page in each session, until the website has clearly served or rejected it."""
+    page = signed_in.page
+    undecided = list(signed_in.sessions)
+    rejections: list[Done] = []
+    expired: list[Session] = []
 
-    def unanswered(_: object) -> list[str]:
-        while left:
-            looks = left[0].look(page)
-            refused = [*filter(page.refuses, looks)]
-            if not refused and (odd := [one for one in looks if one.status != left[0].status]):
-                return [_told(page, odd[0])]
-            session = left.pop(0)
-            if refused and SYSTEM_CLOCK.now() >= session.ends:
+    def check_sessions(_: object) -> list[str]:
+        while undecided:
+            session = undecided[0]
+            results = session.look(page)
+            rejected = [result for result in results if page.refuses(result)]
+            unexpected = [result for result in results if result.status != session.status]
+            if unexpected and not rejected:
+                return [_describe(page, unexpected[0])]
+            undecided.pop(0)
+            if rejected and SYSTEM_CLOCK.now() >= session.ends:
                 expired.append(session)
-            else:
-                ended.extend(refused[:1])
+            elif rejected:
+                rejections.append(rejected[0])
         return []
 
-    answered: ComplaintMatcher[list[str]] = without_complaints("every customer served or refused", list)
+    decided: ComplaintMatcher[list[str]] = without_complaints("every customer served or refused", list)
     try:
-        world.eventually(unanswered, answered, world.suite.limits.settle, "It is not known who is still signed in")
+        world.eventually(check_sessions, decided, world.suite.limits.settle, "It is not known who is still signed in")
     except Broken as broken:
-        if not ended:
-            raise Unknown(str(broken)) from broken
-    if expired and not ended:
-        raise Unknown(
-            "the sessions ended as announced before the fault was over, so nothing is known\n"
-            "Remedy:    Give the test account tokens that last longer."
-        )
-    return SignedOut(len(ended), len(waiting.sessions), _told(page, ended[0]) if ended else "")
+        if not rejections:
+            raise Unknown(explanation_of(broken)) from broken
+    if expired and not rejections:
+        headline = "the sessions ended as announced before the fault was over, so nothing is known"
+        raise Unknown(Explanation(headline, remedies=["Give the test account tokens that last longer."]))
+    evidence = _describe(page, rejections[0]) if rejections else ""
+    return SignedOut(len(rejections), len(signed_in.sessions), evidence)

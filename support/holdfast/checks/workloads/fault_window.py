@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
 
+from holdfast.base.errors import explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.checks.workloads import rollout
@@ -51,20 +52,23 @@ class FaultWindow:
 
 
 def count(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: float) -> FaultWindow:
-    """Counts the attempts that began between `since` and `until` (or the last attempt); also attached to the step."""
-    until = min(until, max([since, *(one.start for one in attempts)]))
-    starts = sorted(one.start for one in attempts if since <= one.start <= until)
+    """Count the attempts that began between `since` and `until` (or the last attempt), and attach the figures."""
+    all_starts = [attempt.start for attempt in attempts]
+    until = min(until, max([since, *all_starts]))
+    starts = sorted(start for start in all_starts if since <= start <= until)
     pauses = [later - earlier for earlier, later in pairwise([since, *starts, until])]
-    counted = {one.probe for one in attempts}
-    slot = 1 / max((rate for name, rate in traffic.run.journal.lowest_rates.items() if name in counted), default=inf)
-    blind = sum(one for one in pauses if one > slot + _BLIND_S)
+    probe_names = {attempt.probe for attempt in attempts}
+    rates = [rate for name, rate in traffic.run.journal.lowest_rates.items() if name in probe_names]
+    planned_pause = 1 / max(rates, default=inf)
+    blind_s = sum(pause for pause in pauses if pause > planned_pause + _BLIND_S)
+    needed = traffic.spec.min_requests_in_effect
     rows = [
         ("in effect for", f"{until - since:.1f} s"),
-        ("requests meanwhile", f"{len(starts)}, of {traffic.needed_in_effect} that are needed"),
+        ("requests meanwhile", f"{len(starts)}, of {needed} that are needed"),
         ("longest pause between two", f"{max(pauses) * 1000:.0f} ms"),
     ]
     attach_table("While the fault was in effect", ["figure", "value"], rows)
-    return FaultWindow(len(starts), until - since, blind, traffic.needed_in_effect, traffic.rate_limit())
+    return FaultWindow(len(starts), until - since, blind_s, needed, traffic.rate_limit())
 
 
 def await_end(world: World) -> float:
@@ -73,17 +77,17 @@ def await_end(world: World) -> float:
     Raises Unknown on timeout.
     """
 
-    def left(_: Deadline) -> list[str]:
+    def unfinished(_: Deadline) -> list[str]:
         leaving = [f"{pod.name} is terminating" for pod in all_pods(world.installation) if pod.leaving]
         return [*rollout.under_way(world), *leaving]
 
     over: ComplaintMatcher[list[str]] = without_complaints("no rollout under way and no pod terminating", list)
     try:
-        world.eventually(left, over, _OVER_S, "The fault must be over before it is judged", must_take_it=True)
+        world.eventually(unfinished, over, _OVER_S, "The fault must be over before it is judged", must_take_it=True)
     except Broken as broken:
-        raise Unknown(str(broken)) from broken
+        raise Unknown(explanation_of(broken)) from broken
     wait_until(world, SYSTEM_CLOCK.now() + _KNOWN_S, "The customers do not go on")
-    world.traffic.thin_out()
+    world.traffic.lower_rate()
     return world.traffic.run.mark("over")
 
 
@@ -94,12 +98,12 @@ def roll_back(world: World, *, dense: bool = True) -> float:
     Without `dense`, the traffic stays at its steady rate.
     """
     releases = rollout.open_releases(world) if world.installation.is_website else []
-    if not releases or world.traffic.journal:
+    if not releases or world.traffic.probes.stopped:
         return inf
     begun = world.traffic.run.mark("rollback")
     for injection in releases:
         if dense and not rollout.is_stuck(world):  # if it is stuck, the old pods are still there
-            world.traffic.thicken()
+            world.traffic.raise_rate_for_fault()
         injector(world).end(injection)
         await_end(world)
     return begun

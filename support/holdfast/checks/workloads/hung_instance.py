@@ -176,17 +176,21 @@ class Others:
 
 
 def looks_at_others(world: World) -> Others:
-    """Stops the traffic and evaluates it per pod. Raises Unknown when it was interrupted."""
-    hung, traffic = world.things.get(Hanging), world.traffic
-    since, journal = traffic.run.marks[hung.injection.before], traffic.stop()
+    """Stop the traffic, and evaluate it for each pod except the hung one. Raises Unknown if it was interrupted."""
+    hung = world.things.get(Hanging)
+    traffic = world.traffic
+    since = traffic.run.marks[hung.injection.before]
+    journal = traffic.stop()
     if journal.interrupted:
         raise Unknown(f"the traffic was interrupted: {journal.end_reason}")
-    found, asked = {}, traffic.leading.rpartition("-")[0]
-    for number, name in enumerate(traffic.instances):
-        attempts = journal.attempts(f"{asked}-{number}")
-        if name != hung.pod.name:
-            found[name] = service(attempts, since, max((one.start for one in attempts), default=since))
-    return Others(found)
+    probe_prefix = traffic.leading.rpartition("-")[0]
+    service_by_pod = {}
+    for number, pod_name in enumerate(traffic.probes.addressed_pods):
+        if pod_name != hung.pod.name:
+            attempts = journal.attempts(f"{probe_prefix}-{number}")
+            until = max((attempt.start for attempt in attempts), default=since)
+            service_by_pod[pod_name] = service(attempts, since, until)
+    return Others(service_by_pod)
 
 
 def all_served() -> ComplaintMatcher[Others]:

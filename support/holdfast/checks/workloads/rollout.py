@@ -9,6 +9,7 @@ from functools import partial
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped
+from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, steadily
 from holdfast.checks.workloads.hung_instance import in_service
@@ -207,22 +208,24 @@ def look_at(system: Installation, part: str = "") -> Rollout:
 
 
 def demand_complete(world: World, limit: float) -> None:
-    """Raises Broken unless the release is reported complete in time and every pod reports its version."""
+    """Raise Broken unless the release is reported complete in time and every pod reports its version."""
     current = world.things.get(Release)
     reason = f"A release was not complete within {limit:g} s"
 
-    def look(_: Deadline) -> Rollout:
-        seen = look_at(current.system, current.part)
-        if seen.reason == _STUCK:  # it will not become complete any more
-            raise Broken(f"{reason}.\nSeen:      {'; '.join([*_troubles(current, seen), f'it is reported {_STUCK}'])}")
-        return seen
+    def complaints(state: Rollout) -> list[str]:
+        if state.reason == _COMPLETE and rolled_out(state.body):
+            return []
+        return [*_troubles(current, state), f"it is reported {state.reason or 'nothing'}"]
 
-    def complaints(seen: Rollout) -> list[str]:
-        ready = seen.reason == _COMPLETE and rolled_out(seen.body)
-        return [] if ready else [*_troubles(current, seen), f"it is reported {seen.reason or 'nothing'}"]
+    def poll(_: Deadline) -> Rollout:
+        state = look_at(current.system, current.part)
+        if state.reason == _STUCK:  # it will not become complete any more
+            raise Broken(Explanation(f"{reason}.", observations=complaints(state)))
+        return state
 
-    matcher: ComplaintMatcher[Rollout] = without_complaints("the release reported complete", complaints)
-    world.eventually(look, matcher, max(0.0, limit - (SYSTEM_CLOCK.now() - current.at)), reason)
+    is_complete: ComplaintMatcher[Rollout] = without_complaints("the release reported complete", complaints)
+    remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - current.at))
+    world.eventually(poll, is_complete, remaining_s, reason)
     _attach("The release was complete", limit, current)
 
 
@@ -261,24 +264,24 @@ def all_report(version: str) -> ComplaintMatcher[PodVersions]:
 
 
 def demand_stuck(world: World, limit: float) -> None:
-    """Raises Broken unless the release is reported as stuck in time, every old pod serving at every look."""
-    current, system = world.things.get(Release), world.installation
+    """Raise Broken unless the release is reported as stuck in time, and the old pods serve at every poll."""
+    current = world.things.get(Release)
 
-    def look(_: Deadline) -> Rollout:
-        seen = look_at(current.system, current.part)
-        missing = _not_serving(current, seen)
-        if missing:
-            causes = _unready_endpoints(system, current, seen)
-            raise Broken("\n".join(["A release that cannot work has taken over.", *causes, *missing]))
-        return seen
+    def poll(_: Deadline) -> Rollout:
+        state = look_at(current.system, current.part)
+        if not_serving := _not_serving(current, state):
+            problems = [*_unready_endpoints(world.installation, current, state), *not_serving]
+            details = [Detail("", problem) for problem in problems]
+            raise Broken(Explanation("A release that cannot work has taken over.", details=details))
+        return state
 
-    matcher: ComplaintMatcher[Rollout] = without_complaints(
-        "the release reported as stuck",
-        lambda seen: [] if seen.reason == _STUCK else [f"it is reported {seen.reason or 'nothing'}"],
-    )
+    def complaints(state: Rollout) -> list[str]:
+        return [] if state.reason == _STUCK else [f"it is reported {state.reason or 'nothing'}"]
+
+    reported_stuck: ComplaintMatcher[Rollout] = without_complaints("the release reported as stuck", complaints)
     reason = f"A release that cannot work was not reported as stuck within {limit:g} s"
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - current.at))
-    world.eventually(look, matcher, left, reason, pause=steadily(_LOOK_EVERY_S))
+    remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - current.at))
+    world.eventually(poll, reported_stuck, remaining_s, reason, pause=steadily(_LOOK_EVERY_S))
     _attach("The release was reported as stuck", limit, current)
 
 

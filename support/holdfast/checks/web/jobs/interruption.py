@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.checks.web.jobs.watch import Job, Jobs, background_of
 from holdfast.checks.workloads import rollout
@@ -109,9 +110,11 @@ class _Departures:
     leaving: dict[str, Json] = field(default_factory=dict)  # by UID, the first metadata: the kubelet shortens the rest
 
     def wait(self) -> None:
+        """Follow the jobs until all old pods are gone. Raises Unknown on timeout."""
         if not self.jobs.follow(self._are_gone, _REPLACED_S):
-            seen = rollout.look_at(self.jobs.world.installation, self.workload)
-            raise Unknown(f"The old workers were not replaced within {_REPLACED_S:g} s.\nSeen:      {seen}")
+            state = rollout.look_at(self.jobs.world.installation, self.workload)
+            headline = f"The old workers were not replaced within {_REPLACED_S:g} s."
+            raise Unknown(Explanation(headline, observations=[str(state)]))
 
     def _are_gone(self) -> bool:
         system = self.jobs.world.installation

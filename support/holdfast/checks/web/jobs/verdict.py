@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import inf
 
+from holdfast.base.explanation import Explanation, look_at
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks.web.jobs.interruption import Interruption
 from holdfast.checks.web.jobs.watch import NEEDED, Job, Jobs
@@ -41,7 +42,37 @@ def _watch_to_the_end(jobs: Jobs, fault: Interruption, limit: float) -> None:
 
 
 def judge(jobs: Sequence[Job], fault: Interruption, limit: float, trouble: str = "") -> None:
-    """A late job breaks the promise whatever the fault has met. `trouble`: why a look has failed."""
+    """Raise Broken if a job was late, whether or not the fault interrupted it. `trouble` is why a poll has failed."""
+    _attach_figures(jobs, fault, limit)
+    killed_workers = [
+        f"the worker was killed at the end of its grace period ({pod}, {seconds} s)"
+        for pod, seconds in fault.out_of_grace.items()
+    ]
+    if late := [job for job in jobs if job.least_s > limit]:
+        raise Broken(
+            Explanation(
+                f"{len(jobs)} jobs were accepted, and {len(late)} of them {_were(len(late))} "
+                f"not done within {limit:g} seconds.",
+                observations=[*killed_workers, *_describe_late_jobs(late, fault)],
+                remedies=_remedies(late, fault, usual_job_s=jobs[0].most_s),
+                advice=look_at(f"the jobs with the {{id}} {_ids(late)}"),
+            )
+        )
+    if undecided := [job for job in jobs if job.most_s > limit]:
+        reason = trouble or "their results came just at the limit"
+        raise Unknown(f"Of {len(undecided)} jobs it is not known whether they were done within {limit:g} s: {reason}")
+    if not fault.met:
+        headline = "No job was seen running at the fault, so nothing is known of work that is interrupted."
+        remedy = (
+            "Choose a job that takes some seconds, or lower `every_s` under `background` in the profile. "
+            "If the action `running` keeps `worker`, that must have the name of the pod in it."
+        )
+        raise Unknown(Explanation(headline, remedies=[remedy]))
+    if killed_workers:
+        attach_caveat(f"All jobs were done, but {'; '.join(killed_workers)}.")
+
+
+def _attach_figures(jobs: Sequence[Job], fault: Interruption, limit: float) -> None:
     done = [job for job in jobs if job.done < inf]
     slowest = max(done, key=lambda job: job.most_s, default=None)
     rows = [
@@ -52,59 +83,44 @@ def judge(jobs: Sequence[Job], fault: Interruption, limit: float, trouble: str =
         ("promised", f"{limit:g} s"),
     ]
     attach_table("Jobs", ["figure", "value"], rows)
-    killed = [
-        f"the worker was killed at the end of its grace period ({pod}, {seconds} s)"
-        for pod, seconds in fault.out_of_grace.items()
-    ]
-    if late := [job for job in jobs if job.least_s > limit]:
-        raise Broken(_complaint(jobs, late, fault, killed, limit))
-    if unseen := [job for job in jobs if job.most_s > limit]:
-        why = trouble or "their results came just at the limit"
-        raise Unknown(f"Of {len(unseen)} jobs it is not known whether they were done within {limit:g} s: {why}")
-    if not fault.met:
-        raise Unknown(
-            "No job was seen running at the fault, so nothing is known of work that is interrupted.\n"
-            "Remedy:    Choose a job that takes some seconds, or lower `every_s` under `background` in the profile. "
-            "If the action `running` keeps `worker`, that must have the name of the pod in it."
+
+
+def _describe_late_jobs(late: Sequence[Job], fault: Interruption) -> list[str]:
+    observations = []
+    if never_done := [job for job in late if job.done == inf]:
+        watched = max(job.least_s for job in never_done)
+        observations.append(
+            f"accepted work was never done in up to {watched:.0f} s of watching: {_jobs(len(never_done))}"
         )
-    if killed:
-        attach_caveat(f"All jobs were done, but {'; '.join(killed)}.")
-
-
-def _complaint(
-    jobs: Sequence[Job], late: Sequence[Job], fault: Interruption, killed: Sequence[str], limit: float
-) -> str:
-    seen = list(killed)
-    if never := [job for job in late if job.done == inf]:
-        watched = max(job.least_s for job in never)
-        seen.append(f"accepted work was never done in up to {watched:.0f} s of watching: {_jobs(len(never))}")
     if slow := [job for job in late if job.done < inf]:
         longest = max(job.least_s for job in slow)
-        seen.append(f"{_jobs(len(slow))} {_were(len(slow))} done late, one after more than {longest:.0f} s")
-    undone = f"{len(late)} of them {_were(len(late))} not done within {limit:g} seconds"
-    lines = [f"{len(jobs)} jobs were accepted, and {undone}."]
+        observations.append(f"{_jobs(len(slow))} {_were(len(slow))} done late, one after more than {longest:.0f} s")
     if interrupted := sum(job in fault.met for job in late):
-        seen.append(f"{interrupted} of them {_were(interrupted)} running at the fault")
-    lines += [f"Seen:      {'; '.join(seen)}", f"Look at:   the jobs with the {{id}} {_ids(late)}"]
-    if killed and jobs[0].most_s < min(fault.out_of_grace.values()):
-        lines.append(
-            f"Remedy:    A job takes only {jobs[0].most_s:.0f} s, so the worker seems not to stop on SIGTERM. "
+        observations.append(f"{interrupted} of them {_were(interrupted)} running at the fault")
+    return observations
+
+
+def _remedies(late: Sequence[Job], fault: Interruption, usual_job_s: float) -> list[str]:
+    """Return the remedy for the most likely reason why these jobs were late, if there is one."""
+    if fault.out_of_grace and usual_job_s < min(fault.out_of_grace.values()):
+        return [
+            f"A job takes only {usual_job_s:.0f} s, so the worker seems not to stop on SIGTERM. "
             "If a shell starts it, use `exec`; and keep a preStop hook well below `terminationGracePeriodSeconds`."
-        )
-    elif killed:
-        lines.append("Remedy:    Set `terminationGracePeriodSeconds` of the workers above the time of the longest job.")
-    elif interrupted:
-        lines.append(
-            "Remedy:    Acknowledge a job only when it is done, and let the queue deliver it again in time. "
+        ]
+    if fault.out_of_grace:
+        return ["Set `terminationGracePeriodSeconds` of the workers above the time of the longest job."]
+    if any(job in fault.met for job in late):
+        return [
+            "Acknowledge a job only when it is done, and let the queue deliver it again in time. "
             "In Celery: `task_acks_late`, a lower `visibility_timeout` where the broker has one, "
             "and a lower `unacked_restore_throttle` where Celery itself looks for such jobs, by default every 100 s."
-        )
-    elif never:
-        lines.append(
-            "Remedy:    A queue may drop a job as it hands it to a worker that is dying. Use one that waits for an "
+        ]
+    if any(job.done == inf for job in late):
+        return [
+            "A queue may drop a job as it hands it to a worker that is dying. Use one that waits for an "
             "acknowledgement, or keep a list of accepted jobs and send those again that are not done in time."
-        )
-    return "\n".join(lines)
+        ]
+    return []
 
 
 def _ids(jobs: Sequence[Job]) -> str:

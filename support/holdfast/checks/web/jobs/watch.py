@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from math import inf
 
 from holdfast.base.errors import Refusal
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page
@@ -150,7 +151,7 @@ def begin(world: World) -> Jobs:
         refuse_if_blocked(system, [open_page(system.website, site)])
     journey = Journey(first=background.first or (site.journey.first if site.journey else []), again=[background.job])
     traffic = repeated.start_usual(system, site.actions, journey, system.capped(1 / background.every_s))
-    traffic.most, traffic.needed, traffic.needed_writes = 0.0, NEEDED, NEEDED
+    traffic.spec = replace(traffic.spec, max_rate=0.0, min_successes=NEEDED, min_writes=NEEDED)
     traffic_guard.begin(world, traffic)
     jobs = Jobs(world, traffic, background)
     traffic.finished = lambda: {job.id for job in jobs.all if job.done < inf}
@@ -160,28 +161,33 @@ def begin(world: World) -> Jobs:
 
 
 def _try_out(jobs: Jobs) -> None:
-    """Without this, a backlog of holdfast's own making would be blamed on the fault."""
-    background, seen_running = jobs.background, list[Job]()
+    """Raise Unknown unless the workers keep up with the first jobs, and the website shows which job is running.
+
+    Without this, a backlog of holdfast's own making would be blamed on the fault.
+    """
+    background = jobs.background
     count = max(NEEDED, round(_TRIAL_S / background.every_s))
+    seen_running = False
 
-    def held_up() -> list[Job]:
-        return [job for job in jobs.all if job.least_s > _SLOWER * jobs.all[0].most_s + _SLACK_S]
+    def has_backlog() -> bool:
+        return any(job.least_s > _SLOWER * jobs.all[0].most_s + _SLACK_S for job in jobs.all)
 
-    def tried() -> bool:
+    def is_decided() -> bool:
+        nonlocal seen_running
         traffic_guard.guard_of(jobs.world).demand_going()
-        seen_running.extend([] if seen_running else jobs.running(jobs.open))
-        return bool(held_up()) or sum(job.done < inf for job in jobs.all[:count]) == count
+        if not seen_running:
+            seen_running = bool(jobs.running(jobs.open))
+        return has_backlog() or sum(job.done < inf for job in jobs.all[:count]) == count
 
-    if not jobs.follow(tried, count * background.every_s + _SLOWER * jobs.traffic.shown_s) or held_up():
-        done = len(jobs.all) - len(jobs.open)
-        raise Unknown(
-            f"The workers do not keep up with a job every {background.every_s:g} s, so nothing was broken.\n"
-            f"Seen:      {'; '.join(filter(None, (f'{done} of {len(jobs.all)} jobs are done', jobs.trouble)))}\n"
-            "Remedy:    Raise `every_s` under `background` in the profile, or run more workers."
-        )
+    if not jobs.follow(is_decided, count * background.every_s + _SLOWER * jobs.traffic.shown_s) or has_backlog():
+        headline = f"The workers do not keep up with a job every {background.every_s:g} s, so nothing was broken."
+        observations = [f"{len(jobs.all) - len(jobs.open)} of {len(jobs.all)} jobs are done"]
+        if jobs.trouble:
+            observations.append(jobs.trouble)
+        remedy = "Raise `every_s` under `background` in the profile, or run more workers."
+        raise Unknown(Explanation(headline, observations=observations, remedies=[remedy]))
     if not seen_running or jobs.running(jobs.all[:1]):
-        wrong = "also succeeds for a job that is done" if seen_running else "never succeeded"
-        raise Unknown(
-            f'It cannot be seen whether a job is running, so nothing was broken: "{background.running}" {wrong}.\n'
-            "Remedy:    Let it expect what only a running job shows, and choose a job that takes some seconds."
-        )
+        flaw = "also succeeds for a job that is done" if seen_running else "never succeeded"
+        headline = f'It cannot be seen whether a job is running, so nothing was broken: "{background.running}" {flaw}.'
+        remedy = "Let it expect what only a running job shows, and choose a job that takes some seconds."
+        raise Unknown(Explanation(headline, remedies=[remedy]))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.checks.web.reach.counters import COMMAND, TcpState, parse_tcp_state, proven_receivers
 from holdfast.checks.web.reach.routing import Routing, infer_routing
@@ -33,16 +34,15 @@ def pods_with_traffic(world: World, workload: Workload) -> list[Pod]:
     system, name = _website_under_traffic(world), workload.name
     if system is None or name not in system.profile.site.workloads:
         return workload.ready_pods()
-    if not world.traffic.faulted:
+    if not world.traffic.watch.fault_began:
         warm_up(world)
     if not (pods := workload.ready_pods()):
         return []
     routing = infer_routing(system, name, world.traffic.run.node, sends_cookies=_sends_cookies(world))
     if not routing.candidates:
-        raise Unknown(
-            f'no ready pod of "{name}" is an endpoint of its Service, so a fault in one would prove nothing\n'
-            "Remedy:    Check the Service's selector, and the website's `workloads` in the profile."
-        )
+        headline = f'no ready pod of "{name}" is an endpoint of its Service, so a fault in one would prove nothing'
+        remedy = "Check the Service's selector, and the website's `workloads` in the profile."
+        raise Unknown(Explanation(headline, remedies=[remedy]))
     candidates = routing.candidates
     if routing.is_uneven and len(pods) > 1:
         activity, requests = _measure(world, system, name, pods)
@@ -84,10 +84,8 @@ def _inferred_receivers(name: str, routing: Routing, activity: dict[str, TcpStat
         remedy = "Run it while the website has no other traffic, or set its `url` in the profile to its Service."
     else:
         remedy = "Make sure that holdfast may run `cat` in the pods, or test without this routing setting."
-    raise Unknown(
-        f'holdfast cannot show which pod of "{name}" receives its requests, so no pod was disrupted: {reason}\n'
-        f"Remedy:    {remedy}"
-    )
+    headline = f'holdfast cannot show which pod of "{name}" receives its requests, so no pod was disrupted: {reason}'
+    raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
 def _measure(world: World, system: Installation, name: str, pods: Sequence[Pod]) -> tuple[dict[str, TcpState], int]:
