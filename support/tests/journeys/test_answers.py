@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Broken
+from holdfast.journeys.customer import EXPECTED
 from support.tests.journeys.lab import Lab, laboratory
 from support.tests.journeys.shop import Told
 
@@ -36,25 +37,27 @@ def looks(lab: Lab, path: str, **more: Any) -> None:
 
 
 @pytest.mark.parametrize(
-    ("path", "key", "right", "wrong", "told"),
+    ("path", "key", "right", "wrong", "expected", "observed"),
     [
-        ("/json", "status", [200, 201], 200, "status 200\nSeen:      status 201"),
-        ("/api/orders", "status", 401, [], "a status from 200 to 299"),
-        ("/json", "contains", ["Köln", "{odd}"], ["Köln", "Bonn"], 'an answer with "Bonn"'),
-        ("/json", "lacks", "Bonn", "Köln", 'an answer without "Köln"'),
-        ("/html", "contains", "Fish & chips", "Fish and chips", "a+b aab Fish & chips"),
-        ("/html", "lacks", ["x{n}"], ["x{n}", "Fish & chips"], "without"),
-        ("/json", "headers", {"content-type": "json"}, {"Content-Type": "html"}, "Seen:      application/json"),
-        ("/html", "headers", {"Set-Cookie": "one="}, {"X-Cache": ""}, "no such header"),
-        ("/html", "json", {}, {"$.errors": {"exists": False}}, "nothing there"),
-        ("/html", "json", {}, {"$[*]": {"count": 0}}, "nothing there"),
+        ("/json", "status", [200, 201], 200, "status 200", "status 201"),
+        ("/api/orders", "status", 401, [], "a status from 200 to 299", "401"),
+        ("/json", "contains", ["Köln", "{odd}"], ["Köln", "Bonn"], 'an answer with "Bonn"', "Köln"),
+        ("/json", "lacks", "Bonn", "Köln", 'an answer without "Köln"', "Köln"),
+        ("/html", "contains", "Fish & chips", "Fish and chips", "Fish and chips", "a+b aab Fish & chips"),
+        ("/html", "lacks", ["x{n}"], ["x{n}", "Fish & chips"], "without", "Fish & chips"),
+        ("/json", "headers", {"content-type": "json"}, {"Content-Type": "html"}, "html", "application/json"),
+        ("/html", "headers", {"Set-Cookie": "one="}, {"X-Cache": ""}, "X-Cache", "no such header"),
+        ("/html", "json", {}, {"$.errors": {"exists": False}}, "$.errors", "nothing there"),
+        ("/html", "json", {}, {"$[*]": {"count": 0}}, "$[*]", "nothing there"),
     ],
 )
-def test_an_expectation(lab: Lab, path: str, key: str, right: Any, wrong: Any, told: str) -> None:
+def test_an_expectation(lab: Lab, path: str, key: str, right: Any, wrong: Any, expected: str, observed: str) -> None:
     looks(lab, path, expect={key: right})
     with pytest.raises(Broken) as broken:
         looks(lab, path, expect={key: wrong})
-    assert told in str(broken.value)
+    explanation = broken.value.explanation
+    assert expected in explanation.texts(EXPECTED)[0]
+    assert observed in explanation.observations[0]
 
 
 @pytest.mark.parametrize(
@@ -92,8 +95,9 @@ def test_an_expectation(lab: Lab, path: str, key: str, right: Any, wrong: Any, t
 )
 def test_a_comparison(lab: Lab, path: str, right: Any, wrong: Any) -> None:
     looks(lab, "/json", expect={"json": {path: right}})
-    with pytest.raises(Broken, match=r"Expected:  \$"):
+    with pytest.raises(Broken) as raised:
         looks(lab, "/json", expect={"json": {path: wrong}})
+    assert raised.value.explanation.texts(EXPECTED)[0].startswith("$")
 
 
 @pytest.mark.parametrize(
@@ -120,5 +124,6 @@ def test_a_value_that_is_kept(lab: Lab, path: str, right: Any, value: Any, wrong
     }
     lab.scenario(actions).does("Ann", "looks and tells")
     assert lab.shop.asked[-1].body.decode() == json.dumps([value])
-    with pytest.raises(Broken, match="Expected:  a value for it"):
+    with pytest.raises(Broken) as raised:
         looks(lab, path, keep={"it": wrong})
+    assert "a value for it" in raised.value.explanation.texts(EXPECTED)[0]

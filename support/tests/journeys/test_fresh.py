@@ -38,5 +38,8 @@ def test_the_account_stays_and_the_key_is_new(lab, pays):
 
 @pytest.mark.parametrize("key", ["{id}", "from-a-recording"])
 def test_one_key_for_all_is_refused(lab, key):
-    with pytest.raises(Unknown, match=r'(?s)would send the same Idempotency-Key.*"\{uuid\}"'):
+    with pytest.raises(Unknown) as raised:
         payments(lab, post="/{id}/pay", headers={"Idempotency-Key": key})
+    explanation = raised.value.explanation
+    assert "Idempotency-Key" in explanation.headline
+    assert "{uuid}" in explanation.remedies[0]

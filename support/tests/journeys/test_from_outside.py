@@ -94,8 +94,12 @@ def test_beside_them_a_customer_who_is_signed_out_is_noticed(lab, balancer):
 def test_a_machine_that_does_not_get_the_page_is_unknown_and_starts_no_traffic(lab, balancer, monkeypatch):
     monkeypatch.setenv("HTTPS_PROXY", "http://clerk:hidden@127.0.0.1:1")
     balancer.pages = {"GET /": Told(403)}
-    with pytest.raises(Unknown, match=r"(?s)does not get the page .*403.*Remedy: .*from_outside.*proxy") as told:
+    with pytest.raises(Unknown) as told:
         asking(lab, balancer).comes("looking at pages")
+    explanation = told.value.explanation
+    assert "403" in explanation.headline
+    assert "from_outside" in explanation.remedies[0]
+    assert "_proxy" in explanation.remedies[0].lower()
     assert "hidden" not in str(told.value)
     assert lab.shop.lines() == []
 

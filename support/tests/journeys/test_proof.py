@@ -54,8 +54,11 @@ def test_a_key_that_is_given_again_is_a_loss(lab):
 def test_a_key_that_all_writes_share_proves_nothing(lab):
     lab.shop.numbers = itertools.repeat(7)
     (scenario := going(lab, NAMELESS)).served(1)  # so that some were confirmed before the last mark
-    with pytest.raises(Unknown, match=r'(?s)asks for the same thing.*Remedy: +Send \{id\} in "orders 2 rings"'):
+    with pytest.raises(Unknown) as raised:
         scenario.ledger()
+    explanation = raised.value.explanation
+    assert "the same thing" in explanation.headline
+    assert "orders 2 rings" in explanation.remedies[0]
 
 
 def test_the_record_that_has_the_key_of_a_lost_one_is_not_removed(lab):
@@ -77,8 +80,11 @@ PAGES = {
 def test_what_a_page_of_a_list_lacks_is_not_called_lost(lab, order):
     shown_as(lab, PAGES[order])
     scenario = stopped(lab, LISTED)
-    with pytest.raises(Unknown, match=r"(?s)only one page of a list.*ask for it"):
+    with pytest.raises(Unknown) as raised:
         scenario.ledger()
+    explanation = raised.value.explanation
+    assert "one page" in explanation.headline
+    assert "{id}" in explanation.remedies[0]
     assert (scenario.ends(), lab.shop.orders) == ([], [])
 
 
@@ -87,8 +93,11 @@ def test_a_second_copy_on_such_a_page_is_still_red(lab, monkeypatch):
     shown_as(lab, PAGES["newest first"])
     scenario = stopped(lab, LISTED)
     lab.shop.orders.append(lab.shop.orders[-1])
-    with pytest.raises(Broken, match=r"customers, and 1 is there twice\.\n"):
+    with pytest.raises(Broken) as raised:
         read_back.demand_all_there(scenario.world)
+    explanation = raised.value.explanation
+    assert "1 is there twice" in explanation.headline
+    assert "missing" not in explanation.headline
 
 
 def test_a_list_with_room_proves_the_loss_of_its_newest(lab):
@@ -155,8 +164,12 @@ def test_late_writes_are_not_lost(lab, monkeypatch, hidden):
 
 
 def test_those_that_never_appear_are(lab, monkeypatch):
-    with pytest.raises(Broken, match=r"(?s)2 are missing.*Waited: +55 s; .*`wait_s`"):
+    with pytest.raises(Broken) as raised:
         appearing(lab, monkeypatch, stopped(lab, API), [6, 4, 2])
+    explanation = raised.value.explanation
+    assert "2 are missing" in explanation.headline
+    assert explanation.details[-1].text.startswith("55 s")
+    assert "`wait_s`" in explanation.details[-1].text
 
 
 def test_nothing_is_known_when_they_are_still_appearing_at_the_end(lab, monkeypatch):

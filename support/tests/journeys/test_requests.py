@@ -10,7 +10,10 @@ import pytest
 
 from holdfast.base.terminal import current_activity
 from holdfast.base.waiting import Broken, Unknown
+from holdfast.journeys.customer import ACTION, EXPECTED, wrong_answer
 from holdfast.observer.agent.journeys.cookies import cookie_header, store_cookie
+from holdfast.observer.agent.journeys.performer import Done
+from holdfast.observer.agent.masking import MASK
 from support.tests.journeys.lab import API, FORMS, Lab, changed
 from support.tests.journeys.shop import PASSWORDS, Told, moved, opened
 
@@ -99,12 +102,11 @@ def test_a_write_with_basic_authentication_is_no_sign_in(lab: Lab) -> None:
     lab.shop.pages["POST /api/orders"] = Told(409, {"error": "out of stock"})
     with pytest.raises(Broken) as broken:
         lab.scenario(actions).does("the customer", "orders 2 rings")
-    assert str(broken.value).splitlines() == [
-        "This did not work: the customer orders 2 rings.",
-        "Action:    orders 2 rings (POST /api/orders)",
-        "Expected:  status 201",
-        'Seen:      status 409: {"error": "out of stock"}',
-    ]
+    explanation = broken.value.explanation
+    assert "the customer orders 2 rings" in explanation.headline
+    assert explanation.texts(ACTION) == ["orders 2 rings (POST /api/orders)"]
+    assert explanation.texts(EXPECTED) == ["status 201"]
+    assert explanation.observations == ('status 409: {"error": "out of stock"}',)
 
 
 @pytest.mark.parametrize(
@@ -164,8 +166,11 @@ def test_a_search_form_is_sent_by_get(lab: Lab) -> None:
 
 def test_a_page_without_that_form_is_told_with_the_forms_that_it_has(lab: Lab) -> None:
     lab.shop.pages["GET /x"] = Told(200, '<form><input name="q"></form>')
-    with pytest.raises(Broken, match=r"a page with a form of titel\nSeen: +/x with forms of q"):
+    with pytest.raises(Broken) as raised:
         once(lab, submit="/x", form={"titel": "a"})
+    explanation = raised.value.explanation
+    assert "titel" in explanation.texts(EXPECTED)[0]
+    assert "/x with forms of q" in explanation.observations[0]
 
 
 def test_no_form_of_another_page_is_sent_by_chance(lab: Lab) -> None:
@@ -263,8 +268,11 @@ def test_a_location_that_is_no_url_matters_only_to_who_follows_it(lab: Lab) -> N
     lab.shop.pages["GET /old"] = moved("http://shop:token/")
     once(lab, get="/old", expect={"status": 302})
     once(lab, get="/old", expect={"status": 302}, follow=True)
-    with pytest.raises(Broken, match=r"a valid URL, also in a redirect\nSeen: +one that is not$"):
+    with pytest.raises(Broken) as raised:
         once(lab, get="/old", follow=True)
+    explanation = raised.value.explanation
+    assert "valid URL" in explanation.texts(EXPECTED)[0]
+    assert "token" not in explanation.observations[0]
 
 
 @pytest.mark.parametrize(("path", "seen"), [("/round", "a redirect to /round"), ("/orders", "a redirect to /login/")])
@@ -297,8 +305,9 @@ def test_a_token_of_an_identity_provider_is_sent_to_the_website(lab: Lab) -> Non
 
 def test_a_failure_has_the_values_of_its_path_but_no_secret(lab: Lab) -> None:
     scenario = lab.scenario({**API, "asks": {"get": "/api/x/{order}/{token}?p={secret:clerk/password}&x=1"}})
-    with pytest.raises(Broken, match=r"&x=1, order = 1\)\n"):
+    with pytest.raises(Broken) as raised:
         scenario.does("Ann", "signs in, orders 1 ring and asks")
+    assert raised.value.explanation.texts(ACTION)[0].endswith("&x=1, order = 1)")
 
 
 def test_a_name_that_does_not_resolve_is_unknown(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -310,8 +319,12 @@ def test_a_name_that_does_not_resolve_is_unknown(lab: Lab, monkeypatch: pytest.M
         return real(host, *more, **others)
 
     monkeypatch.setattr(socket, "getaddrinfo", resolves)
-    with pytest.raises(Unknown, match=r"(?s)does not know a host.*not known \(auth.invalid:8080\)"):
+    with pytest.raises(Unknown) as raised:
         once(lab, post="http://auth.invalid:8080/token")
+    explanation = raised.value.explanation
+    assert "DNS" in explanation.headline
+    assert "auth.invalid:8080" in explanation.observations[0]
+    assert "`url`" in explanation.remedies[0]
 
 
 def test_a_website_that_hangs_up_is_broken(lab: Lab) -> None:
@@ -328,3 +341,12 @@ def test_a_rate_limit_is_waited_for_unless_it_is_expected_or_too_long(lab: Lab) 
     lab.shop.hook = lambda asked: Told(429, "", [("Retry-After", "600")]) if asked.path == "/x" else None
     with pytest.raises(Unknown, match="raise its rate limit"):
         once(lab, get="/x")
+
+
+def test_the_released_wrong_answer_is_text_without_a_headline_or_secret() -> None:
+    result = Done({}, {}, {}, step=0, expected="status 200", came="password=hunter22")
+    steps = [{"sentence": "looks", "verb": "get", "method": "GET", "target": "/x"}]
+    action, expected, observed = wrong_answer(result, steps).splitlines()
+    assert action.endswith("looks (GET /x)")
+    assert expected.endswith("status 200")
+    assert observed.endswith(f"password={MASK}")

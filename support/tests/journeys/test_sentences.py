@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import Broken, Unknown
+from holdfast.journeys.customer import ACTION, EXPECTED
 from holdfast.profiles import Profile
 from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, changed
 from support.tests.journeys.shop import Told, opened
@@ -76,8 +77,9 @@ def test_each_customer_has_a_session_and_may_ask_for_the_latest_order_of_another
         scenario.does("Bob", "is not shown the order and searches")
         assert lab.shop.asked[-2].path == f"/api/orders/{number}"
         assert lab.shop.asked[-1].query == {"reference": lab.shop.orders[-1]["reference"]}
-    with pytest.raises(Broken, match="Expected:  status 404"):
+    with pytest.raises(Broken) as raised:
         scenario.does("Alice", "is not shown the order")
+    assert raised.value.explanation.texts(EXPECTED) == ["status 404"]
     scenario.does("Bob", "orders 3 rings")
     scenario.does("Alice", "sees the order")
     assert [one["user"] for one in lab.shop.orders] == ["alice", "alice", "bob"]
@@ -108,8 +110,9 @@ def test_an_action_of_several_steps_passes_its_values_on(lab: Lab) -> None:
 
 
 def test_the_first_wrong_answer_ends_a_sentence(lab: Lab) -> None:
-    with pytest.raises(Broken, match=r"Action: +orders 1 ring"):
+    with pytest.raises(Broken) as raised:
         lab.scenario(API).does("Ann", "orders 1 ring and signs in")
+    assert raised.value.explanation.texts(ACTION)[0].startswith("orders 1 ring")
     assert lab.shop.lines("POST") == ["POST /api/orders"]
 
 
@@ -124,8 +127,11 @@ def test_work_in_the_background_is_waited_for(lab: Lab, *, by_sentence: bool) ->
 
     waits(30, "/job")
     assert [line for line in lab.shop.lines() if "job" in line] == ["POST /job", *["GET /job"] * 3]
-    with pytest.raises(Broken, match=r"equals false within 0.2 s\nSeen: +true"):
+    with pytest.raises(Broken) as raised:
         waits(0.2, "/never")
+    explanation = raised.value.explanation
+    assert "false within 0.2 s" in explanation.texts(EXPECTED)[0]
+    assert explanation.observations[0].startswith("true")
 
 
 def test_the_first_website_with_an_action_is_meant(lab: Lab) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import re
 from typing import Any
 
 import pytest
@@ -35,8 +36,12 @@ def test_one_lost_session_is_found_and_nothing_is_written(lab: Lab, kind: str) -
     world = signed_in(lab, KINDS[kind])
     sessions.demand_signed_in(world)
     del lab.shop.sessions[next(token for token, user in lab.shop.sessions.items() if user)]
-    with pytest.raises(Broken, match=r"^1 of 3 customers were signed out.*\nSeen: +GET \S+ .* status (401|302)"):
+    with pytest.raises(Broken) as raised:
         sessions.demand_signed_in(world)
+    explanation = raised.value.explanation
+    assert "1 of 3" in explanation.headline
+    assert re.search(r"GET .* (401|302)", explanation.observations[0])
+    assert "Secret" in explanation.remedies[0]
     assert len(lab.shop.lines("POST")) == 3
 
 

@@ -112,13 +112,16 @@ def test_the_step_is_green_or_red_and_says_what_it_cannot_see(lab: Lab, kind: st
         read_back.demand_all_there(world)
     assert any("A second copy" in one.args[0] for one in told.call_args_list) is remarked
     lab.shop.orders.remove(*of(lab, 1))
-    with pytest.raises(Broken, match="acknowledged writes are missing: 1") as red:
+    with pytest.raises(Broken) as red:
         read_back.demand_all_there(world)
-    first, seen, where, *_ = str(red.value).splitlines()
-    assert "things were confirmed to customers, and 1 is missing. Lost writes were confirmed: 1 before the" in first
-    assert re.search(r"for example, one was answered.* with status 201: \{", seen)
-    assert traffic.lost == {("writes", 1)}
-    assert re.fullmatch(r"Look at: +the records with the \{id} hf[0-9a-f]{8}000001\d{3}", where)
+    explanation = red.value.explanation
+    assert "1 is missing" in explanation.headline
+    assert "1 before" in explanation.headline
+    assert "missing: 1" in explanation.observations[0]
+    assert "status 201: {" in explanation.observations[-1]
+    assert not explanation.timeline
+    assert traffic.results.lost_writes == {("writes", 1)}
+    assert re.findall(r"hf[0-9a-f]{8}(\d{6})\d{3}", explanation.advice.look_at[0].text) == ["000001"]
 
 
 def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> None:

@@ -10,6 +10,7 @@ import pytest
 
 from holdfast.base.errors import Refusal
 from holdfast.base.waiting import Broken
+from holdfast.journeys.customer import EXPECTED
 from holdfast.profiles import load_profile
 from support.tests.journeys.lab import Lab, Scenario, laboratory
 from support.tests.journeys.shop import Asked, Told
@@ -94,8 +95,9 @@ def test_a_kept_number(lab: Lab, path: str, text: str) -> None:
 def test_an_exact_comparison(lab: Lab, answer: str, path: str, right: str, wrong: str) -> None:
     values = 'values: {price: 19.900, digits: "1234567890123456789", seven: "7", words: a b}'
     sent(lab, f'{{get: /, {values}, expect: {{json: {{"{path}": {right}}}}}}}', answer)
-    with pytest.raises(Broken, match=r"Expected:  \$"):
+    with pytest.raises(Broken) as raised:
         sent(lab, f'{{get: /, {values}, expect: {{json: {{"{path}": {wrong}}}}}}}', answer)
+    assert raised.value.explanation.texts(EXPECTED)[0].startswith("$")
 
 
 @pytest.mark.parametrize(("answer", "path"), [('"OK"', "$.errors"), (ROWS, "$[{words}]"), ("[" * 9000, "$")], ids=len)
@@ -142,8 +144,11 @@ def test_a_search_is_no_graphql(lab: Lab) -> None:
 )
 def test_the_errors_of_graphql_fail_an_action(lab: Lab, action: str) -> None:
     sent(lab, f"{{{action}}}", {"errors": [], "data": {"me": {}}})
-    with pytest.raises(Broken, match=r"no GraphQL errors.*\nSeen: +status 200: not allowed"):
+    with pytest.raises(Broken) as raised:
         sent(lab, f"{{{action}}}", REFUSED)
+    explanation = raised.value.explanation
+    assert "GraphQL" in explanation.texts(EXPECTED)[0]
+    assert "200: not allowed" in explanation.observations[0]
 
 
 @pytest.mark.parametrize("expect", ["contains: not allowed", 'json: {"$.errors[0].extensions.code": FORBIDDEN}'])

@@ -131,8 +131,13 @@ def test_jobs_that_are_done_in_time_are_watched_for_the_whole_limit(world_of, fa
 
 
 def test_jobs_that_die_with_their_worker_break_the_promise(world_of):
-    with pytest.raises(Broken, match=r"(?s)4 of them were not done within 60 s.*work was never done.*task_acks_late"):
+    with pytest.raises(Broken) as raised:
         through(world_of(Queue(again_after=inf)), interruption.kill)
+    explanation = raised.value.explanation
+    assert "4 of them" in explanation.headline
+    assert "60 s" in explanation.headline
+    assert "never done" in explanation.observations[0]
+    assert "task_acks_late" in explanation.remedies[0]
 
 
 def test_a_job_that_is_lost_before_it_runs_has_another_remedy(world_of):
@@ -140,28 +145,36 @@ def test_a_job_that_is_lost_before_it_runs_has_another_remedy(world_of):
         def begins(self, job):
             return inf if job - 1 < self.killed <= job else super().begins(job)
 
-    with pytest.raises(Broken, match=r"(?s)1 of them was not done.*: 1 job\n.*A queue may drop a job"):
+    with pytest.raises(Broken) as raised:
         through(world_of(Dropping()), interruption.kill)
+    explanation = raised.value.explanation
+    assert "1 of them" in explanation.headline
+    assert explanation.observations[-1].endswith(": 1 job")
+    assert "drop a job" in explanation.remedies[0]
 
 
 def test_a_job_that_comes_back_too_late_breaks_it_too(world_of):
-    with pytest.raises(Broken, match="jobs were done late"):
+    with pytest.raises(Broken) as raised:
         through(world_of(Queue(again_after=57.5)), interruption.kill)
+    assert any("jobs were done late" in text for text in raised.value.explanation.observations)
 
 
 def test_a_short_grace_period_is_the_cause_of_a_loss_and_else_a_caveat(world_of):
     cause = "the worker was killed at the end of its grace period (old, 2 s)"
     with pytest.raises(Broken) as broken:
         through(world_of(Queue(grace=2, again_after=inf)), interruption.release)
-    assert cause in str(broken.value)
-    assert "above the time of the longest job" in str(broken.value)
+    assert cause in broken.value.explanation.observations
+    assert "above the time of the longest job" in broken.value.explanation.remedies[0]
     through(world_of(queue := Queue(grace=2)), interruption.release)
     assert queue.caveats == [f"All jobs were done, but {cause}."]
 
 
 def test_a_worker_that_sigterm_does_not_reach_needs_no_longer_grace_period(world_of):
-    with pytest.raises(Broken, match=r"(?s)end of its grace period \(old, 20 s\).*not to stop on SIGTERM.*`exec`"):
+    with pytest.raises(Broken) as raised:
         through(world_of(Queue(deaf=True, again_after=inf)), interruption.release)
+    explanation = raised.value.explanation
+    assert "(old, 20 s)" in explanation.observations[0]
+    assert "`exec`" in explanation.remedies[0]
 
 
 @pytest.mark.parametrize(("reason", "out_of_grace"), [("Error", True), ("OOMKilled", False)])
