@@ -8,22 +8,24 @@ import secrets
 import time
 from collections.abc import Collection, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
 from functools import cached_property, partial
 from typing import Any
 
 from holdfast.base.errors import explanation_of
-from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
 from holdfast.clients.http import Call
 from holdfast.clients.sql import SqlAnswer
+from holdfast.clients.unreadable import unreadable
 from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, CutShort
 from holdfast.kube.workloads import is_ready
 from holdfast.observer import agents, token
 from holdfast.observer.agent.bootstrap import CANNOT_LOAD, NEEDS_BUNDLE
+from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.bundle import BundleRejected, bundle_for, requirements_of
 from holdfast.observer.clock import ClockReading, read_clock
-from holdfast.observer.http_answer import HttpAnswer, http_answer, received
 from holdfast.observer.install import INSTANCE, NAMESPACE, ROLE, NotInstalled
 from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.observer.plan import JourneyProbe, ProbePlan
@@ -51,6 +53,25 @@ class RespError(Exception):
     def code(self) -> str:
         """Such as READONLY or NOREPLICAS."""
         return str(self).split(" ", 1)[0]
+
+
+@dataclass(frozen=True, slots=True)
+class HttpAnswer:
+    """An HTTP answer as seen from inside the cluster. Status 0: none came, `error` says why."""
+
+    status: int
+    headers: Mapping[str, str]  # names in lower case
+    text: str  # using one that could not be read raises Unknown
+    duration: float  # seconds
+    error: str
+    failure: str = ""  # a `NetworkFailure`
+
+    def json(self) -> Any:
+        """The JSON of the answer, None when it holds none."""
+        try:
+            return json.loads(str(self.text))
+        except ValueError:
+            return None
 
 
 class Observer:
@@ -372,3 +393,17 @@ class Agent:
 
 def _plain(value: Any) -> Any:
     return value if isinstance(value, (str, int, float, bool, list, type(None))) else str(value)
+
+
+def http_answer(told: Mapping[str, Any]) -> HttpAnswer:
+    """Convert an agent's response to an HTTP query."""
+    failure = told.get("failure", "")  # `uninstall` may ask the agent of an earlier release
+    text = unreadable(told["error"]) if failure == NetworkFailure.UNREADABLE else told["text"]
+    return HttpAnswer(told["status"], told["headers"], text, told["seconds"], told["error"], failure)
+
+
+def received(told: Mapping[str, Any]) -> HttpAnswer:
+    """Convert as `http_answer` does, but raise Unknown if the answer was too large: status 0 would blame the server."""
+    if told.get("failure") == NetworkFailure.UNREADABLE and not told["status"]:
+        raise Unknown(told["error"])
+    return http_answer(told)

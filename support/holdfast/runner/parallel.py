@@ -20,6 +20,7 @@ from multiprocessing.connection import Connection, wait
 from typing import Any
 
 from holdfast.base.interrupts import ONCE_MORE, handled_by, raised
+from holdfast.base.terminal import HEARTBEAT_THREAD
 from holdfast.clusters import choice
 from holdfast.kube.authentication import RENEWAL
 from holdfast.report import result_files
@@ -27,15 +28,16 @@ from holdfast.report.child_output import redacted_descriptor
 from holdfast.report.dead_workers import report_lost
 from holdfast.report.folders import RUN_DIR_VARIABLE, reports_dir, results_dir
 from holdfast.runner.console.workers import WorkersConsole
+from holdfast.runner.formatter_setup import single_process_formatters
 from holdfast.runner.guard import NothingRunGuard
 from holdfast.runner.lanes import Lanes, lanes_of, room_in
-from holdfast.runner.order import Order, Unit, is_chosen, order_of, seed_from
+from holdfast.runner.order import DEFAULT_JOBS, Order, Unit, is_chosen, order_of, seed_from
 from holdfast.runner.run_hooks import hooks_for
 from holdfast.runner.runner import HoldfastRunner
 from holdfast.runner.subjects import subject_of
+from holdfast.runner.team_hooks import SHARED_SETUP
 from holdfast.runner.transfer import mark_lost, unpack
 from holdfast.runner.worker import Console, work
-from holdfast.runner.worker_obstacles import obstacle_to_workers
 
 _FORK = multiprocessing.get_context("fork")
 _LAST_S = (
@@ -87,7 +89,7 @@ class ParallelRunner(HoldfastRunner):
     def load_step_definitions(self, extra_step_paths: Iterable[str] | None = None) -> None:
         """Load the steps, and decide whether workers run. If they do, only they may create the formatters."""
         super().load_step_definitions(extra_step_paths)
-        self._why_one_process = obstacle_to_workers(self.config, self.team_hooks)
+        self._why_one_process = _obstacle_to_workers(self.config, self.team_hooks)
         self._outputs, self._formats = self.config.outputs, self.config.format
         if self.config.dry_run:
             return
@@ -388,3 +390,16 @@ def _prepare_results() -> None:
 def _say(text: str) -> None:
     sys.stdout.write(text)
     sys.stdout.flush()
+
+
+def _obstacle_to_workers(config: Any, team_hooks: set[str]) -> str:
+    """Return why the scenarios must run in one process, or an empty string."""
+    if formatters := single_process_formatters(config):
+        return f'workers cannot share the output of the formatter "{formatters[0]}"'
+    for thread in threading.enumerate():
+        if thread is not threading.main_thread() and thread.name not in (RENEWAL, HEARTBEAT_THREAD):
+            return f'your steps or hooks have started the thread "{thread.name}", which workers would not have'
+    shared_hooks = ", ".join(sorted(team_hooks & SHARED_SETUP))
+    if shared_hooks and DEFAULT_JOBS in config.userdata:
+        return f"workers would repeat your {shared_hooks}. If that does no harm, pass --jobs 2"
+    return ""

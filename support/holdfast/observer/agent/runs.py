@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import re
 import time
 from collections.abc import Mapping, Sequence
 from math import inf
 from pathlib import Path
 from typing import Any
 
-from . import plans
 from .backoff import Backoff
 from .brake import TICK_S, Brake
 from .connection_errors import exhausted_setting
@@ -19,8 +19,11 @@ from .pace import FEWEST_CONNECTIONS_FOR_EXTRAS, SLOWEST, UNEVEN, Pace, pause_at
 from .private import FULL, PrivateFacts
 from .probe_process import probe_or_subprocess
 from .probes import Probe
+from .ramp import Ramp
 from .result import Result
 
+_NAME = re.compile(r"^[a-z0-9-]{1,60}$")  # of runs, ledgers and probes: part of file names and of stored notes
+_LONGEST_RUN_S = 1800.0  # a forgotten run must not load the system for a night
 _KEPT_RUNS_S = 6 * 3600.0  # seconds that the lines of an old run are kept
 _KEPT_BYTES = 200 * 2**20  # of old runs; the volume must also hold the new ones, of up to 100 MiB each
 _GRACE_S = 2.0  # seconds after the deadline of the last attempt until a run counts as ended
@@ -52,17 +55,17 @@ class Run:
         self._spread = UNEVEN if plan.get("uneven") else 0.0
         self._yields = bool(plan.get("yields"))
         self._allowed: float = plan.get("most") or inf  # further attempts; below 0 once one was left out
-        plans.validate(self._probes, self._seconds)
+        _validate_plan(self._probes, self._seconds)
         self._planned = {probe.name: probe.rate for probe in self._probes}
         self._pace = Pace(sum(self._planned.values()))
         self._slow_start = bool(plan.get("slow_start"))
-        self._ramp = plans.ramp_for(plan, self._planned)
+        self._ramp = _ramp_for(plan, self._planned)
         self._connections: float = plan.get("connections") or inf
         self._ends_at, self._latest_end = inf, now() + float(plan.get("longest_s", 0.0))
         self._numbers = {probe.name: itertools.count() for probe in self._probes}
         self._stop = asyncio.Event()
         self._unguarded = list(plan.get("unguarded", ()))
-        self._waits = plans.polling_seconds(plan)
+        self._waits = _polling_seconds(plan)
         self._brake = Brake(self._waits, self._unguarded)
         self._backoff = Backoff(sum(self._planned.values()), self._waits)
         self._spares = "always" if self._yields else plan.get("spares", "never")
@@ -145,7 +148,7 @@ class Run:
             self._end(self._trouble or reason)
         finally:
             self._end("broken off")
-            asyncio.get_running_loop().call_later(plans.LONGEST_RUN_S, self.private.forget)  # the suite may have died
+            asyncio.get_running_loop().call_later(_LONGEST_RUN_S, self.private.forget)  # the suite may have died
 
     async def _send_traffic(self, start: float) -> None:
         if self._slow_start:
@@ -386,7 +389,7 @@ class Runs:
         return sum(run.running for run in self._live.values())
 
     def _path(self, name: str) -> Path:
-        if not plans.NAME.match(name):
+        if not _NAME.match(name):
             raise ValueError(f"{name!r} is no name for a run: small letters, digits and hyphens only")
         return self._folder / f"{name}.ndjson"
 
@@ -397,3 +400,30 @@ class Runs:
             if (run is None or not run.running) and (room < 0 or time.time() - path.stat().st_mtime > _KEPT_RUNS_S):
                 path.unlink()
                 self._live.pop(path.stem, None)
+
+
+def _validate_plan(probes: Sequence[Probe], seconds: float) -> None:
+    """Raise ValueError unless the probes have valid, distinct names and the duration is allowed."""
+    names = [probe.name for probe in probes]
+    if not names or len(set(names)) != len(names) or not all(_NAME.match(name) for name in names):
+        raise ValueError(f"the probes need names of their own in small letters, digits and hyphens: {names}")
+    if not 0 < seconds <= _LONGEST_RUN_S:
+        raise ValueError(f"a run may last {_LONGEST_RUN_S:g} s, not {seconds:g} s")
+
+
+def _polling_seconds(plan: Mapping[str, Any]) -> dict[str, float]:
+    """Return, for each probe, the seconds for which the actions of its journey may poll."""
+    seconds = {}
+    for spec in plan["probes"]:
+        seconds[spec["name"]] = float(sum(step.get("wait_s", 0) for step in spec.get("steps", ())))
+    return seconds
+
+
+def _ramp_for(plan: Mapping[str, Any], rates: Mapping[str, float]) -> Ramp:
+    """Return the ramp of a plan. It is finished already if the plan has no slow start."""
+    sending_s = {spec["name"]: float(spec.get("sending_s", 0.0)) for spec in plan["probes"]}
+    guarded = {name: rate for name, rate in rates.items() if name not in plan.get("unguarded", ())}
+    ramp = Ramp(guarded, sending_s, plan.get("connections") or inf)
+    if not plan.get("slow_start"):
+        ramp.finish()
+    return ramp
