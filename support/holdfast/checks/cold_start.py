@@ -11,7 +11,7 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.failover.failover import Failover, begin
-from holdfast.failover.store import store_of
+from holdfast.failover.led import store_of
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.observer.run import ProbeRun

@@ -8,7 +8,8 @@ from math import inf
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.load import Rush
 from holdfast.faults.releases import Released
-from holdfast.scenario.injection.injector import Injected, Injector
+from holdfast.profiles import Profile
+from holdfast.scenario.injection.injector import Injected, find_injector
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic.guard import guard_of
 from holdfast.scenario.world import World
@@ -17,17 +18,31 @@ _DEMOTED_S = 30.0  # after a fault, for which a former primary may still confirm
 
 
 def exposed_until(system: Installation) -> float:
-    """On the suite's clock; -inf if no fault could lose one, and inf while one lasts or its end is not known."""
-    if not isinstance(world := system.left_data.world, World):
+    """Return the last moment, on the suite's clock, at which a fault may have lost a confirmed write.
+
+    That is -inf if no fault could lose one, and inf while a fault lasts or if its end is not known.
+    """
+    world = system.left_data.world
+    if not isinstance(world, World):
         return inf
-    made = world.things.find(Injector)
-    if not (made and made.injected):
-        return inf if guard_of(world).struck or (made and made.struck) else -inf
-    profile = world.suite.profile
-    parts = [*(name for site in profile.web.values() for name in site.workloads)]
-    parts += [name for site in profile.web.values() if site.background for name in site.background.workers]
-    stateless = {name for part in parts if part not in profile.stores for name in profile.entry(part).names}
-    return max((one.over + _DEMOTED_S for one in made.injected if not _spares_data(one, stateless)), default=-inf)
+    injector = find_injector(world)
+    if injector is None or not injector.injected:
+        had_fault = guard_of(world).struck or (injector is not None and injector.struck)
+        return inf if had_fault else -inf
+    stateless = _stateless_workloads(world.suite.profile)
+    ends = [injected.over for injected in injector.injected if not _spares_data(injected, stateless)]
+    return max(ends, default=-inf) + _DEMOTED_S
+
+
+def _stateless_workloads(profile: Profile) -> set[str]:
+    """Return the Kubernetes names of the workloads that serve a website or do its jobs, and are not stores."""
+    names: set[str] = set()
+    for site in profile.web.values():
+        workers = site.background.workers if site.background else ()
+        for workload in (*site.workloads, *workers):
+            if workload not in profile.stores:
+                names.update(profile.entry(workload).names)
+    return names
 
 
 def _spares_data(one: Injected, stateless: Collection[str]) -> bool:

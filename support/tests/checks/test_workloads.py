@@ -14,6 +14,7 @@ from holdfast.clients.http import Answer
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.verdicts.verdict import Service
 from holdfast_examples.jewelry_shop.binding.sales import exports
+from support.tests.controls.control import fake
 from support.tests.fakes.shop_profile import SHOP
 
 POD = Pod("django-1", "u1", "10.0.0.1", "n1", True, "r1", {"component": "django"}, 0, False, "")
@@ -231,3 +232,10 @@ def test_long_requests_follow_each_other_until_the_instance_leaves() -> None:
     assert made.answers == {"django-1": [LONG] * 3}
     made.stop()
     made.stop()
+
+
+def test_an_unknown_defect_of_a_release_names_the_known_ones() -> None:
+    with pytest.raises(Unknown) as raised:
+        rollout.patch_for(fake(), "a typo")
+    assert "a typo" in raised.value.explanation.headline
+    assert "a wrong database address" in raised.value.explanation.remedies[0]

@@ -1,5 +1,6 @@
 """A journey writes no more than `profile check` says, and a release needs few of its attempts."""
 
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -64,10 +65,10 @@ def test_nothing_is_told_where_nothing_is_written(monkeypatch):
 def test_the_observer_keeps_the_limit_and_the_ledger_is_then_not_green(lab):
     scenario = lab.scenario_of(lab.profile(API, journey=JOURNEY).model_copy(update={"most_journeys": 12}))
     traffic = scenario.comes("writing")
-    traffic.hurry()
+    traffic.raise_rate_for_sample()
     assert "`most_journeys`" in traffic.run.wait_end(60).end_reason
     assert 8 < len(lab.shop.orders) <= 12
-    traffic.needed_writes = 0
+    traffic.spec = replace(traffic.spec, min_writes=0)
     scenario.world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=0.0)
     with pytest.raises(Unknown, match="`most_journeys`"):
         read_back.demand_all_there(scenario.world)

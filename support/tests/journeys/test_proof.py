@@ -1,6 +1,7 @@
 """The ledger against websites that give keys again, page their lists, add to records or show them late."""
 
 import itertools
+from dataclasses import replace
 from math import inf
 from types import SimpleNamespace
 
@@ -31,7 +32,7 @@ def stopped(lab, actions, attempts=5):
     scenario.served(attempts)
     world, traffic = scenario.world, scenario.world.traffic
     traffic.stop()
-    traffic.needed_writes = 3
+    traffic.spec = replace(traffic.spec, min_writes=3)
     world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"], felt_until=inf)
     return scenario
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import time
 from collections.abc import Callable
+from dataclasses import replace
 from math import inf
 from typing import Any
 from unittest.mock import patch
@@ -106,7 +107,7 @@ def test_the_step_is_green_or_red_and_says_what_it_cannot_see(lab: Lab, kind: st
     scenario = going(lab, KINDS[kind])
     scenario.served()
     world, traffic = scenario.world, scenario.world.traffic
-    traffic.needed_writes = 3
+    traffic.spec = replace(traffic.spec, min_writes=3)
     world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"], felt_until=inf)
     with patch.object(read_back, "attach_caveat") as told:
         read_back.demand_all_there(world)
@@ -128,7 +129,7 @@ def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> No
     scenario = going(lab, API)
     scenario.served()
     world = scenario.world
-    world.traffic.needed_writes = 3
+    world.traffic.spec = replace(world.traffic.spec, min_writes=3)
     world.traffic.stop()
     with pytest.raises(Unknown, match="nothing was broken yet"):
         read_back.demand_all_there(world)

@@ -27,8 +27,9 @@ from holdfast.clusters import load_generator
 from holdfast.faults.load import Rush
 from holdfast.observer.load import Generator, LoadPlan, LoadRun, together
 from holdfast.report.attach import attach_figures
-from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector
+from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.traffic.response_times import NORMAL, answers_of
+from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast.scenario.world import World
 
 _EVERY_S = 2.0  # between two samples: sampling takes CPU from the system under test

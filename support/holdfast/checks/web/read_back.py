@@ -17,7 +17,7 @@ from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.writes import attach_writes
 from holdfast.scenario.incident import Incident, incident_of
-from holdfast.scenario.injection.injector import Injector
+from holdfast.scenario.injection.injector import find_injector
 from holdfast.scenario.judging import lost_writes
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
@@ -174,7 +174,7 @@ def demand_all_there(world: World) -> None:
 
 
 def _incident_or_change(world: World) -> Incident | _Change:
-    injector = world.things.find(Injector)
+    injector = find_injector(world)
     if injector and injector.struck and not world.find_incident(Incident):
         return _Change(world, world.traffic)
     return incident_of(world)

@@ -11,7 +11,7 @@ from holdfast.base.english import the
 from holdfast.base.errors import Skipped
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, steadily
+from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, steadily
 from holdfast.checks.workloads.hung_instance import in_service
 from holdfast.checks.workloads.replacement import begin_to_count
 from holdfast.clients.answers import cause_of
@@ -25,7 +25,7 @@ from holdfast.kube.workloads import desired_of, objects_of
 from holdfast.report.attach import attach_table
 from holdfast.scenario.guards.safety import demand_harmless
 from holdfast.scenario.injection.hits import Hit, Whom, application
-from holdfast.scenario.injection.injector import Injector, injector, nothing_stopped
+from holdfast.scenario.injection.injector import find_injector, injector, nothing_stopped
 from holdfast.scenario.injection.victim import VictimAction, run
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
@@ -125,13 +125,16 @@ def release_defect(world: World, defect: str) -> Release:
 
 
 def patch_for(system: Installation, defect: str = "") -> Json:
-    """The patch of a pod template that gives the application this defect; without one, that which restarts it."""
+    """Return the patch of a pod template that gives the application this defect, or else only restarts it."""
     if not defect:
         return {"metadata": {"annotations": {_RELEASED: system.run}}}
+    if defect not in _DEFECTS:
+        choices = " or ".join(f'"{name}"' for name in _DEFECTS)
+        raise Unknown(Explanation(f'holdfast cannot release a version with "{defect}".', remedies=[f"Use {choices}."]))
     name = system.profile.entry(system.application).container
     containers = look_at(system).body["spec"]["template"]["spec"]["containers"]
-    image = next((str(one.get("image", "")) for one in containers if one["name"] == name), "")
-    return {"spec": {"containers": [{"name": name, **_DEFECTS[defect](image)}]}}
+    images = {container["name"]: str(container.get("image", "")) for container in containers}
+    return {"spec": {"containers": [{"name": name, **_DEFECTS[defect](images.get(name, ""))}]}}
 
 
 def missing_image(image: str) -> str:
@@ -316,9 +319,11 @@ def take_back(world: World) -> None:
 
 
 def open_releases(world: World) -> list[Injection]:
-    """The scenario's releases that are not rolled back yet, newest first."""
-    made = world.things.find(Injector)
-    return [one for one in reversed(made.open) if isinstance(one.fault, Released)] if made else []
+    """Return the scenario's releases that are not rolled back yet, newest first."""
+    faults = find_injector(world)
+    if faults is None:
+        return []
+    return [injection for injection in reversed(faults.open) if isinstance(injection.fault, Released)]
 
 
 def is_stuck(world: World) -> bool:

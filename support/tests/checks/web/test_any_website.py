@@ -30,6 +30,7 @@ from holdfast.runner.tags import find
 from holdfast.runner.vocabulary import all_victims
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.injection.victim import Victim
+from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.controls.control import fake
@@ -144,7 +145,10 @@ class Run:
 
 def watch(world: World) -> None:
     """Customers who have been there for long."""
-    world.traffic = fake(run=Run(), others=[], warm_up=lambda _: None, thicken=lambda: None, needed_in_release=3000)
+    run: Any = Run()
+    traffic: Any = Traffic(run, "", "looks")
+    traffic.warm_up = lambda _: None
+    world.traffic = traffic
 
 
 def test_a_general_feature_speaks_of_its_website_alone_whatever_else_the_platform_is(world: World) -> None:
