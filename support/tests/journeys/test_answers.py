@@ -41,8 +41,8 @@ def looks(lab: Lab, path: str, **more: Any) -> None:
     [
         ("/json", "status", [200, 201], 200, "status 200", "status 201"),
         ("/api/orders", "status", 401, [], "a status from 200 to 299", "401"),
-        ("/json", "contains", ["Köln", "{odd}"], ["Köln", "Bonn"], 'an answer with "Bonn"', "Köln"),
-        ("/json", "lacks", "Bonn", "Köln", 'an answer without "Köln"', "Köln"),
+        ("/json", "contains", ["Köln", "{odd}"], ["Köln", "Bonn"], 'an answer with "Bonn"', '"city"'),
+        ("/json", "lacks", "Bonn", "Köln", 'an answer without "Köln"', '"city"'),
         ("/html", "contains", "Fish & chips", "Fish and chips", "Fish and chips", "a+b aab Fish & chips"),
         ("/html", "lacks", ["x{n}"], ["x{n}", "Fish & chips"], "without", "Fish & chips"),
         ("/json", "headers", {"content-type": "json"}, {"Content-Type": "html"}, "html", "application/json"),
