@@ -32,6 +32,7 @@ from holdfast.checks.quota import quota
 from holdfast.checks.victims import general
 from holdfast.checks.web import visitors
 from holdfast.checks.workloads import rollout
+from holdfast.failover import failures as store_failures
 from holdfast.failover import words as store_words
 from holdfast.failover.store import KINDS
 from holdfast.journeys import step_text
@@ -488,7 +489,7 @@ def _general_victims(scope: Scope, kinds: Iterable[str]) -> list[Victim]:
     """Return the victims that belong to no system: stores, workloads, nodes, and calls through the fault proxy."""
     victims: list[Victim] = []
     for noun in scope.nouns:
-        victims.extend(store_words.victims(noun))  # such as "the leading database"
+        victims.extend(store_failures.victims(noun))  # such as "the leading database"
     victims.extend(general(_parts(scope), scope.nouns))
     for key in kinds:
         victims.extend(KINDS[key].victims)

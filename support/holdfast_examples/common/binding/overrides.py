@@ -15,7 +15,8 @@ from holdfast.faults.base import Injection
 from holdfast.faults.releases import Released, rolled_out
 from holdfast.plugin.faults import Hit, Whom, means
 from holdfast.scenario.injection.hits import Select, describes
-from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 
 # Seconds until the janitor reverts the change, even if holdfast has died: the longest that any fault may last.
 _REVERT_S = 600.0

@@ -14,7 +14,7 @@ from holdfast.checks import served
 from holdfast.checks.calls import proxy_faults
 from holdfast.checks.calls.proxy import proxy_of
 from holdfast.checks.workloads import liveness, replacement
-from holdfast.plugin.faults import Hit, Victim, Whom, means, remember
+from holdfast.plugin.faults import Hit, PodLoss, Victim, Whom, means, remember
 from holdfast.plugin.traffic import Attempt, Incident
 from holdfast.scenario.injection.hits import calls_to
 from holdfast.scenario.injection.injector import warm_up
@@ -37,7 +37,7 @@ def kill_all_pods(world: World, workloads: Sequence[Workload]) -> None:
     for workload in workloads:
         targets.extend((workload, pod) for pod in workload.ready_pods())
     for workload, pod in targets:
-        ScenarioFaults(world).inject_once(workload.lost(pod, "deleted"), [pod], alongside=True)
+        ScenarioFaults(world).inject_once(workload.lost(pod, PodLoss.KILL), [pod], alongside=True)
     for workload in workloads:
         replacement.await_full_number(world, workload.name)
 

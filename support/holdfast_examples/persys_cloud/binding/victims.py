@@ -21,12 +21,13 @@ from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import seen
 from holdfast.faults.releases import Released
 from holdfast.faults.scripts import Processes
-from holdfast.plugin.faults import Fault, Hit, Means, Victim, Whom, means, run
+from holdfast.plugin.faults import Fault, Hit, Means, PodLoss, Victim, Whom, means, run
 from holdfast.plugin.traffic import Incident
 from holdfast.scenario.injection.disturbances import job_settings
-from holdfast.scenario.injection.injector import FULL_STRENGTH_S, injector
-from holdfast.scenario.injection.victim import CRASHES, SHUT_DOWN, VictimAction
+from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.injection.victim import VictimAction
 from holdfast.scenario.platform.workloads import all_pods
+from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change, change_of
 from holdfast_examples.persys_cloud.binding.access import decoys
@@ -83,7 +84,7 @@ def _leader(world: World) -> tuple[Workload, Pod]:
 
 def _crash_leader(world: World) -> None:
     schedulers, pod = _leader(world)
-    _lose(world, schedulers.lost(pod, "killed"), pod)
+    _lose(world, schedulers.lost(pod, PodLoss.CRASH), pod)
 
 
 def _shut_leader_down(world: World) -> None:
@@ -206,7 +207,7 @@ def _false(certificate: Callable[[Cloud], Mapping[str, str]]) -> dict[str, Victi
 
 
 def _agent_killed(cloud: Cloud, pod: Pod) -> Fault:
-    return cloud.the(Workload, AGENT).lost(pod, "killed")
+    return cloud.the(Workload, AGENT).lost(pod, PodLoss.CRASH)
 
 
 def _engine_killed(cloud: Cloud, pod: Pod) -> Fault:
@@ -234,7 +235,10 @@ def _server(function: Callable[..., None], by: Means, seconds: float = 0.0) -> V
 OWN = [
     Victim(
         "the leading scheduler",
-        {CRASHES: _scheduler(_crash_leader, means.CRASH), SHUT_DOWN: _scheduler(_shut_leader_down, means.DELETE)},
+        {
+            "crashes": _scheduler(_crash_leader, means.CRASH),
+            "is shut down": _scheduler(_shut_leader_down, means.DELETE),
+        },
         {"freezes": _scheduler(_freeze_leader, means.FREEZE)},
     ),
     Victim("one scheduler", {_REPLACED: _scheduler(_replace_one, _FORCE)}),
@@ -249,10 +253,10 @@ OWN = [
     Victim("a false scheduler with a certificate of another authority", _false(decoys.of_another_authority)),
     Victim("a false scheduler with a certificate for another name", _false(decoys.for_another_name)),
     Victim("the gateway", {"loses its configured address": run(_take_address_away).hitting(change_of(GATEWAY))}),
-    Victim("the agent of this server", {CRASHES: _server(_crash_agent, means.CRASH)}),
+    Victim("the agent of this server", {"crashes": _server(_crash_agent, means.CRASH)}),
     Victim(
         "the engine of this server",
-        {CRASHES: _server(partial(_lose_server, _engine_killed), means.CRASH)},
+        {"crashes": _server(partial(_lose_server, _engine_killed), means.CRASH)},
         {"freezes": _server(_freeze_engine, means.FREEZE_PROCESS)},
     ),
     Victim("this server", {_REPLACED: _server(partial(_lose_server, _pod_deleted), _FORCE)}),

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast import Pod, ScenarioFaults, Unknown, Workload, World
-from holdfast.plugin.faults import Fault
+from holdfast.plugin.faults import Fault, PodLoss
 from holdfast_examples.jewelry_shop.binding.background.child_killed import ChildKilled
 from holdfast_examples.jewelry_shop.binding.background.valuations import (
     WORKER,
@@ -33,7 +33,7 @@ def lose(world: World, what: str) -> Valuation:
     faults.prepare()
     pod = worker_named(system, progress(valuation))
     workers = system.the(Workload, WORKER)
-    fault: Fault = workers.lost(pod, "deleted")
+    fault: Fault = workers.lost(pod, PodLoss.KILL)
     if what == "process":
         pid = working_process(_active(system, pod), pod.name, valuation.id)
         fault = ChildKilled(workers.place(pod), pid)
