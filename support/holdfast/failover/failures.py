@@ -18,7 +18,7 @@ from holdfast.failover.led import store_of, switchover_fault, synchronous_replic
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.choice import FaultChoice, unknown_choice
-from holdfast.faults.crashes import PodsKilled
+from holdfast.faults.crashes.sigkill import PodsKilled
 from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import ContainersFrozen, PodsCutOff
 from holdfast.faults.nodes import NodeFailure

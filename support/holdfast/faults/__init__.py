@@ -1,1 +1,12 @@
-"""Fault injection. Each fault is recorded in the cluster first, expires, and is reverted if its run dies."""
+"""The faults themselves. Each is recorded in the cluster first, expires, and is reverted if its run dies.
+
+Start with `base`, which has the `Fault` protocol and the runner. `means` lists the mechanisms that steps can declare.
+
+- Pods and processes: `crashes`, `pods`, `processes`, `volumes`.
+- Workloads: `sizes`, `releases`, `load`, and `copies` for restored backups.
+- Networks and nodes: `node_agent`, `policies`, `calls`, `nodes`, `drain`.
+- Whether a fault may run: `guards`, `consent`, `stop`.
+- Reverting after a run has died: `intents`, `lease`, `janitor`, `janitor_agent`, `halt`.
+
+This package knows nothing of steps or scenarios. `holdfast.scenario.injection` connects it to them.
+"""

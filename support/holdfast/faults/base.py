@@ -1,4 +1,11 @@
-"""The Fault protocol, and the runner that enforces the order: guards, intent, inject, verify, revert, verify."""
+"""The `Fault` protocol, and the `FaultRunner` that takes every fault through the same stages.
+
+1. Check: the stop conditions, the guards, and the fault's own `precheck`.
+2. Prepare: `rehearse` and `arm`, if the fault has them.
+3. Record the intent in the cluster, so that the janitor can revert the fault if this run dies.
+4. `inject`, then `verify_injected`.
+5. At the end: `revert`, `verify_reverted`, and delete the intent.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +31,7 @@ from holdfast.observer.run import ObserverError
 from holdfast.profiles.observer import OWN_IMAGE
 
 _JANITOR_GRACE_S = 10.0  # grace period after a fault expires, before the janitor reverts it
-_AT_ONCE_S = 1.0  # seconds in which most faults are injected
+_QUICK_INJECTION_S = 1.0  # most faults are injected within this time
 
 
 class DeniedMidway(NotAdmitted):
@@ -32,16 +39,18 @@ class DeniedMidway(NotAdmitted):
 
 
 class Fault(Protocol):
-    """One kind of fault. Every call has a timeout.
+    """A fault that can be injected, proved and reverted. Every method must have a timeout.
 
-    A stop condition calls `revert` from another thread, also during `inject`. A fault that this cannot end says why in
-    an attribute `unstoppable`. One that the system is to correct by itself has no `seconds`, and says in
-    `corrected_within` when the janitor steps in.
+    A stop condition may call `revert` from another thread, even during `inject`. These attributes are optional:
+
+    - `pod`, `pods`, `place`, `places`, `machine`: what it hits, which the guards check. See `reach_of`.
+    - `unstoppable`: why a stop condition could not end it early.
+    - `corrected_within`: for a fault without `seconds` that the system must correct, when the janitor steps in.
     """
 
     @property
     def kind(self) -> str:
-        """Such as "processes-frozen"."""
+        """The name of this kind of fault, such as "processes-frozen". A `Means` lists it."""
 
     @property
     def target(self) -> str:
@@ -53,28 +62,28 @@ class Fault(Protocol):
 
     @property
     def seconds(self) -> float:
-        """Time until it expires; 0 for an instantaneous fault."""
+        """The time until the fault expires, or 0 if it is instantaneous."""
 
     def rights(self) -> Sequence[Permission]:
-        """The RBAC permissions it needs."""
+        """Return the RBAC permissions that the fault needs."""
 
     def precheck(self, cluster: Cluster) -> str:
-        """Describes the target's current state, read-only. Raises Refusal if the target is unfit."""
+        """Describe the target's current state without changing it. Raise Refusal if the target is unfit."""
 
     def remedies(self) -> Sequence[Remedy]:
-        """How the janitor or `holdfast halt` reverts it; valid after `precheck`."""
+        """Return how the janitor or `holdfast halt` reverts the fault. Called after `precheck`."""
 
     def inject(self, cluster: Cluster) -> None:
-        """Raises ApiError or FaultFailed."""
+        """Start the fault. Raise ApiError or FaultFailed if that fails."""
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Returns evidence that the fault is in effect. Raises FaultFailed if it is not."""
+        """Return evidence that the fault is in effect. Raise FaultFailed if it is not."""
 
     def revert(self, cluster: Cluster) -> None:
-        """Ends the fault now. Idempotent."""
+        """End the fault now. This must be idempotent."""
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """Returns evidence that the fault is over. Does not check that the system has recovered."""
+        """Return evidence that the fault is over. The system need not have recovered yet."""
 
 
 @runtime_checkable
@@ -82,7 +91,7 @@ class Armed(Protocol):
     """A fault with slow, harmless preparation, which is done before the fault is timed."""
 
     def arm(self, cluster: Cluster, image: str) -> None:
-        """`image` is the observer image. Raises Skipped if a permission is missing, else as `inject`."""
+        """Prepare the fault, given the observer's image. Raise as `inject` does, or Skipped without a permission."""
 
 
 @runtime_checkable
@@ -98,7 +107,7 @@ class Disarmed(Protocol):
     """A fault whose revert takes time, and whose preparation the janitor needs for as long as the intent exists."""
 
     def disarm(self, cluster: Cluster) -> None:
-        """Takes the preparation back. Idempotent."""
+        """Remove what `arm` has prepared. This must be idempotent."""
 
 
 @runtime_checkable
@@ -106,7 +115,7 @@ class Rehearsed(Protocol):
     """A fault of several API calls, of which admission control could deny a later one, or the revert."""
 
     def rehearse(self, dry: Cluster) -> None:
-        """Makes them as dry runs, after `precheck`. Raises ApiError."""
+        """Make the fault's API calls as dry runs, after `precheck`. Raise ApiError if one fails."""
 
 
 @runtime_checkable
@@ -114,7 +123,7 @@ class Watched(Protocol):
     """A fault that knows which fields it has set."""
 
     def undone(self, cluster: Cluster) -> list[str]:
-        """Names of the objects in which another actor has taken any of them back."""
+        """Return the names of the objects in which another actor has reverted a field that the fault set."""
 
 
 class NothingToRevert:
@@ -139,27 +148,27 @@ class Marker(Protocol):
     """Records fault timestamps on its own clock, as a ProbeRun does."""
 
     def mark(self, name: str) -> float:
-        """Marks the present moment."""
+        """Record the current time under this name, and return it."""
 
 
 @dataclass(frozen=True, slots=True)
 class Injection:
-    """A fault that was injected and seen to have happened.
+    """A fault that was injected and proved to be in effect.
 
-    It began between the marks `before` and `after` of every observer. One that the fault itself cut off has no
-    `after`.
+    `before`, `after` and `ended` are the names of marks on each observer's clock. The fault began between the first
+    two. An observer that the fault itself has cut off lacks the mark `after`.
     """
 
     fault: Fault
-    intent: str
-    original: str
+    intent: str  # the name of its record in the cluster
+    original: str  # the target's state before the fault
     proof: str
     before: str
     after: str
-    ended: str  # name of the mark that `FaultRunner.end` sets
+    ended: str
     # Expiry on the suite's clock; until then only the run itself may revert the fault.
     until: float = field(default=0.0, compare=False, kw_only=True)
-    remedies: Sequence[Remedy] = field(default=(), compare=False, kw_only=True)  # as recorded
+    remedies: Sequence[Remedy] = field(default=(), compare=False, kw_only=True)  # as the intent lists them
 
 
 class FaultRunner:
@@ -176,15 +185,19 @@ class FaultRunner:
         in_worker: bool = False,
         stop: StopWatch | None = None,
     ) -> None:
-        """`in_worker`: other workers of the run may have faults open in other namespaces."""
-        self._in_worker, self._stop = in_worker, stop or StopWatch()
-        self._cluster, self._guards, self._run, self._image = cluster, guards, run, image
-        self._demand_life = check_lease
+        """Set `in_worker` if other workers of the run may have faults open in other namespaces."""
+        self._cluster = cluster
+        self._guards = guards
+        self._run = run
+        self._check_lease = check_lease
+        self._image = image
+        self._in_worker = in_worker
+        self._stop = stop or StopWatch()
         self._numbers = itertools.count(1)
         self.open: list[Injection] = []
 
     def check(self, namespace: str) -> None:
-        """Raises Refusal unless the guards would allow a first fault in this namespace, whatever its target."""
+        """Raise Refusal unless the guards would allow a first fault in this namespace, whatever its target."""
         self._guards.check(namespace, [])
 
     def inject(
@@ -195,138 +208,180 @@ class FaultRunner:
         within: float = 60.0,
         alongside: bool = False,
     ) -> Injection:
-        """Checks the guards, records the intent, injects, and verifies the fault within `within` seconds.
+        """Check, prepare, record and inject a fault, and wait up to `within` seconds for proof of its effect.
 
-        `alongside` allows a fault while another of this run is open. Raises Refusal or Skipped before any harm;
-        ApiError, DeniedMidway, FaultFailed or Stopped afterwards, with the fault already reverted.
+        `alongside` allows it while another fault of this run is open. Before any harm is done, this may raise Refusal
+        or Skipped. Afterwards it may raise ApiError, DeniedMidway, FaultFailed or Stopped, and reverts the fault first.
         """
-        self._demand_life()
+        original_state = self._check_fault(fault, alongside=alongside)
+        self._prepare(fault)
+
+        number = next(self._numbers)
+        mark_before = f"fault-{number}"
+        mark_after = f"in-effect-{number}"
+        duration = fault.seconds or getattr(fault, "corrected_within", 0.0)
+        intent = self._make_intent(fault, number, original_state, duration)
+        started = SYSTEM_CLOCK.now()
+        self._write_intent(fault, intent)
+
+        try:
+            for marker in marking:
+                marker.mark(mark_before)  # no verdict is possible without this mark, so an error aborts the fault
+            with self._stop.injecting(fault, self._cluster) as cluster:
+                with self._detecting_foreign_revert(fault), admitting(_title(fault)):
+                    fault.inject(cluster)
+                self._stop.injected(fault)
+                _mark_if_reachable(marking, mark_after)
+                self._postpone_janitor(intent, SYSTEM_CLOCK.now() - started)
+                _reject_if_reverted(self._reverted_objects(fault))  # there would be no proof to wait for
+                with self._detecting_foreign_revert(fault):
+                    proof = fault.verify_injected(cluster, within)
+        except BaseException as error:
+            self._clean_up_failed_injection(fault, intent, within)
+            if isinstance(error, Exception):
+                self._stop.demand(although_cleaning=True)  # a tripped stop condition takes precedence
+            if isinstance(error, NotAdmitted):
+                raise DeniedMidway(error.explanation) from error
+            raise
+
+        injection = Injection(
+            fault,
+            intent.name,
+            original_state,
+            proof,
+            before=mark_before,
+            after=mark_after,
+            ended=f"ended-{number}",
+            until=started + duration,
+            remedies=intent.remedies,
+        )
+        self.open.append(injection)
+        return injection
+
+    def end(self, injection: Injection, marking: Sequence[Marker] = (), *, within: float = 60.0) -> str:
+        """Revert a fault and delete its intent. Return the evidence that it is over."""
+        self._revert(injection.fault, injection.remedies)
+        proof = injection.fault.verify_reverted(self._cluster, within)
+        _mark_if_reachable(marking, injection.ended)
+        intents.remove(self._cluster, injection.intent)
+        self.open.remove(injection)
+        self._disarm(injection.fault)
+        return proof
+
+    def end_all(self, within: float = 60.0) -> list[str]:
+        """End every open fault, the latest first, and return the evidence. Try all of them before raising an error."""
+        proofs: list[str] = []
+
+        def end(injection: Injection) -> None:
+            proofs.append(self.end(injection, within=within))
+
+        with contextlib.ExitStack() as stack:
+            for injection in self.open:
+                stack.callback(end, injection)
+        return proofs
+
+    def demand_effect(self) -> None:
+        """Raise Refusal if another actor, such as a GitOps controller, has reverted an open fault early."""
+        unexpired = [injection for injection in self.open if SYSTEM_CLOCK.now() < injection.until]
+        for injection in unexpired:
+            # If a later fault has patched the same field, the check of that fault covers the object.
+            later_injections = self.open[self.open.index(injection) + 1 :]
+            shared_fields = _patched_fields([injection]) & _patched_fields(later_injections)
+            patched_again = {name for name, _kind, _path in shared_fields}
+            reverted = [name for name in self._reverted_objects(injection.fault) if name not in patched_again]
+            if not self._stop.tripped:
+                _reject_if_reverted(reverted)
+
+    # The stages before the injection
+
+    def _check_fault(self, fault: Fault, *, alongside: bool) -> str:
+        """Raise unless the fault is allowed now. Return a description of its target's state."""
+        self._check_lease()
         self._stop.before(fault)
         self._guards.check(fault.namespace, fault.rights(), alongside=alongside, reach=reach_of(fault))
         try:
-            original = fault.precheck(self._cluster)
+            return fault.precheck(self._cluster)
         except NotFound as error:
             sentence = f"The fault's target does not exist: {fault.target}."
             raise unsafe_target(sentence, "List the pods again.") from error
-        what = f"the fault {fault.kind} at {fault.target}"
-        with admitting(what):
+
+    def _prepare(self, fault: Fault) -> None:
+        with admitting(_title(fault)):
             if isinstance(fault, Rehearsed):
                 with only_denials():
                     fault.rehearse(self._cluster.dry())
             if isinstance(fault, Armed):
                 fault.arm(self._cluster, self._image)
-        number, lasts = next(self._numbers), fault.seconds or getattr(fault, "corrected_within", 0.0)
-        intent = Intent(
+
+    def _make_intent(self, fault: Fault, number: int, original_state: str, duration: float) -> Intent:
+        return Intent(
             name=intents.name_of(self._run, number, fault.namespace if self._in_worker else ""),
             run=self._run,
             kind=fault.kind,
             target=fault.target,
-            original=original,
-            seconds=lasts + _JANITOR_GRACE_S,
-            remedies=[self._with_owners(one) for one in fault.remedies()],
+            original=original_state,
+            seconds=duration + _JANITOR_GRACE_S,
+            remedies=[self._with_field_owners(remedy) for remedy in fault.remedies()],
         )
-        begun = SYSTEM_CLOCK.now()
-        marks = [f"fault-{number}", f"in-effect-{number}", f"ended-{number}"]
+
+    def _with_field_owners(self, remedy: Remedy) -> Remedy:
+        """Add the object's managedFields to a patch, so that the revert can restore who owns each field."""
+        if not isinstance(remedy, ByPatch) or remedy.owners is not None:
+            return remedy
+        metadata = self._cluster.get(remedy.kind, remedy.name, remedy.namespace)["metadata"]
+        return replace(remedy, owners=metadata.get("managedFields", []))
+
+    def _write_intent(self, fault: Fault, intent: Intent) -> None:
         try:
             with admitting("the record of a fault", NAMESPACE):
                 intents.write(self._cluster, intent)
         except NotAdmitted:
             self._disarm(fault)
             raise
-        try:
-            for marker in marking:
-                marker.mark(marks[0])  # no verdict is possible without this mark, so a failure aborts the fault
-            with self._stop.injecting(fault, self._cluster) as cluster:
-                with self._unless_reverted(fault), admitting(what):
-                    fault.inject(cluster)
-                self._stop.injected(fault)
-                _mark(marking, marks[1])
-                took = SYSTEM_CLOCK.now() - begun
-                # A patch has no timer of its own and lasts from now, so the janitor would revert it too early.
-                if took > _AT_ONCE_S and any(isinstance(one, ByPatch) for one in intent.remedies):
-                    intents.postpone(self._cluster, intent, took)
-                _refuse_reverted(self._undone(fault))  # then there is no proof to wait for
-                with self._unless_reverted(fault):
-                    proof = fault.verify_injected(cluster, within)
-        except BaseException as error:
-            self._undo(fault, intent, within)
-            if isinstance(error, Exception):
-                self._stop.demand(although_cleaning=True)
-            if isinstance(error, NotAdmitted):
-                raise DeniedMidway(str(error)) from error
-            raise
-        injection = Injection(
-            fault, intent.name, original, proof, *marks, until=begun + lasts, remedies=intent.remedies
-        )
-        self.open.append(injection)
-        return injection
 
-    def demand_effect(self) -> None:
-        """Raises Refusal if another actor, such as a GitOps controller, has reverted an open fault early."""
-        for injection in [one for one in self.open if SYSTEM_CLOCK.now() < one.until]:
-            later = self.open[self.open.index(injection) + 1 :]
-            overlaid = {name for name, *_ in _patched([injection]) & _patched(later)}  # the later fault watches these
-            names = [name for name in self._undone(injection.fault) if name not in overlaid]
-            if names and not self._stop.tripped:
-                _refuse_reverted(names)
+    # While the fault is in effect
+
+    def _postpone_janitor(self, intent: Intent, injection_s: float) -> None:
+        """Extend the intent of a slow patch. It has no timer and lasts from now, so the janitor would be too early."""
+        if injection_s > _QUICK_INJECTION_S and any(isinstance(remedy, ByPatch) for remedy in intent.remedies):
+            intents.postpone(self._cluster, intent, injection_s)
 
     @contextlib.contextmanager
-    def _unless_reverted(self, fault: Fault) -> Iterator[None]:
-        """Turns FaultFailed into a Refusal if another actor has reverted the fault."""
-        until = SYSTEM_CLOCK.now() + fault.seconds + _JANITOR_GRACE_S  # from then on it may have been the janitor
+    def _detecting_foreign_revert(self, fault: Fault) -> Iterator[None]:
+        """Turn FaultFailed into a Refusal if an actor other than the janitor has reverted the fault."""
+        janitor_due = SYSTEM_CLOCK.now() + fault.seconds + _JANITOR_GRACE_S
         try:
             yield
         except FaultFailed:
-            if SYSTEM_CLOCK.now() < until:
-                _refuse_reverted(self._undone(fault))
+            if SYSTEM_CLOCK.now() < janitor_due:
+                _reject_if_reverted(self._reverted_objects(fault))
             raise
 
-    def _undone(self, fault: Fault) -> list[str]:
-        """Names of the patched objects that no longer have the fault."""
+    def _reverted_objects(self, fault: Fault) -> list[str]:
+        """Return the names of the patched objects that no longer have the fault."""
         try:
             if isinstance(fault, Watched):
                 return fault.undone(self._cluster)
-            return [one.name for one in fault.remedies() if isinstance(one, ByPatch) and one.is_done(self._cluster)]
-        except ApiError:  # unknown; the next API call reports the error
+            patches = [remedy for remedy in fault.remedies() if isinstance(remedy, ByPatch)]
+            return [patch.name for patch in patches if patch.is_done(self._cluster)]
+        except ApiError:  # the next API call will report the error
             return []
 
-    def _with_owners(self, remedy: Remedy) -> Remedy:
-        if not isinstance(remedy, ByPatch) or remedy.owners is not None:
-            return remedy
-        metadata = self._cluster.get(remedy.kind, remedy.name, remedy.namespace)["metadata"]
-        return replace(remedy, owners=metadata.get("managedFields", []))
+    # Reverting
 
     def _revert(self, fault: Fault, remedies: Sequence[Remedy]) -> None:
-        """A fault of a step or plugin restores only values."""
         self._stop.revert(fault, self._cluster)
+        # The fault of a team's step or plugin restores only the values, so restore the fields' owners here.
         for remedy in remedies:
             if isinstance(remedy, ByPatch):
                 remedy.apply(self._cluster, values=False)
-
-    def end(self, injection: Injection, marking: Sequence[Marker] = (), *, within: float = 60.0) -> str:
-        """Reverts a fault, verifies that, and deletes its intent. Returns the evidence."""
-        self._revert(injection.fault, injection.remedies)
-        proof = injection.fault.verify_reverted(self._cluster, within)
-        _mark(marking, injection.ended)
-        intents.remove(self._cluster, injection.intent)
-        self.open.remove(injection)
-        self._disarm(injection.fault)
-        return proof
 
     def _disarm(self, fault: Fault) -> None:
         if isinstance(fault, Disarmed):
             fault.disarm(self._cluster)
 
-    def end_all(self, within: float = 60.0) -> list[str]:
-        """Ends every open fault, the last one first; raises the first failure after having tried all."""
-        seen: list[str] = []
-        with contextlib.ExitStack() as stack:
-            for injection in self.open:
-                stack.callback(lambda one: seen.append(self.end(one, within=within)), injection)
-        return seen
-
-    def _undo(self, fault: Fault, intent: Intent, within: float) -> None:
-        """After a failed injection: best effort now; the intent stays for the janitor when even that fails."""
+    def _clean_up_failed_injection(self, fault: Fault, intent: Intent, within: float) -> None:
+        """Try to revert the fault. If that fails too, its intent stays for the janitor."""
         with contextlib.suppress(Exception):
             self._revert(fault, intent.remedies)
             if getattr(fault, "defective", False) or isinstance(fault, Disarmed):
@@ -335,34 +390,42 @@ class FaultRunner:
             self._disarm(fault)
 
 
-def _patched(injections: Sequence[Injection]) -> set[tuple[str, str, str]]:
-    """Name, kind and path of what these faults have changed."""
-    remedies = (one for injection in injections for one in injection.remedies if isinstance(one, ByPatch))
-    return {(one.name, one.kind, step["path"]) for one in remedies for step in one.patch}
-
-
 def reach_of(fault: Fault) -> Reach:
-    """The blast radius of a fault, from its `place(s)`, `pod(s)` or `machine` attribute."""
+    """Return the blast radius of a fault, from its attributes `place`, `places`, `pod`, `pods` and `machine`."""
     if getattr(fault, "hits_nothing", False):
         return Reach()
     places = getattr(fault, "places", None) or [getattr(fault, "place", None)]
+    pod_names = getattr(fault, "pods", None) or [getattr(fault, "pod", None)]
     pods = [(place.namespace, place.pod) for place in places if place is not None]
-    names = getattr(fault, "pods", None) or [getattr(fault, "pod", None)]
-    pods += [(fault.namespace, str(name)) for name in names if name is not None]
-    machines = [str(fault.machine)] if hasattr(fault, "machine") else []
-    return Reach(pods, machines, fault.seconds, fault.target)
+    pods += [(fault.namespace, str(name)) for name in pod_names if name is not None]
+    nodes = [str(fault.machine)] if hasattr(fault, "machine") else []
+    return Reach(pods, nodes, fault.seconds, fault.target)
 
 
-def _mark(marking: Sequence[Marker], name: str) -> None:
-    for marker in marking:
-        with contextlib.suppress(ObserverError):  # cut off by the fault itself
+def _title(fault: Fault) -> str:
+    return f"the fault {fault.kind} at {fault.target}"
+
+
+def _patched_fields(injections: Sequence[Injection]) -> set[tuple[str, str, str]]:
+    """Return the object's name, its kind and the path, for each field that these faults have patched."""
+    fields: set[tuple[str, str, str]] = set()
+    for injection in injections:
+        for remedy in injection.remedies:
+            if isinstance(remedy, ByPatch):
+                fields.update((remedy.name, remedy.kind, operation["path"]) for operation in remedy.patch)
+    return fields
+
+
+def _mark_if_reachable(markers: Sequence[Marker], name: str) -> None:
+    for marker in markers:
+        with contextlib.suppress(ObserverError):  # the fault itself may have cut this observer off
             marker.mark(name)
 
 
-def _refuse_reverted(names: Sequence[str]) -> None:
-    if names:
+def _reject_if_reverted(reverted_objects: Sequence[str]) -> None:
+    if reverted_objects:
         raise Refusal(
-            f"Not judged: somebody else has put {names[0]} back, as GitOps does.",
+            f"Not judged: somebody else has put {reverted_objects[0]} back, as GitOps does.",
             "Pause GitOps syncing and other changes to the system during a run.",
             ExitCode.IN_THE_WAY,
         )

@@ -169,7 +169,7 @@ class NodeDrained:
             with contextlib.suppress(ApiError):  # then it gives up by itself
                 self._job.remove(cluster)
             if isinstance(error, Skipped):
-                raise Skipped(f"nothing could be armed to lift the cordon: {error}") from error
+                raise Skipped(error.explanation.prefixed("nothing could be armed to lift the cordon: ")) from error
             raise
 
     def inject(self, cluster: Cluster) -> None:

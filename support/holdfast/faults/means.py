@@ -1,4 +1,7 @@
-"""The means by which a fault is made: its mechanism, the kinds of faults that count as it, and the consent it needs."""
+"""The mechanisms that a step can declare in its `Hit`, such as a crash or a drain.
+
+Each `Means` lists the kinds of `Fault` that the step may then inject, and the opt-in that it needs in the profile.
+"""
 
 from __future__ import annotations
 
@@ -14,11 +17,12 @@ from holdfast.profiles import Profile
 
 @dataclass(frozen=True, slots=True)
 class Consent:
-    """A key of the profile without which a mechanism is not used."""
+    """An opt-in: a key of the profile without which a mechanism is not used."""
 
     key: str
-    skipped: str  # what `holdfast profile check` lists without it
-    why_lacking: Callable[[Cluster, Profile], str]  # also names a permission that the account lacks
+    skipped: str  # what `holdfast profile check` prints without the opt-in
+    # Returns which opt-in or RBAC permission is missing, or an empty string.
+    why_lacking: Callable[[Cluster, Profile], str]
 
 
 NODE_AGENT = Consent("allow.node_agent", "skipped: no node agent", why_no_agent)
@@ -27,43 +31,68 @@ CORDON = Consent("allow.cordon", "skipped: no cordon is allowed", why_no_drain)
 
 @dataclass(frozen=True, slots=True)
 class Means:
-    """What a fault does. A step or a plugin with a kind of fault of its own makes its own Means."""
+    """A mechanism of faults. A team or plugin that adds a kind of `Fault` defines a `Means` for it."""
 
-    mechanism: str  # as `holdfast profile check` lists it, unless a pod tells more
-    kinds: tuple[str, ...] = ()  # each a `Fault.kind`
+    mechanism: str  # what `holdfast profile check` prints, unless inspecting a pod gives a more exact answer
+    kinds: tuple[str, ...] = ()  # the values of `Fault.kind` that it covers
     consent: Consent | None = None
-    otherwise: str = ""  # the mechanism without that consent; empty: the scenario is skipped
+    otherwise: str = ""  # the fallback without the opt-in; if there is none, the scenario is skipped
 
 
+# Lost pods
 CRASH = Means("exec or ephemeral container (SIGKILL)", ("processes-killed",))
 KILL = Means("exec or ephemeral container (SIGKILL), API (delete)", ("pods-killed",))
 DELETE = Means("API (graceful delete)", ("pod-deleted", "pods-deleted"))
 EVICT = Means("API (eviction)", ("pods-evicted",))
+
+# Frozen processes
 FREEZE = Means("exec (SIGSTOP), or node agent if allowed", ("processes-frozen", "containers-frozen", "clients-held"))
-FREEZE_PROCESS = Means("exec (SIGSTOP)", ("processes-frozen",))  # the others of its container go on
+FREEZE_PROCESS = Means("exec (SIGSTOP)", ("processes-frozen",))  # the container's other processes keep running
 FREEZE_MANAGER = Means("exec (SIGSTOP, failover manager)", ("processes-frozen",))
-FILL = Means("node agent (fills the volume)", ("volume-full",), NODE_AGENT, "exec (fills the volume)")
+
+# Disks and data
+FILL = Means("node agent (fills the volume)", ("volume-full",), NODE_AGENT, otherwise="exec (fills the volume)")
 WRITE = Means("exec (rows in holdfast's table)", ("database-diverged",))
+
+# Networks
 DROP = Means("node agent (nftables)", ("packets-dropped",), NODE_AGENT)
 DELAY = Means("node agent (netem)", ("packets-delayed",), NODE_AGENT)
 PARTITION = Means(
-    DROP.mechanism, (*DROP.kinds, "parts-cut-off"), NODE_AGENT, "API (NetworkPolicy), exec in the database"
+    DROP.mechanism, (*DROP.kinds, "parts-cut-off"), NODE_AGENT, otherwise="API (NetworkPolicy), exec in the database"
 )
+
+# Workloads
 SCALE_DOWN = Means("API (scale down)", ("instances-stopped",))
 STOP_ONE = Means(
     "API (scale down by one) or exec (SIGSTOP)", ("instances-stopped", "processes-frozen", "containers-frozen")
 )
 RESIZE = Means("API (replicas)", ("size-set",))
 RELEASE = Means("API (rollout)", ("released",))
+
+# Planned failovers
 SWITCHOVER = Means("store command (switchover)", ("database-switchover", "cache-master-move"))
 PROVIDER = Means("the profile's command (fail_over)", ("provider-failover",))
+
+# Nodes
 DRAIN = Means("API (cordon, eviction)", ("node-drained",), CORDON)
 POWER = Means("platform (power off)", ("machine-power-off", "cluster-power-off"))
 CUT_NODE = Means("platform (network cut)", ("machine-cut-off",))
+
+# Mechanisms that hit no pod
 PROXY = Means("fault proxy", ("calls-disturbed",))
 RESTORE = Means("API (a fenced copy in a namespace of its own)", ("copy-restored",))
 LOAD = Means("load generator (Job)", (RUSH,))
 
-BY_PLATFORM = (POWER, CUT_NODE)  # these take a node with all its pods
-# A fault of any other kind is a plugin's way to do one of the above, and is judged by its reach alone.
-KNOWN_KINDS = frozenset(kind for means in list(globals().values()) if isinstance(means, Means) for kind in means.kinds)
+BY_PLATFORM = (POWER, CUT_NODE)  # the cluster's provider takes down a node with all its pods
+
+
+def _kinds_in_this_module() -> frozenset[str]:
+    kinds: set[str] = set()
+    for value in globals().values():
+        if isinstance(value, Means):
+            kinds.update(value.kinds)
+    return frozenset(kinds)
+
+
+# A fault of any other kind is a plugin's version of one of these mechanisms, so only its reach is checked.
+KNOWN_KINDS = _kinds_in_this_module()

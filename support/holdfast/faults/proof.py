@@ -6,19 +6,20 @@ from typing import TypeVar
 
 from hamcrest.core.matcher import Matcher
 
-from holdfast.base.waiting import Broken, Observe, eventually
+from holdfast.base.errors import Broken, ExplainedError, explanation_of
+from holdfast.base.waiting import Observe, eventually
 from holdfast.kube.errors import ApiError
 
 T = TypeVar("T")
 
 
-class FaultFailed(Exception):
-    """A fault could not be injected, was not seen to take effect, or did not end: nothing is known of the promise."""
+class FaultFailed(ExplainedError):
+    """A fault could not be injected, showed no effect, or did not end. The result is inconclusive."""
 
 
 def seen(observe: Observe[T], matcher: Matcher[T], within: float, reason: str) -> T:
-    """Polls until the matcher matches, and returns the value. Raises FaultFailed after `within` seconds."""
+    """Poll until the matcher matches, and return the value. Raise FaultFailed after `within` seconds."""
     try:
         return eventually(observe, matcher, within, reason, retrying=(ApiError,))
     except Broken as error:
-        raise FaultFailed(str(error)) from error
+        raise FaultFailed(explanation_of(error)) from error

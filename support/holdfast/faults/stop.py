@@ -6,12 +6,13 @@ import contextlib
 import contextvars
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, cast
 
-from holdfast.base.errors import ExitCode, Refusal, Skipped
-from holdfast.base.stops import BEFORE_REPEAT, STOPPED, StopNote, Trip
+from holdfast.base.errors import ExitCode, Refusal, Skipped, explanation_of
+from holdfast.base.explanation import Explanation, RunStop
+from holdfast.base.stops import BECAUSE, BEFORE_REPEAT, StopNote, Trip
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube.client import Cluster
 
@@ -19,14 +20,14 @@ EVERY_S = 1.0  # between the beginnings of two readings, which may overlap
 _NOTE_S = 0.1  # between two looks at the note that another worker may have left
 _REVERT_S = 30.0  # for which a revert is retried and waited for; after that the clean-up tries it again
 _RETRY_S = 0.3
-_REMEDY = "Remedy:    See to that first; `holdfast profile check` tries the conditions. Then: holdfast test --failed"
+_REMEDY = "See to that first; `holdfast profile check` tries the conditions. Then: holdfast test --failed"
 _NOT_BEGUN = "Not judged: it was not begun, since a stop condition has stopped the run."
 
 
 class Stopped(Refusal):
     """A stop condition has tripped, so the scenario is not judged."""
 
-    def __init__(self, message: str) -> None:
+    def __init__(self, message: str | Explanation) -> None:
         super().__init__(message, "", ExitCode.STOPPED)
 
 
@@ -71,11 +72,12 @@ class _Held:
                 self.ended = SYSTEM_CLOCK.now()
 
     def insist(self, until: float) -> None:
+        """Retry the revert until it succeeds or the time is over."""
         while True:
             try:
                 return self.revert()
-            except Exception as error:  # told in the scenario's result
-                self.error = str(error).partition("\n")[0]
+            except Exception as error:  # reported in the scenario's result
+                self.error = explanation_of(error).headline
             if SYSTEM_CLOCK.now() > until:
                 return None
             SYSTEM_CLOCK.sleep(_RETRY_S)
@@ -97,14 +99,14 @@ class _Window:
 class StopWatch:
     """Without a `note` it does nothing: no profile of the run has stop conditions.
 
-    Without `conditions` it only follows the other workers. `tell` gets the message as soon as the faults have ended.
+    Without `conditions` it only follows the other workers. `tell` gets a summary as soon as the faults have ended.
     """
 
     def __init__(
         self,
         note: StopNote | None = None,
         conditions: Conditions | None = None,
-        tell: Callable[[str], object] = lambda _: None,
+        tell: Callable[[RunStop], object] = lambda _: None,
     ) -> None:
         self._note, self._conditions, self._tell = note, conditions, tell
         self._lock = threading.Lock()
@@ -169,9 +171,9 @@ class StopWatch:
                 one.injected = True
 
     def _interrupt(self) -> None:
-        """Raises Stopped at once after a trip; `demand` has the whole message."""
+        """Raise Stopped at once after a trip. `demand` waits for the reverts, and has the full explanation."""
         if trip := self._window.trip:
-            raise Stopped(f"{STOPPED} {trip.words}.")
+            raise Stopped(_explain(RunStop(f"{BECAUSE} {trip.words}.")))
 
     def revert(self, fault: Revertible, cluster: Cluster) -> None:
         """Reverts a fault, never at the same time as the watch does, and lets go of it."""
@@ -214,12 +216,15 @@ class StopWatch:
             self._trip(window, note.read())
 
     def _trip(self, window: _Window, trip: Trip | None) -> None:
+        """On a scenario's first trip, revert its faults in parallel and notify the other workers."""
         with self._lock:
             if trip is None or window.trip or window.closed.is_set():
                 return
-            window.ending, window.trip, self._earlier = list(window.held), trip, trip
+            window.ending = list(window.held)
+            window.trip = trip
+            self._earlier = trip
         until = SYSTEM_CLOCK.now() + _REVERT_S
-        threads = [_start(one.insist, until) for one in window.ending]
+        threads = [_start(held.insist, until) for held in window.ending]
         try:
             with contextlib.suppress(OSError):  # a full disk must not keep this worker from stopping
                 if self._note:
@@ -229,7 +234,7 @@ class StopWatch:
         finally:
             window.ended.set()
         with contextlib.suppress(OSError):  # the scenario's result says it, too
-            self._tell(_sentence(window, trip).removeprefix("Not judged: "))
+            self._tell(_summarise(window, trip))
 
 
 class _Gated:
@@ -254,22 +259,31 @@ def _start(work: Callable[..., object], *arguments: object) -> threading.Thread:
 
 
 def _stopped(window: _Window) -> Stopped | None:
-    if (trip := window.trip) is None:
+    """Return the error for a stopped scenario once its reverts are done, or None if no condition has tripped."""
+    trip = window.trip
+    if trip is None:
         return None
     window.ended.wait()
-    left = [f"Cause:     {one.fault.target}: {one.error}" for one in window.ending if one.ended is None]
-    left += ["Remedy:    Run `holdfast halt`."] if left else []
-    return Stopped("\n".join([_sentence(window, trip), f"Cause:     {trip.detail}", *left, _REMEDY]))
+    failed_reverts = [f"{held.fault.target}: {held.error}" for held in window.ending if held.ended is None]
+    remedies = ["Run `holdfast halt`.", _REMEDY] if failed_reverts else [_REMEDY]
+    return Stopped(_explain(_summarise(window, trip), [trip.detail, *failed_reverts], remedies))
 
 
-def _sentence(window: _Window, trip: Trip) -> str:
-    ends = [one.ended for one in window.ending if one.ended is not None]
-    if len(ends) < len(window.ending):
-        ending = "A fault could NOT be ended."
-    elif any(one.fault.seconds for one in window.ending):
-        ending = f"Every fault was ended within {max(0.1, max(ends) - trip.at):.1f} seconds of that check."
+def _explain(stop: RunStop, causes: Sequence[str] = (), remedies: Sequence[str] = ()) -> Explanation:
+    return Explanation(f"Not judged: {stop.summary}", causes=causes, remedies=remedies, stop=stop)
+
+
+def _summarise(window: _Window, trip: Trip) -> RunStop:
+    """Say which condition has tripped, and what became of the scenario's faults."""
+    end_times = [held.ended for held in window.ending if held.ended is not None]
+    all_ended = len(end_times) == len(window.ending)
+    if not all_ended:
+        outcome = "A fault could NOT be ended."
+    elif any(held.fault.seconds for held in window.ending):
+        revert_s = max(0.1, max(end_times) - trip.at)
+        outcome = f"Every fault was ended within {revert_s:.1f} seconds of that check."
     elif window.struck:
-        ending = "No lasting fault was active, and nothing more was broken."
+        outcome = "No lasting fault was active, and nothing more was broken."
     else:
-        ending = "This was before the scenario's first fault, so nothing was broken."
-    return f"{STOPPED} {trip.words}. {ending}"
+        outcome = "This was before the scenario's first fault, so nothing was broken."
+    return RunStop(f"{BECAUSE} {trip.words}. {outcome}", faults_ended=all_ended)

@@ -24,12 +24,17 @@ import sys
 import time
 from pathlib import Path
 
-SURVIVED, NO_PROCESS, DORMANT = 66, 65, 67  # exit codes
-_PTRACE_SEIZE, _PTRACE_O_EXITKILL = 0x4206, 0x100000
+# Exit codes
+NO_PROCESS = 65
+SURVIVED = 66
+DORMANT = 67  # nothing can wake process 1
+
+_PTRACE_SEIZE = 0x4206
+_PTRACE_O_EXITKILL = 0x100000
 # No program treats these as a stop request. 33 is glibc's SIGSETXID, whose handler ignores other processes.
-_HARMLESS = (signal.SIGCHLD, signal.SIGURG, 33)
-_ALONE_S = 0.5  # seconds in which process 1 is to go first, so that it sees no child die
-_PATIENCE_S = 8.0
+_WAKE_SIGNALS = (signal.SIGCHLD, signal.SIGURG, 33)
+_HEAD_START_S = 0.5  # process 1 should die first, so that it sees no child die
+_TIMEOUT_S = 8.0
 _LISTEN = "0A"  # the state in /proc/net/tcp
 _PROC = Path("/proc")
 
@@ -46,67 +51,68 @@ def _status(pid: int) -> dict[str, list[str]]:
     return {key: value.split() for key, _, value in pairs}
 
 
-def _living(pid: int) -> bool:
+def _is_alive(pid: int) -> bool:
     return _status(pid).get("State", ["Z"])[0] not in "ZX"
 
 
 def members(container: str) -> list[int]:
-    """The living processes of the container, the oldest first."""
-    pids = sorted(int(one.name) for one in _PROC.iterdir() if one.name.isdigit())
-    return [pid for pid in pids if pid != os.getpid() and container in _read(pid, "cgroup") and _living(pid)]
+    """Return the container's live processes, the oldest first."""
+    pids = sorted(int(entry.name) for entry in _PROC.iterdir() if entry.name.isdigit())
+    return [pid for pid in pids if pid != os.getpid() and container in _read(pid, "cgroup") and _is_alive(pid)]
 
 
 def look(container: str) -> int:
-    """Prints the target's uid and gid: ptrace and prlimit need the same ones."""
+    """Print the target's uid and gid: ptrace and prlimit need the same ones."""
     pids = members(container)
     if not pids or (not container and "holdfast-crash" in _read(1, "cmdline")):
-        _say("the container's processes are not visible: its runtime ignores targetContainerName")
+        _report("the container's processes are not visible: its runtime ignores targetContainerName")
         return NO_PROCESS
-    owners = [(int(told["Uid"][0]), int(told["Gid"][0])) for told in map(_status, pids) if told]
+    owners = [(int(status["Uid"][0]), int(status["Gid"][0])) for status in map(_status, pids) if status]
     user, group = min(owners) if container else owners[0]  # root may signal the other users' processes
-    _say(json.dumps({"user": user, "group": group}))
+    _report(json.dumps({"user": user, "group": group}))
     return 0
 
 
 def kill(ports: list[int], container: str) -> int:
-    """Returns only if process 1 is not the container's, or lives on."""
+    """Kill the container. This returns only if process 1 is not the container's, or survives."""
     if container:
-        _say("kill(2)")
+        _report("kill(2)")
         return _kill_all(container)
-    if _trace():
-        time.sleep(_PATIENCE_S)
+    if _kill_by_ptrace():
+        time.sleep(_TIMEOUT_S)
         return SURVIVED
-    signals, addresses = [one for one in _HARMLESS if _catches(one)], _listening(ports)
-    others = [pid for pid in members("") if pid != 1 and _read(pid, "cgroup") == _read(1, "cgroup")]
-    if not (signals or addresses or others or _catches(signal.SIGTERM)):
+    signals = [number for number in _WAKE_SIGNALS if _catches(number)]
+    addresses = _listening(ports)
+    children = [pid for pid in members("") if pid != 1 and _read(pid, "cgroup") == _read(1, "cgroup")]
+    if not (signals or addresses or children or _catches(signal.SIGTERM)):
         return DORMANT
-    _say("RLIMIT_CPU")
+    _report("RLIMIT_CPU")
     resource.prlimit(1, resource.RLIMIT_CPU, (0, 0))
-    _keep_busy(signals, addresses, _ALONE_S)
-    if others:
-        _say("kill(2) of its children")
-        _signal(others, signal.SIGKILL)
-    _keep_busy(signals, addresses, _PATIENCE_S)
+    _keep_busy(signals, addresses, _HEAD_START_S)
+    if children:
+        _report("kill(2) of its children")
+        _signal(children, signal.SIGKILL)
+    _keep_busy(signals, addresses, _TIMEOUT_S)
     return SURVIVED
 
 
 def _kill_all(container: str) -> int:
-    end = time.monotonic() + _PATIENCE_S
+    deadline = time.monotonic() + _TIMEOUT_S
     while pids := members(container):
-        if time.monotonic() > end:
+        if time.monotonic() > deadline:
             return SURVIVED
         _signal(pids, signal.SIGKILL)
         time.sleep(0.01)
     return 0
 
 
-def _trace() -> bool:
-    """Whether a child has attached to process 1 and has exited. Yama, seccomp and AppArmor may forbid it."""
-    _say("PTRACE_O_EXITKILL")
+def _kill_by_ptrace() -> bool:
+    """Let a child attach to process 1 and exit. Return False if Yama, seccomp or AppArmor forbids it."""
+    _report("PTRACE_O_EXITKILL")
     child = os.fork()
     if not child:
-        words = map(ctypes.c_long, (_PTRACE_SEIZE, 1, 0, _PTRACE_O_EXITKILL))
-        os._exit(1 if ctypes.CDLL(None).ptrace(*words) else 0)
+        arguments = map(ctypes.c_long, (_PTRACE_SEIZE, 1, 0, _PTRACE_O_EXITKILL))
+        os._exit(1 if ctypes.CDLL(None).ptrace(*arguments) else 0)
     return os.waitpid(child, 0)[1] == 0
 
 
@@ -115,32 +121,39 @@ def _catches(number: int) -> bool:
 
 
 def _listening(ports: list[int]) -> list[tuple[str, int]]:
-    """Where process 1 listens. Its descriptors are closed to others after it has changed its user: then `ports`."""
-    held: set[str] = set()
+    """Return where process 1 listens. If a change of user has hidden its descriptors, go by `ports`."""
+    descriptors: set[str] = set()
     with contextlib.suppress(OSError):
         for link in (_PROC / "1" / "fd").iterdir():
             with contextlib.suppress(OSError):
-                held.add(str(link.readlink()))
-    rows = [line.split() for name in ("tcp", "tcp6") for line in _read(1, f"net/{name}").splitlines()[1:]]
-    found = [(_address(row[1]), f"socket:[{row[9]}]") for row in rows if row[3] == _LISTEN]
-    return [address for address, name in found if name in held or (not held and address[1] in ports)]
+                descriptors.add(str(link.readlink()))
+    addresses = []
+    for table in ("net/tcp", "net/tcp6"):
+        for line in _read(1, table).splitlines()[1:]:
+            columns = line.split()
+            if columns[3] != _LISTEN:
+                continue
+            host, port = _address(columns[1])
+            if f"socket:[{columns[9]}]" in descriptors or (not descriptors and port in ports):
+                addresses.append((host, port))
+    return addresses
 
 
 def _address(text: str) -> tuple[str, int]:
     host, port = text.split(":")
-    packed = b"".join(struct.pack("=I", int(host[at : at + 8], 16)) for at in range(0, len(host), 8))
+    packed = b"".join(struct.pack("=I", int(host[start : start + 8], 16)) for start in range(0, len(host), 8))
     return socket.inet_ntop(socket.AF_INET if len(packed) == 4 else socket.AF_INET6, packed), int(port, 16)
 
 
 def _keep_busy(signals: list[int], addresses: list[tuple[str, int]], seconds: float) -> None:
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
+    deadline = time.monotonic() + seconds
+    while time.monotonic() < deadline:
         for number in signals:
             _signal([1], number)
         for address in addresses:
-            with contextlib.suppress(OSError), socket.create_connection(address, timeout=0.05) as line:
-                line.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # no TIME_WAIT
-        time.sleep(0.0001)  # on a single core it must get its turn
+            with contextlib.suppress(OSError), socket.create_connection(address, timeout=0.05) as client:
+                client.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))  # no TIME_WAIT
+        time.sleep(0.0001)  # on a single core, process 1 must get its turn
 
 
 def _signal(pids: list[int], number: int) -> None:
@@ -149,14 +162,15 @@ def _signal(pids: list[int], number: int) -> None:
             os.kill(pid, number)
 
 
-def _say(line: str) -> None:
+def _report(line: str) -> None:
     os.write(1, f"{line}\n".encode())
 
 
-def main(command: str, *words: str) -> int:
+def main(command: str, *arguments: str) -> int:
     if command == "look":
-        return look("".join(words))
-    return kill([int(one) for one in words[0].split(",")], "".join(words[1:]))
+        return look("".join(arguments))
+    ports = [int(port) for port in arguments[0].split(",")]
+    return kill(ports, "".join(arguments[1:]))
 
 
 if __name__ == "__main__":

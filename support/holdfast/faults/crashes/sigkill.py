@@ -1,46 +1,187 @@
-"""SIGKILL for one container: by its own shell where that reaches the processes, else by an ephemeral container."""
+"""The two faults that send SIGKILL.
+
+`PodsKilled` is behind "is killed without warning", and `ProcessesKilled` is behind "crashes". Both send the signal in
+`Sigkill.fire`.
+"""
 
 from __future__ import annotations
 
 import signal
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from typing import TypeVar
 
 from hamcrest import equal_to
 
+from holdfast.base.errors import unsafe_target
 from holdfast.base.waiting import Deadline
 from holdfast.faults import scripts
+from holdfast.faults.base import NothingToRevert
 from holdfast.faults.crashes import agent, ephemeral
+from holdfast.faults.intents import ByItself, Remedy
 from holdfast.faults.pods import BY_FORCE
-from holdfast.faults.processes import Place, execute, out_of_reach
+from holdfast.faults.processes import ExecFault, Place, container_state, execute, out_of_reach
 from holdfast.faults.proof import FaultFailed, seen
 from holdfast.faults.scripts import Processes
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.kinds import Json
 from holdfast.kube.lookups import find
+from holdfast.kube.rbac import Permission
 
-KILLED = 128 + signal.SIGKILL  # the exit code of whatever has ended by it
-_REPORTED_S = 30.0  # until the kubelet has reported the end of a container
+T = TypeVar("T")
+
+KILLED = 128 + signal.SIGKILL  # the exit code of a process that SIGKILL has ended
+_KUBELET_REPORT_S = 30.0  # how long the kubelet may take to report that a container has ended
+
+
+@dataclass(slots=True)
+class PodsKilled(NothingToRevert):
+    """Kills every container of these pods at once, including sidecars, and then deletes the pods."""
+
+    namespace: str
+    pods: Sequence[str]
+    kind: str = field(default="pods-killed", init=False)
+    seconds: float = field(default=0.0, init=False)
+    why: str = field(default="the controllers of the pods make others", init=False)
+    _uids: dict[str, str] = field(default_factory=dict, init=False)
+    _kills: list[Sigkill] = field(default_factory=list, init=False)
+
+    @property
+    def target(self) -> str:
+        return f"{self.namespace}/{', '.join(self.pods)}"
+
+    def rights(self) -> Sequence[Permission]:
+        return [
+            Permission("list", "pods", self.namespace),
+            Permission("create", "pods", self.namespace, "exec"),
+            Permission("delete", "pods", self.namespace),
+        ]
+
+    def precheck(self, cluster: Cluster) -> str:
+        """Plan one SIGKILL for each running container. Raise Refusal if a pod has none."""
+        bodies = {pod["metadata"]["name"]: pod for pod in cluster.list("pods", self.namespace)}
+        self._kills = []
+        for name in self.pods or [""]:  # an empty list is rejected like a missing pod
+            containers = running_containers(bodies.get(name, {}))
+            if not containers:
+                sentence = f"Nothing runs in the pod {self.namespace}/{name} that could be killed."
+                raise unsafe_target(sentence, "Wait until the system is whole.")
+            self._uids[name] = bodies[name]["metadata"]["uid"]
+            for container in containers:
+                self._kills.append(Sigkill(Place(self.namespace, name, container), [Processes.CONTAINER]))
+        return ", ".join(f"{name} uid {uid}" for name, uid in self._uids.items())
+
+    def rehearse(self, dry: Cluster) -> None:
+        for name in self.pods:
+            dry.delete("pods", name, self.namespace, grace=BY_FORCE)
+
+    def arm(self, cluster: Cluster, image: str) -> None:
+        _in_parallel(lambda kill: kill.arm(cluster, image), self._kills)
+
+    def traces(self) -> list[str]:
+        traces: list[str] = []
+        for kill in self._kills:
+            traces.extend(kill.traces())
+        return traces
+
+    def inject(self, cluster: Cluster) -> None:
+        """Kill the pods in parallel, or else the first would be back before the last is gone."""
+        _in_parallel(lambda name: self._kill_and_delete(cluster, name), self.pods)
+
+    def _kill_and_delete(self, cluster: Cluster, pod: str) -> None:
+        """Kill a pod's containers, and delete it at once, before the kubelet restarts any of them."""
+        kills = [kill for kill in self._kills if kill.place.pod == pod]
+        _in_parallel(lambda kill: kill.fire(cluster), kills)
+        for kill in kills:
+            if not kill.ended:
+                kill.await_end(cluster)
+        cluster.delete("pods", pod, self.namespace, grace=BY_FORCE)
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        def remaining_uids(_: Deadline) -> set[str]:
+            existing = {pod["metadata"]["uid"] for pod in cluster.list("pods", self.namespace)}
+            return existing.intersection(self._uids.values())
+
+        seen(remaining_uids, equal_to(set()), within, f"The pods {self.target} must be gone")
+        mechanisms = " and ".join(sorted({kill.mechanism for kill in self._kills}))
+        return f"SIGKILL by {mechanisms} ended every container of {self.target}; deleted afterwards, and gone"
+
+
+@dataclass(slots=True)
+class ProcessesKilled(ExecFault):
+    """Kills processes in one container, or the whole container if no shell can reach them. The pod stays."""
+
+    place: Place
+    which: Sequence[Processes]
+    kind: str = field(default="processes-killed", init=False)
+    seconds: float = field(default=0.0, init=False)
+    _kill: Sigkill = field(init=False)
+
+    def __post_init__(self) -> None:
+        self._kill = Sigkill(self.place, self.which)
+
+    @property
+    def target(self) -> str:
+        return f"{' and '.join(self.which)} in {self.place}"
+
+    def precheck(self, cluster: Cluster) -> str:
+        state = container_state(cluster, self.place, must_be_ready=True)
+        return f"container {state.started}, {state.restarts} restarts"
+
+    def remedies(self) -> Sequence[Remedy]:
+        return [ByItself("the container is started again")]
+
+    def arm(self, cluster: Cluster, image: str) -> None:
+        self._kill.arm(cluster, image)
+
+    def traces(self) -> list[str]:
+        return self._kill.traces()
+
+    def inject(self, cluster: Cluster) -> None:
+        self._kill.fire(cluster)
+
+    def verify_injected(self, cluster: Cluster, within: float) -> str:
+        """Prove that the processes are gone. Their container may live on, if a supervisor such as runit runs in it."""
+        kill = self._kill
+        outcome = "they are gone" if kill.outlived else kill.await_end(cluster, within)
+        return f"SIGKILL by {kill.mechanism} to {self.target}: {outcome}"
+
+    def revert(self, cluster: Cluster) -> None:
+        """Do nothing, because the kubelet restarts the container."""
+
+    def verify_reverted(self, cluster: Cluster, within: float) -> str:
+        """Wait until the container runs again."""
+
+        def is_running(_: Deadline) -> bool:
+            return bool(container_state(cluster, self.place).started)
+
+        seen(is_running, equal_to(True), within, f"A container must run in {self.place}")
+        return f"a container runs in {self.place} again"
 
 
 @dataclass(slots=True)
 class Sigkill:
-    """Prepared by `arm`, which may take seconds, so that `fire` takes one exec."""
+    """SIGKILL for one container: from its own shell if that reaches the processes, or else from an ephemeral container.
+
+    `arm` may take seconds. After it, `fire` needs a single exec.
+    """
 
     place: Place
     which: Sequence[Processes]
+    # `fire` sets these four.
     mechanism: str = ""
-    ended: bool = False  # whether the processes were seen to have ended
-    outlived: bool = False  # whether their container was still there then
-    of_process_1: bool = False
+    ended: bool = False  # whether the exec has confirmed that the processes ended
+    outlived: bool = False  # whether their container kept running
+    of_process_1: bool = False  # whether PID 1 itself was killed, so that the container's exit code must show it
     _pod: Json | None = None
     _agent: ephemeral.Agent | None = None
 
     def arm(self, cluster: Cluster, image: str) -> None:
-        """Raises Skipped when the account lacks a right, and FaultFailed when nothing can reach the processes."""
-        if why := out_of_reach(cluster, self.place, self.which):
-            self._agent = ephemeral.attach(cluster, self.place, image, why)
+        """Prepare the kill. Raise Skipped without a permission, and FaultFailed if nothing can reach the processes."""
+        if reason := out_of_reach(cluster, self.place, self.which):
+            self._agent = ephemeral.attach(cluster, self.place, image, reason)
         self._pod = cluster.get("pods", self.place.pod, self.place.namespace)
 
     def traces(self) -> list[str]:
@@ -53,71 +194,101 @@ class Sigkill:
         ]
 
     def fire(self, cluster: Cluster) -> None:
-        """Returns when the processes have ended, or the exec has broken off. Raises FaultFailed when they live on."""
-        self.mechanism = "an ephemeral container" if self._agent else "kill(1) in the container"
+        """Send SIGKILL, and wait until the processes end or the exec breaks off. Raise FaultFailed if they survive."""
         try:
             if self._agent:
-                answer = self._agent.run(cluster, "kill", ",".join(map(str, self._ports)))
+                self.mechanism = "an ephemeral container"
+                result = self._agent.run(cluster, "kill", ",".join(str(port) for port in self._ports))
             else:
-                answer = execute(cluster, self.place, scripts.kill(self.which, self.place.port))
-        except ApiError:  # the stream may end with the container: its status tells
-            return
+                self.mechanism = "kill(1) in the container"
+                result = execute(cluster, self.place, scripts.kill(self.which, self.place.port))
+        except ApiError:
+            return  # the stream may have ended with the container, and `await_end` will check its status
+
         if self._agent:
-            self.of_process_1 = not self._agent.target_id and "kill(2)" not in answer.stdout
-            self.mechanism += "".join(f", {way}" for way in answer.stdout.splitlines()[-1:])
-        # Whatever runs in a PID namespace is killed when its process 1 has ended.
-        self.ended, self.outlived = answer.code in (0, KILLED), answer.code == 0
-        if self._agent and answer.code in (agent.DORMANT, agent.SURVIVED):
-            self._delete(cluster, dormant=answer.code == agent.DORMANT)
-        elif answer.code in (scripts.PROCESS_1, scripts.NO_PROCESS, scripts.SURVIVED) or "Error" in answer.stderr:
-            last = answer.stderr.strip().rpartition("\n")[2]
-            raise FaultFailed(f"SIGKILL did not reach {self.place}: {last}")
+            self.of_process_1 = not self._agent.target_id and "kill(2)" not in result.stdout
+            if methods_tried := result.stdout.splitlines():
+                self.mechanism += f", {methods_tried[-1]}"
+        # When PID 1 ends, the kernel kills everything in its PID namespace, including this exec.
+        self.ended = result.code in (0, KILLED)
+        self.outlived = result.code == 0
 
-    def _delete(self, cluster: Cluster, *, dormant: bool) -> None:
-        """Process 1 never runs, so its CPU limit is never checked.
+        if self._agent and result.code in (agent.DORMANT, agent.SURVIVED):
+            self._fall_back_to_deletion(cluster, dormant=result.code == agent.DORMANT)
+        elif result.code in (scripts.PROCESS_1, scripts.NO_PROCESS, scripts.SURVIVED) or "Error" in result.stderr:
+            last_line = result.stderr.strip().rpartition("\n")[2]
+            raise FaultFailed(f"SIGKILL did not reach {self.place}: {last_line}")
 
-        If it has no handler for SIGTERM the kernel drops that signal, and without a preStop hook a deletion delivers
-        SIGKILL alone. Otherwise the deletion only takes away a process that would die of its limit at any time.
+    def _fall_back_to_deletion(self, cluster: Cluster, *, dormant: bool) -> None:
+        """Handle a PID 1 that never runs, so that the kernel never checks its CPU limit.
+
+        A dormant process has no handler for SIGTERM, so the kernel drops that signal. Without a preStop hook, deleting
+        its pod then delivers only SIGKILL, which is a real crash. Any other process already has the CPU limit and could
+        die at any time, so its pod is deleted too, but that does not count as a crash.
         """
-        hook = "preStop" in ephemeral.described(self._before, self.place.container).get("lifecycle", {})
-        if not (dormant and hook):
+        has_pre_stop = "preStop" in self._container_spec.get("lifecycle", {})
+        deletion_is_crash = dormant and not has_pre_stop
+        if deletion_is_crash or not dormant:
             cluster.delete("pods", self.place.pod, self.place.namespace, grace=BY_FORCE)
-        if hook or not dormant:
+        if not deletion_is_crash:
             raise FaultFailed(
                 f"Process 1 of {self.place} was not crashed: ptrace is denied, and it never runs, so no CPU limit ends "
                 "it. Put an init process before it, or set shareProcessNamespace in its pod."
             )
-        self.mechanism, self.of_process_1 = "the kubelet, to a process 1 that SIGTERM does not reach", False
+        self.mechanism = "the kubelet, to a process 1 that SIGTERM does not reach"
+        self.of_process_1 = False
+
+    def await_end(self, cluster: Cluster, within: float = _KUBELET_REPORT_S) -> str:
+        """Wait for the kubelet to report the container's end, and describe it. Raise FaultFailed for another cause."""
+        container = self.place.container
+        pod_uid = self._armed_pod["metadata"]["uid"]
+        container_id = ephemeral.status_of(self._armed_pod, container).get("containerID")
+        terminations: list[Json] = []
+
+        def has_ended(_: Deadline) -> bool:
+            pod = find(cluster, "pods", self.place.pod, self.place.namespace)
+            if not pod:
+                return True
+            status = ephemeral.status_of(pod, container)
+            for key in ("state", "lastState"):
+                terminated = status.get(key, {}).get("terminated", {})
+                if terminated.get("containerID") == container_id:
+                    terminations.append(terminated)
+            return bool(terminations) or pod["metadata"]["uid"] != pod_uid or status.get("containerID") != container_id
+
+        seen(has_ended, equal_to(True), within, f"The container {container} of {self.place} must have ended")
+        if not terminations:
+            return "its container is gone"
+        exit_code = terminations[0].get("exitCode")
+        reason = terminations[0].get("reason")
+        if reason == "OOMKilled" or (self.of_process_1 and exit_code != KILLED):
+            raise FaultFailed(f"{self.place} has ended otherwise than by the SIGKILL: {reason}, exit code {exit_code}")
+        return f"its container ended with exit code {exit_code}"
 
     @property
-    def _ports(self) -> list[int]:
-        declared = ephemeral.described(self._before, self.place.container).get("ports", [])
-        return [self.place.port, *(one["containerPort"] for one in declared)]
-
-    @property
-    def _before(self) -> Json:
+    def _armed_pod(self) -> Json:
+        """The pod as `arm` has read it."""
         if self._pod is None:
             raise FaultFailed(f"the crash of {self.place} was not prepared")
         return self._pod
 
-    def await_end(self, cluster: Cluster, within: float = _REPORTED_S) -> str:
-        """How the kubelet says that the container has ended. Raises FaultFailed unless it is by this SIGKILL."""
-        uid, name = self._before["metadata"]["uid"], self.place.container
-        before = ephemeral.status_of(self._before, name).get("containerID")
-        ends: list[Json] = []
+    @property
+    def _container_spec(self) -> Json:
+        return ephemeral.described(self._armed_pod, self.place.container)
 
-        def look(_: Deadline) -> bool:
-            if not (pod := find(cluster, "pods", self.place.pod, self.place.namespace)):
-                return True
-            status = ephemeral.status_of(pod, name)
-            states = (status.get(key, {}).get("terminated", {}) for key in ("state", "lastState"))
-            ends.extend(one for one in states if one.get("containerID") == before)
-            return bool(ends) or pod["metadata"]["uid"] != uid or status.get("containerID") != before
+    @property
+    def _ports(self) -> list[int]:
+        declared = [port["containerPort"] for port in self._container_spec.get("ports", [])]
+        return [self.place.port, *declared]
 
-        seen(look, equal_to(True), within, f"The container {name} of {self.place} must have ended")
-        if not ends:
-            return "its container is gone"
-        code, reason = ends[0].get("exitCode"), ends[0].get("reason")
-        if reason == "OOMKilled" or (self.of_process_1 and code != KILLED):
-            raise FaultFailed(f"{self.place} has ended otherwise than by the SIGKILL: {reason}, exit code {code}")
-        return f"its container ended with exit code {code}"
+
+def running_containers(pod: Json) -> list[str]:
+    """Return the names of a pod's running containers, including init containers and sidecars."""
+    status = pod.get("status", {})
+    containers = [*status.get("containerStatuses", []), *status.get("initContainerStatuses", [])]
+    return [container["name"] for container in containers if "running" in container.get("state", {})]
+
+
+def _in_parallel(action: Callable[[T], None], items: Sequence[T]) -> None:
+    with ThreadPoolExecutor(max_workers=len(items)) as pool:
+        list(pool.map(action, items))  # reading the results raises the first error

@@ -114,7 +114,7 @@ class AgentFault(ABC):
             with contextlib.suppress(ApiError):  # then they give up by themselves
                 _at_once(lambda job: job.remove(cluster), self._jobs.values())
             if isinstance(error, Skipped):
-                raise Skipped(f"the node agent cannot do it: {error}") from error
+                raise Skipped(error.explanation.prefixed("the node agent cannot do it: ")) from error
             raise
 
     def inject(self, cluster: Cluster) -> None:

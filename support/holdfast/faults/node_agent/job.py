@@ -12,7 +12,7 @@ from typing import Any
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, explanation_of
 from holdfast.base.waiting import Deadline, briskly, eventually
 from holdfast.faults.intents import RUN, ByJob
 from holdfast.faults.node_agent import program
@@ -75,7 +75,7 @@ class ArmedJob:
             reason = f"The Job {NAMESPACE}/{self.name} must be armed"
             eventually(look, equal_to(ARMED), _START_S, reason, retrying=(ApiError,), pause=briskly(0.2))
         except AssertionError as error:
-            raise FaultFailed(str(error)) from error
+            raise FaultFailed(explanation_of(error)) from error
 
     def _progress(self, cluster: Cluster, pod: Json) -> str:
         self._pod, status = pod["metadata"]["name"], pod.get("status", {})

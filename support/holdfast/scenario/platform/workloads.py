@@ -18,7 +18,7 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.faults import history, means
 from holdfast.faults.base import Fault
 from holdfast.faults.choice import FaultChoice, unknown_choice
-from holdfast.faults.crashes import PodsKilled, ProcessesKilled
+from holdfast.faults.crashes.sigkill import PodsKilled, ProcessesKilled
 from holdfast.faults.means import Means
 from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.node_agent.fault import JobSettings, why_no_agent
