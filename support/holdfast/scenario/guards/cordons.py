@@ -1,4 +1,4 @@
-"""Refuses faults early, before any traffic is waited for, when all of a system's nodes are cordoned."""
+"""Rejects faults early, before the traffic is warmed up, if all of a system's nodes are cordoned."""
 
 from __future__ import annotations
 
@@ -7,13 +7,16 @@ from holdfast.scenario.platform.workloads import Target, all_pods
 
 
 def refuse_cordoned(system: Target) -> None:
-    """Raises Refusal when every pod of the system is on a cordoned node: the guards would refuse each fault."""
+    """Raise Refusal if every pod of the system is on a cordoned node, because the guards would reject any fault."""
     nodes = system.cluster.list("nodes")
     cordoned = {node["metadata"]["name"] for node in nodes if node.get("spec", {}).get("unschedulable")}
-    used = sorted({pod.node for pod in all_pods(system) if pod.node}) if cordoned else []
-    if used and cordoned.issuperset(used):
+    if not cordoned:
+        return
+    in_use = sorted({pod.node for pod in all_pods(system) if pod.node})
+    if in_use and cordoned.issuperset(in_use):
+        names = ", ".join(in_use)
         raise Refusal(
-            f"Every node of the system is cordoned ({', '.join(used)}), so a pod that is stopped might not come back.",
-            f"End the maintenance first: kubectl uncordon {' '.join(used)}",
+            f"Every node of the system is cordoned ({names}), so a pod that is stopped might not come back.",
+            f"End the maintenance first: kubectl uncordon {' '.join(in_use)}",
             ExitCode.UNSAFE_TARGET,
         )

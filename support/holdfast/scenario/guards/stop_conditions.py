@@ -1,4 +1,7 @@
-"""Reads a profile's stop conditions through the observer."""
+"""Reads a profile's stop conditions, which are pages or Prometheus queries, through the observer.
+
+A condition "trips" if it is violated or cannot be read. `StopWatch` in `faults/stop.py` then ends the faults.
+"""
 
 from __future__ import annotations
 
@@ -25,22 +28,23 @@ from holdfast.profiles import Profile
 from holdfast.profiles.stop import StopCondition
 from holdfast.report.redaction import REDACTOR, readable, redact
 
-# With a reading each second, this leaves a second and a half of the promised five for the revert.
-ANSWER_S = 2.0  # that a page or Prometheus has for its answer
-_HEDGE_S = 0.5  # without an answer, after which the observers of other nodes are asked, too
-_OTHERS = 2
-_TOLD = 200  # characters of an error, or of the labels of a series
-# Thanos and a VictoriaMetrics cluster otherwise answer "success" from those of their stores that they reach.
-_WHOLE = "&partial_response=false&deny_partial_response=1"
-_HINT = "PromQL info"  # of a query's style; Prometheus 2 sends these among the warnings
+# The timeout for a page or for Prometheus. Faults must end within 5 s of a violation. With one reading each second,
+# this leaves 1.5 s for the revert.
+ANSWER_S = 2.0
+_HEDGE_S = 0.5  # after this long without a response, observers on other nodes send the request too
+_BACKUP_OBSERVERS = 2
+_MAX_QUOTED_CHARACTERS = 200  # of a warning, or of the labels of a series
+# Without these, Thanos and a VictoriaMetrics cluster report "success" with the data of the stores that they can reach.
+_NO_PARTIAL_RESPONSE = "&partial_response=false&deny_partial_response=1"
+_STYLE_HINT = "PromQL info"  # Prometheus 2 lists hints about a query's style among the warnings
 
 
 @dataclass(frozen=True, slots=True)
 class ConditionReading:
-    """What was seen of one condition."""
+    """The result of reading one condition."""
 
     name: str
-    words: str  # they follow its name: "was 0.31, above its limit of 0.05"
+    words: str  # what follows the name in a message, such as "was 0.31, above its limit of 0.05"
     detail: str
     trips: bool = True
 
@@ -49,180 +53,261 @@ class ConditionReading:
 
 
 class StopConditions:
-    """Fails closed: whatever goes wrong is a reading that trips."""
+    """Reads the stop conditions of one profile. It fails closed: any error becomes a reading that trips."""
 
     def __init__(
         self, profile: Profile, cluster: Cluster, observer: Callable[[], Observer], answer_s: float = ANSWER_S
     ) -> None:
-        self._conditions, self._namespace = profile.stop_when, profile.cluster.namespace
-        self._cluster, self._observer, self._answer_s = cluster, observer, answer_s
-        self._agents: Sequence[Agent] = ()  # the one that has answered last comes first
-        self._questions: dict[str, dict[str, Any]] = {}
+        self._conditions = profile.stop_when
+        self._namespace = profile.cluster.namespace
+        self._cluster = cluster
+        self._observer = observer
+        self._timeout_s = answer_s
+        self._agents: Sequence[Agent] = ()  # the one that responded most recently comes first
+        self._requests: dict[str, dict[str, Any]] = {}
 
     def prepare(self) -> Trip | None:
-        """Finds the observers and reads the Secrets, so that a reading needs one API call."""
-        return next((_trip(one, SYSTEM_CLOCK.now()) for one in self._prepare()), None)
+        """Find the observers and read the Secrets, so that a reading needs one API call. Return a Trip on failure."""
+        failures = self._prepare_requests()
+        return _to_trip(failures[0], SYSTEM_CLOCK.now()) if failures else None
 
     def read(self) -> Trip | None:
-        """The first condition that trips, without waiting for slower ones."""
-        begun, pool = SYSTEM_CLOCK.now(), ThreadPoolExecutor(len(self._conditions))
-        readings = [pool.submit(self._read, name) for name in self._conditions]
+        """Read all conditions in parallel, and return the first that trips without waiting for the others."""
+        started = SYSTEM_CLOCK.now()
+        pool = ThreadPoolExecutor(len(self._conditions))
+        futures = [pool.submit(self._read_condition, name) for name in self._conditions]
         pool.shutdown(wait=False)
-        return next((_trip(one.result(), begun) for one in as_completed(readings) if one.result().trips), None)
+        for future in as_completed(futures):
+            reading = future.result()
+            if reading.trips:
+                return _to_trip(reading, started)
+        return None
 
     def tried(self) -> list[ConditionReading]:
-        """Each of them once."""
-        unfit = {one.name: one for one in self._prepare()}
+        """Prepare and read every condition once, for `holdfast profile check`."""
+        failures = {reading.name: reading for reading in self._prepare_requests()}
         with ThreadPoolExecutor(len(self._conditions)) as pool:
-            return list(pool.map(lambda name: unfit.get(name) or self._read(name), self._conditions))
+            return list(pool.map(lambda name: failures.get(name) or self._read_condition(name), self._conditions))
 
-    def _prepare(self) -> list[ConditionReading]:
-        unfit, agents = [], list[Agent]()
+    def _prepare_requests(self) -> list[ConditionReading]:
+        """Build each condition's request, and return a reading for each one that could not be built."""
+        failures = []
+        agents: Sequence[Agent] = ()
         for name, condition in self._conditions.items():
             try:
-                self._agents = agents = agents or self._observer().agents()
-                self._questions[name] = self._question(condition)
+                agents = agents or self._observer().agents()
+                self._agents = agents
+                self._requests[name] = self._build_request(condition)
             except Exception as error:
-                unfit.append(_unreadable(name, str(error)))
-        return unfit
+                failures.append(_unreadable(name, str(error)))
+        return failures
 
-    def _read(self, name: str) -> ConditionReading:
+    def _read_condition(self, name: str) -> ConditionReading:
         condition = self._conditions[name]
         try:
-            answer = self._ask(question := self._questions[name])
-            if answer.status == 400 and "partial_response" in answer.text:  # a server that refuses unknown parameters
-                question["url"] = question["url"].removesuffix(_WHOLE)
-                answer = self._ask(question)
-            if answer.failure == NetworkFailure.UNREADABLE and (condition.query or condition.contains):
-                raise Unknown(answer.error)
-            return _of_query(name, condition, answer) if condition.query else _of_page(name, condition, answer)
+            request = self._requests[name]
+            response = self._send(request)
+            if response.status == 400 and "partial_response" in response.text:
+                # This server rejects unknown parameters, so leave them out from now on.
+                request["url"] = request["url"].removesuffix(_NO_PARTIAL_RESPONSE)
+                response = self._send(request)
+            needs_body = condition.query or condition.contains
+            if needs_body and response.failure == NetworkFailure.UNREADABLE:
+                raise Unknown(response.error)
+            if condition.query:
+                return _evaluate_query(name, condition, response)
+            return _evaluate_page(name, condition, response)
         except Exception as error:
             return _unreadable(name, f"{condition.url}: {error}")
 
-    def _ask(self, question: Mapping[str, Any]) -> HttpAnswer:
-        """The first HTTP answer that any observer gets: the fault may have cut off the one that is asked first.
+    def _send(self, request: Mapping[str, Any]) -> HttpAnswer:
+        """Return the first HTTP response that any observer gets, since the fault may have cut off the preferred one.
 
-        The observer times the page. A failed call to an observer says nothing of the page, and is repeated in time.
+        The observer enforces the page's timeout. A failed call to the observer itself says nothing about the page, so
+        it is retried while there is time.
         """
-        answers: queue.SimpleQueue[tuple[Agent, HttpAnswer | Exception]] = queue.SimpleQueue()
-        deadline, (first, *rest) = Deadline(self._answer_s + _HEDGE_S + self._cluster.travel_s), self._agents
-        waiting, failures = rest[:: math.ceil(len(rest) / _OTHERS) or 1], list[str]()
-        undecided, answered = 1 + len(waiting), threading.Event()
+        results: queue.SimpleQueue[tuple[Agent, HttpAnswer | Exception]] = queue.SimpleQueue()
+        responded = threading.Event()
+        deadline = Deadline(self._timeout_s + _HEDGE_S + self._cluster.travel_s)
 
-        def ask(agent: Agent) -> None:
+        def send_from(agent: Agent) -> None:
             while True:
                 try:
-                    return answers.put((agent, agent.http(question, self._answer_s)))
+                    results.put((agent, agent.http(request, self._timeout_s)))
+                    return
                 except Exception as error:
-                    answers.put((agent, error))
-                if answered.wait(_HEDGE_S) or deadline.over:
-                    return None
+                    results.put((agent, error))
+                if responded.wait(_HEDGE_S) or deadline.over:
+                    return
 
-        threading.Thread(target=ask, args=(first,), daemon=True).start()
-        while undecided and not deadline.over:
+        preferred, *others = self._agents
+        backups = _spread_sample(others, _BACKUP_OBSERVERS)
+        pending = 1 + len(backups)
+        errors: list[str] = []
+        threading.Thread(target=send_from, args=(preferred,), daemon=True).start()
+        while pending and not deadline.over:
             with contextlib.suppress(queue.Empty):
-                agent, answer = answers.get(timeout=deadline.left(_HEDGE_S if waiting else math.inf))
-                if isinstance(answer, Exception):
-                    failures.append(str(answer))
-                elif answer.status:
-                    answered.set()
-                    self._agents = sorted(self._agents, key=lambda one: one is not agent)
-                    return answer
+                agent, result = results.get(timeout=deadline.left(_HEDGE_S if backups else math.inf))
+                if isinstance(result, Exception):
+                    errors.append(str(result))
+                elif result.status:
+                    responded.set()
+                    self._agents = sorted(self._agents, key=lambda candidate: candidate is not agent)
+                    return result
                 else:
-                    undecided -= 1
-                    failures.append(answer.error)
-            while waiting:
-                threading.Thread(target=ask, args=(waiting.pop(),), daemon=True).start()
-        errors = "; ".join(dict.fromkeys(failures)) or "the observer itself did not answer"
-        raise Unknown(errors.replace("time is over", f"{self._answer_s:g} s are over"))
+                    pending -= 1
+                    errors.append(result.error)
+            while backups:
+                threading.Thread(target=send_from, args=(backups.pop(),), daemon=True).start()
+        summary = "; ".join(dict.fromkeys(errors)) or "the observer itself did not answer"
+        raise Unknown(summary.replace("time is over", f"{self._timeout_s:g} s are over"))
 
-    def _question(self, condition: StopCondition) -> dict[str, Any]:
-        parts = urlsplit(condition.url)
-        if re.fullmatch(r"[^.:]+", host := parts.hostname or ""):
-            parts = parts._replace(netloc=f"{host}.{self._namespace}.svc{parts.netloc[len(host) :]}")
-        url, headers = parts.geturl(), {"accept": "*/*", **condition.headers}
+    def _build_request(self, condition: StopCondition) -> dict[str, Any]:
+        url = self._qualified_url(condition.url)
         if condition.query:
-            asked = urlencode({"query": condition.query, "timeout": f"{self._answer_s:g}"})
-            url = f"{url.rstrip('/')}/api/v1/query?{asked}{_WHOLE}"
+            parameters = urlencode({"query": condition.query, "timeout": f"{self._timeout_s:g}"})
+            url = f"{url.rstrip('/')}/api/v1/query?{parameters}{_NO_PARTIAL_RESPONSE}"
+
+        headers = {"accept": "*/*", **condition.headers}
         if condition.token:
             headers["authorization"] = f"Bearer {self._credential(condition.token)}"
         if condition.user:
-            both = f"{condition.user}:{self._credential(condition.password)}"
-            headers["authorization"] = f"Basic {base64.b64encode(both.encode()).decode()}"
-        tls = {"authority": self._authority(condition.authority)} if condition.authority else {}
-        return {"url": url, "headers": headers, "tls": tls or ({"public": "yes"} if condition.verify else {})}
+            login = f"{condition.user}:{self._credential(condition.password)}"
+            headers["authorization"] = f"Basic {base64.b64encode(login.encode()).decode()}"
+
+        tls = {}
+        if condition.authority:
+            tls["authority"] = self._certificates(condition.authority)
+        elif condition.verify:
+            tls["public"] = "yes"
+        return {"url": url, "headers": headers, "tls": tls}
+
+    def _qualified_url(self, url: str) -> str:
+        """Add the profile's namespace to a bare Service name, because the observer runs in another namespace."""
+        parts = urlsplit(url)
+        host = parts.hostname or ""
+        if re.fullmatch(r"[^.:]+", host):
+            port_suffix = parts.netloc[len(host) :]
+            parts = parts._replace(netloc=f"{host}.{self._namespace}.svc{port_suffix}")
+        return parts.geturl()
 
     def _credential(self, place: str) -> str:
-        if not (value := stored_text(self._cluster, "secrets", place, self._namespace).strip()):
+        value = stored_text(self._cluster, "secrets", place, self._namespace).strip()
+        if not value:
             raise Unknown(f"no Secret in {self._namespace} has anything at {place}")
         REDACTOR.register(value)
         if "\n" in value or "\r" in value:
             raise Unknown(f"{place} has several lines, so it is no token or password")
         return value
 
-    def _authority(self, place: str) -> str:
-        if not (found := stored_certificates(self._cluster, place, self._namespace)):
+    def _certificates(self, place: str) -> str:
+        certificates = stored_certificates(self._cluster, place, self._namespace)
+        if not certificates:
             raise Unknown(f"no Secret or ConfigMap in {self._namespace} has a PEM certificate at {place}")
-        return "\n".join(found)
+        return "\n".join(certificates)
 
 
-def _of_page(name: str, condition: StopCondition, answer: HttpAnswer) -> ConditionReading:
-    detail = f"GET {condition.url}: status {answer.status} after {answer.duration:.2f} s"
-    if answer.status != condition.status:
-        return ConditionReading(name, f"answered with status {answer.status} instead of {condition.status}", detail)
-    if not shows(answer.text, condition.contains.strip()):
+def _spread_sample(agents: list[Agent], count: int) -> list[Agent]:
+    """Return up to `count` agents from evenly spaced positions of the list."""
+    stride = max(1, math.ceil(len(agents) / count))
+    return agents[::stride]
+
+
+def _evaluate_page(name: str, condition: StopCondition, response: HttpAnswer) -> ConditionReading:
+    detail = f"GET {condition.url}: status {response.status} after {response.duration:.2f} s"
+    if response.status != condition.status:
+        return ConditionReading(name, f"answered with status {response.status} instead of {condition.status}", detail)
+    if not shows(response.text, condition.contains.strip()):
         return ConditionReading(name, f'answered without the words "{condition.contains}"', detail)
-    return ConditionReading(name, f"answered with status {answer.status}", detail, trips=False)
+    return ConditionReading(name, f"answered with status {response.status}", detail, trips=False)
 
 
-def _of_query(name: str, condition: StopCondition, answer: HttpAnswer) -> ConditionReading:
-    series, query = _series(answer), " ".join(condition.query.split())
-    if not series:
+@dataclass(frozen=True, slots=True)
+class _Sample:
+    """The value of one series in a query's result."""
+
+    value: float
+    labels: str = ""  # ready to append to a message, such as ' for {job="shop"}'
+
+
+def _evaluate_query(name: str, condition: StopCondition, response: HttpAnswer) -> ConditionReading:
+    samples = _parse_samples(response)
+    query = " ".join(condition.query.split())
+    if not samples:
         return _unreadable(name, f"{query} has no result; where no series means 0, append `or vector(0)`")
-    for labels, value in series:
-        if math.isnan(value):
-            return _unreadable(name, f"{query} is NaN{labels}, as a ratio is without traffic")
-    lowest, highest = (pick(series, key=lambda one: one[1]) for pick in (min, max))
-    for (labels, value), side, bound, sign in (
-        (highest, "above", condition.above, 1),
-        (lowest, "below", condition.below, -1),
-    ):
-        if bound is not None and sign * value > sign * bound:
-            shown = f"{value:g}" if f"{value:g}" != f"{bound:g}" else repr(value)
-            words = f"was {shown}, {side} its limit of {bound:.15g}"
-            return ConditionReading(name, words, f"{query} is {value!r}{labels} at {condition.url}")
-    span = " to ".join(dict.fromkeys(f"{one[1]:g}" for one in (lowest, highest)))
-    return ConditionReading(name, f"is {span}{f' in {len(series)} series' if series[1:] else ''}", query, trips=False)
+    for sample in samples:
+        if math.isnan(sample.value):
+            return _unreadable(name, f"{query} is NaN{sample.labels}, as a ratio is without traffic")
+
+    def violation(sample: _Sample, side: str, limit: float) -> ConditionReading:
+        value = f"{sample.value:g}"
+        if value == f"{limit:g}":  # rounding would hide the difference
+            value = repr(sample.value)
+        detail = f"{query} is {sample.value!r}{sample.labels} at {condition.url}"
+        return ConditionReading(name, f"was {value}, {side} its limit of {limit:.15g}", detail)
+
+    lowest = min(samples, key=lambda sample: sample.value)
+    highest = max(samples, key=lambda sample: sample.value)
+    if condition.above is not None and highest.value > condition.above:
+        return violation(highest, "above", condition.above)
+    if condition.below is not None and lowest.value < condition.below:
+        return violation(lowest, "below", condition.below)
+
+    summary = f"is {lowest.value:g}"
+    if f"{highest.value:g}" != f"{lowest.value:g}":
+        summary += f" to {highest.value:g}"
+    if len(samples) > 1:
+        summary += f" in {len(samples)} series"
+    return ConditionReading(name, summary, query, trips=False)
 
 
-def _series(answer: HttpAnswer) -> list[tuple[str, float]]:
-    """The labels, in words, and the value of each series. Raises Unknown for any other answer."""
-    body = answer.json()
-    if isinstance(body, dict) and body.get("status") == "error":
+def _parse_samples(response: HttpAnswer) -> list[_Sample]:
+    """Return the value of each series. Raise Unknown unless the result is a scalar or a vector of numbers."""
+    data = _complete_result(response)
+    result_type = data.get("resultType")
+    if result_type == "scalar":
+        return [_Sample(float(data["result"][1]))]
+    if result_type != "vector":
+        raise Unknown(f"the result is a {result_type}, not one number for each series")
+    if any("value" not in series for series in data["result"]):
+        raise Unknown("the result is a histogram, not one number for each series")
+    return [_Sample(float(series["value"][1]), _format_labels(series["metric"])) for series in data["result"]]
+
+
+def _complete_result(response: HttpAnswer) -> dict[str, Any]:
+    """Return the `data` of a Prometheus response. Raise Unknown for an error, or if the data may be partial."""
+    body = response.json()
+    if not isinstance(body, dict):
+        body = {}
+    if body.get("status") == "error":
         raise Unknown(f"Prometheus says: {body.get('error')}")
-    if answer.status != 200 or not isinstance(body, dict) or not isinstance(data := body.get("data"), dict):
-        remedy = "name a `token`, or `user` and `password`, that it accepts" if answer.status in (401, 403) else ""
-        raise Unknown(f"status {answer.status}, and no result of a query; {remedy or 'is this Prometheus?'}")
+    data = body.get("data")
+    if response.status != 200 or not isinstance(data, dict):
+        hint = "is this Prometheus?"
+        if response.status in (401, 403):
+            hint = "name a `token`, or `user` and `password`, that it accepts"
+        raise Unknown(f"status {response.status}, and no result of a query; {hint}")
     if body.get("isPartial"):  # VictoriaMetrics
         raise Unknown("the answer is partial: some storage nodes are missing")
-    if warnings := [str(one) for one in body.get("warnings") or () if not str(one).startswith(_HINT)]:
-        raise Unknown(f"the answer may be partial, since it has a warning: {warnings[0][:_TOLD]}")
-    if (kind := data.get("resultType")) == "scalar":
-        return [("", float(data["result"][1]))]
-    if kind != "vector" or any("value" not in one for one in data["result"]):
-        raise Unknown(f"the result is a {'histogram' if kind == 'vector' else kind}, not one number for each series")
-    return [(_labels(one["metric"]), float(one["value"][1])) for one in data["result"]]
+    for warning in map(str, body.get("warnings") or ()):
+        if not warning.startswith(_STYLE_HINT):
+            raise Unknown(f"the answer may be partial, since it has a warning: {warning[:_MAX_QUOTED_CHARACTERS]}")
+    return data
 
 
-def _labels(metric: Mapping[str, str]) -> str:
+def _format_labels(metric: Mapping[str, str]) -> str:
     labels = ", ".join(f'{key}="{value}"' for key, value in metric.items() if key != "__name__")
-    return f" for {{{labels[:_TOLD]}}}" if labels else ""
+    return f" for {{{labels[:_MAX_QUOTED_CHARACTERS]}}}" if labels else ""
 
 
-def _unreadable(name: str, why: str) -> ConditionReading:
-    return ConditionReading(name, "could not be read", why)
+def _unreadable(name: str, reason: str) -> ConditionReading:
+    return ConditionReading(name, "could not be read", reason)
 
 
-def _trip(reading: ConditionReading, at: float) -> Trip:
-    words, detail = (readable(redact(" ".join(text.split()))) for text in (str(reading), reading.detail))
-    return Trip(words, detail, at)
+def _to_trip(reading: ConditionReading, read_at: float) -> Trip:
+    return Trip(_printable_line(str(reading)), _printable_line(reading.detail), read_at)
+
+
+def _printable_line(text: str) -> str:
+    """Return the text as one line without secrets or control characters."""
+    return readable(redact(" ".join(text.split())))

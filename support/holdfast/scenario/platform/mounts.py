@@ -1,4 +1,4 @@
-"""The mount on which a folder of a container really lies."""
+"""Finds the mount that holds a folder of a container."""
 
 from __future__ import annotations
 
@@ -10,18 +10,32 @@ _COMMAND_S = 10.0
 
 
 def mount_point(workload: Workload, pod: Pod, folder: str) -> str:
-    """Symbolic links are followed. In an image without a shell, the pod's specification decides."""
-    system, container = workload.system, workload.entry.container
+    """Return the mount point that holds a folder, following symbolic links. Without a shell, go by the pod's spec."""
+    system = workload.system
+    output = _read_path_and_mounts(workload, pod, folder)
+    if not output:
+        body = system.cluster.get("pods", pod.name, system.namespace)
+        mount = mount_under(body, workload.entry.container, folder)
+        return str(mount["mountPath"]).rstrip("/") if mount else "/"
+
+    real_path, *mountinfo = output
+    enclosing = []
+    for line in mountinfo:
+        point = line.split()[4].replace("\\040", " ")  # mountinfo escapes spaces
+        if f"{real_path}/".startswith(point.rstrip("/") + "/"):
+            enclosing.append(point)
+    return max(enclosing, key=len, default="/")
+
+
+def _read_path_and_mounts(workload: Workload, pod: Pod, folder: str) -> list[str]:
+    """Return the folder's real path followed by the lines of mountinfo, or no lines if the command fails."""
+    system = workload.system
+    container = workload.entry.container
     command = ["sh", "-c", 'cd -P "$1" && pwd -P && cat /proc/self/mountinfo', "sh", folder]
     try:
-        told = system.cluster.exec(system.namespace, pod.name, command, container=container, within=_COMMAND_S)
-        lines = [] if told.code else told.stdout.splitlines()
+        result = system.cluster.exec(system.namespace, pod.name, command, container=container, within=_COMMAND_S)
     except ApiError as error:
-        if error.status != 500:  # the runtime could not start the command
-            raise
-        lines = []
-    if not lines:
-        mount = mount_under(system.cluster.get("pods", pod.name, system.namespace), container, folder)
-        return str(mount["mountPath"]).rstrip("/") if mount else "/"
-    points = [line.split()[4].replace("\\040", " ") for line in lines[1:]]
-    return max((one for one in points if f"{lines[0]}/".startswith(f"{one.rstrip('/')}/")), key=len, default="/")
+        if error.status == 500:  # the runtime could not start the command
+            return []
+        raise
+    return [] if result.code else result.stdout.splitlines()

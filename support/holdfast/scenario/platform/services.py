@@ -1,9 +1,9 @@
-"""Checks Services: that their endpoints are the ready pods they should be, and that those listen."""
+"""Checks that each Service's endpoints are the ready pods of its workload, and that those pods listen."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from holdfast.base.english import plainly
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -20,46 +20,51 @@ class Arrival:
     """One endpoint of one port of a Service."""
 
     service: str
-    port: int  # that is called
+    port: int  # the Service's port
     ip: str
     target: int  # the pod's port
 
 
 @dataclass(frozen=True, slots=True)
 class Address:
-    """One Service beside the pods that should be its endpoints."""
+    """The live state of one Service, beside what the profile expects of it."""
 
     name: str
     exists: bool
     ports: frozenset[int]
-    agreed_ports: frozenset[int]
-    leads_to: frozenset[str]
+    agreed_ports: frozenset[int]  # the ports in the profile
+    leads_to: frozenset[str]  # the IP addresses of its ready endpoints
     should_lead_to: frozenset[str]
     part: str = ""  # the profile's name for its workload
-    arrivals: Sequence[Arrival] = ()  # of its agreed ports
-    strangers: Mapping[str, str] = field(default_factory=dict)  # address -> pod that does not belong to that workload
+    arrivals: Sequence[Arrival] = ()  # the endpoints of the ports in the profile
+    strangers: Mapping[str, str] = field(default_factory=dict)  # the names of foreign pods behind it, by IP address
     owner: str = ""  # the workload that the pods belong to, such as "Deployment orders"
 
     def complaints(self) -> list[str]:
-        """Empty when its endpoints are all ready pods of its workload and no others."""
+        """Return what is wrong, or an empty list if the endpoints are exactly the workload's ready pods."""
         if not self.exists:
             return [f"the address {self.name} does not exist"]
-        found = []
-        if not self.agreed_ports <= self.ports:
-            found.append(f"{self.name} lacks the ports {plainly(sorted(self.agreed_ports - self.ports))}")
+        missing_ports = self.agreed_ports - self.ports
+        ports_without_target = (self.agreed_ports & self.ports) - {endpoint.port for endpoint in self.arrivals}
+        stale_ips = self.leads_to - self.should_lead_to - self.strangers.keys()
+        missing_ips = self.should_lead_to - self.leads_to
+
+        problems = []
+        if missing_ports:
+            problems.append(f"{self.name} lacks the ports {plainly(sorted(missing_ports))}")
         if not self.leads_to:
-            found.append(f"{self.name} leads nowhere")
-        elif lost := self.agreed_ports & self.ports - {one.port for one in self.arrivals}:
-            found.append(f"{self.name} leads from {plainly(sorted(lost))} to a port that no pod has")
-        found += self.intrusions()
-        if dead := self.leads_to - self.should_lead_to - self.strangers.keys():
-            found.append(f"{self.name} leads to {', '.join(sorted(dead))}, where no ready part of it is")
-        if left_out := self.should_lead_to - self.leads_to:
-            found.append(f"{self.name} does not lead to the ready {', '.join(sorted(left_out))}")
-        return found
+            problems.append(f"{self.name} leads nowhere")
+        elif ports_without_target:
+            problems.append(f"{self.name} leads from {plainly(sorted(ports_without_target))} to a port that no pod has")
+        problems += self.intrusions()
+        if stale_ips:
+            problems.append(f"{self.name} leads to {', '.join(sorted(stale_ips))}, where no ready part of it is")
+        if missing_ips:
+            problems.append(f"{self.name} does not lead to the ready {', '.join(sorted(missing_ips))}")
+        return problems
 
     def intrusions(self) -> list[str]:
-        """Foreign pods that get a share of its traffic because they carry its labels, such as those of a Job."""
+        """Describe the foreign pods, such as a Job's, that get some of the traffic because they match the selector."""
         return [
             f"the Service {self.name} also leads to pod {pod}, which does not belong to the {self.owner}"
             for pod in self.strangers.values()
@@ -69,140 +74,190 @@ class Address:
         return f"{self.name} -> {', '.join(sorted(self.leads_to)) or 'nowhere'}"
 
 
-@dataclass(frozen=True, slots=True)
-class _Agreed:
-    service: str
-    ports: frozenset[int]
-    part: str
-    labels: Mapping[str, str]  # of the pods behind it, where that depends on their role
-
-
 class Addresses:
     """Reads the Services of the profile with their endpoints."""
 
     def __init__(self, cluster: Cluster, profile: Profile, parts: Parts) -> None:
-        self._cluster, self._profile, self._parts = cluster, profile, parts
+        self._cluster = cluster
+        self._profile = profile
+        self._parts = parts
         self._namespace = profile.cluster.namespace
 
     def read(self) -> list[Address]:
-        return [self._read(agreed) for agreed in self._agreed()]
+        """Read the state of every Service in the profile."""
+        states = []
+        for workload, entry in self._profile.entries.items():
+            for service, ports in entry.services.items():
+                states.append(self._read_service(workload, service, ports))
+        return states
 
     def arrivals(self, service: str) -> list[Arrival]:
-        """The endpoints of each port of a Service. Raises NotFound."""
-        return _arrivals(self._cluster.get("services", service, self._namespace), self._slices(service))
+        """Return the endpoints of each port of a Service. Raise NotFound if it does not exist."""
+        body = self._cluster.get("services", service, self._namespace)
+        return _endpoints(body, self._slices(service))
 
     def pods_behind(self, service: str) -> set[str]:
-        return set(_behind(self._slices(service)).values()) - {""}
+        """Return the names of the pods that are ready endpoints of a Service."""
+        backends = _ready_backends(self._slices(service))
+        return {pod for pod in backends.values() if pod}
 
     def in_front_of(self, part: str) -> list[str]:
-        """The Services of a workload: those of the profile, else all that select one of its pods."""
-        if named := self._profile.entry(part).services:
-            return list(named)
-        labels = [pod.labels.items() for pod in self._parts.pods(part)]
-        selectors = {
-            body["metadata"]["name"]: (body["spec"].get("selector") or {}).items()
-            for body in self._cluster.list("services", self._namespace)
-        }
-        return [name for name, wanted in selectors.items() if wanted and any(wanted <= one for one in labels)]
+        """Return a workload's Services: those in the profile, or else all that select one of its pods."""
+        if in_profile := self._profile.entry(part).services:
+            return list(in_profile)
+        pods = self._parts.pods(part)
+        names = []
+        for service in self._cluster.list("services", self._namespace):
+            selector = service["spec"].get("selector")
+            if selector and any(_has_labels(pod, selector) for pod in pods):
+                names.append(service["metadata"]["name"])
+        return names
 
-    def _agreed(self) -> list[_Agreed]:
-        return [
-            _Agreed(service, ports, name, entry.labels_behind(service) if isinstance(entry, Server) else {})
-            for name, entry in self._profile.entries.items()
-            for service, ports in entry.services.items()
-        ]
+    def _read_service(self, workload: str, name: str, expected_ports: frozenset[int]) -> Address:
+        entry = self._profile.entry(workload)
+        pods = self._parts.pods(workload)
+        ready_pods = [pod for pod in pods if pod.ready and not pod.leaving]
+        # A store's Service may be meant only for the pods in one role.
+        role_labels = entry.labels_behind(name) if isinstance(entry, Server) else {}
+        expected_ips = frozenset(pod.ip for pod in ready_pods if _has_labels(pod, role_labels))
 
-    def _read(self, agreed: _Agreed) -> Address:
-        part, pods = self._profile.entry(agreed.part), self._parts.pods(agreed.part)
-        ready = [pod for pod in pods if pod.ready and not pod.leaving]
-        should = frozenset(pod.ip for pod in ready if agreed.labels.items() <= pod.labels.items())
-        if not (service := find(self._cluster, "services", agreed.service, self._namespace)):
-            return Address(agreed.service, False, frozenset(), agreed.ports, frozenset(), should)
-        ports = frozenset(int(port["port"]) for port in service["spec"].get("ports", []))
-        slices = self._slices(agreed.service)
-        behind = _behind(slices)
-        arrivals = [one for one in _arrivals(service, slices) if one.port in agreed.ports]
-        if isinstance(part, Server) and part.way_in == agreed.service and is_proxy(service, behind, pods):
-            proxies = frozenset(behind)  # whether they lead to the primary is for a client to find out
-            return Address(agreed.service, True, ports, agreed.ports, proxies, proxies, agreed.part, arrivals)
-        by_role = any(key in pod.labels for key in agreed.labels for pod in pods)
-        if not by_role and (isinstance(part, Server) or part.owner or part.names[1:]):
-            should = _chosen(service, behind, ready)
-        # A Service with none of its own pods is not shared with foreign ones: it is wrong altogether.
-        shared = behind.keys() & should
-        own = {pod.name for pod in pods}
-        strangers = {ip: pod for ip, pod in behind.items() if shared and pod and pod not in own}
-        owner, leads_to = f"{part.kind} {' + '.join(part.names)}", frozenset(behind)
-        return Address(
-            agreed.service, True, ports, agreed.ports, leads_to, should, agreed.part, arrivals, strangers, owner
+        service = find(self._cluster, "services", name, self._namespace)
+        if not service:
+            return Address(
+                name,
+                exists=False,
+                ports=frozenset(),
+                agreed_ports=expected_ports,
+                leads_to=frozenset(),
+                should_lead_to=expected_ips,
+            )
+
+        slices = self._slices(name)
+        backends = _ready_backends(slices)
+        state = Address(
+            name,
+            exists=True,
+            ports=frozenset(int(port["port"]) for port in service["spec"].get("ports", [])),
+            agreed_ports=expected_ports,
+            leads_to=frozenset(backends),
+            should_lead_to=expected_ips,
+            part=workload,
+            arrivals=[endpoint for endpoint in _endpoints(service, slices) if endpoint.port in expected_ports],
         )
+        if isinstance(entry, Server) and entry.way_in == name and is_proxy(service, backends, pods):
+            # Only a client can find out whether the proxies lead to the primary.
+            return replace(state, should_lead_to=state.leads_to)
+
+        pods_have_roles = any(role_labels.keys() & pod.labels.keys() for pod in pods)
+        may_select_subset = isinstance(entry, Server) or entry.owner or len(entry.names) > 1
+        if may_select_subset and not pods_have_roles:
+            expected_ips = _selected_ips(service, backends, ready_pods)
+
+        foreign_pods = {}
+        # A Service that has none of its own pods is not shared with foreign ones. It is wrong altogether.
+        if backends.keys() & expected_ips:
+            pod_names = {pod.name for pod in pods}
+            foreign_pods = {ip: pod for ip, pod in backends.items() if pod and pod not in pod_names}
+        owner = f"{entry.kind} {' + '.join(entry.names)}"
+        return replace(state, should_lead_to=expected_ips, strangers=foreign_pods, owner=owner)
 
     def _slices(self, service: str) -> list[Json]:
-        """Of one address family: a dual-stack Service has each pod twice."""
-        found = self._cluster.list("endpointslices", self._namespace, f"kubernetes.io/service-name={service}")
-        if len({body.get("addressType") for body in found}) < 2:
-            return found
-        first = next((pod.ip for word in self._profile.entries for pod in self._parts.pods(word) if pod.ip), "")
-        return [body for body in found if body["addressType"] == ("IPv6" if ":" in first else "IPv4")]
+        """Return a Service's EndpointSlices of one address family, since a dual-stack Service lists each pod twice."""
+        slices = self._cluster.list("endpointslices", self._namespace, f"kubernetes.io/service-name={service}")
+        if len({body.get("addressType") for body in slices}) < 2:
+            return slices
+        family = self._address_family_of_pods()
+        return [body for body in slices if body["addressType"] == family]
+
+    def _address_family_of_pods(self) -> str:
+        for workload in self._profile.entries:
+            for pod in self._parts.pods(workload):
+                if pod.ip:
+                    return "IPv6" if ":" in pod.ip else "IPv4"
+        return "IPv4"
 
 
 def is_proxy(service: Json, behind: Mapping[str, str], members: Sequence[Pod]) -> bool:
-    """Whether a Service leads somewhere, and to none of these pods. `behind`: address -> pod, if it names one."""
-    own = {word for pod in members for word in (pod.ip, pod.name) if word}
-    elsewhere = bool(behind) and own.isdisjoint((*behind, *behind.values()))
-    return elsewhere and (bool(service["spec"].get("selector")) or not any(behind.values()))
+    """Return whether a Service has endpoints, but none of these members. `behind` maps its addresses to pod names."""
+    if not behind:
+        return False
+    endpoints = {*behind, *behind.values()} - {""}
+    if any(pod.ip in endpoints or pod.name in endpoints for pod in members):
+        return False
+    has_selector = bool(service["spec"].get("selector"))
+    names_pods = any(behind.values())
+    return has_selector or not names_pods
 
 
-def _chosen(service: Json, behind: Mapping[str, str], ready: Sequence[Pod]) -> frozenset[str]:
-    """A controller may give a Service only the pods of one role or version; all are meant if it has none of them."""
-    selector = (service["spec"].get("selector") or {}).items()
-    some = [pod for pod in ready if (selector <= pod.labels.items() if selector else pod.ip in behind)]
-    return frozenset(pod.ip for pod in some or ready)
+def _has_labels(pod: Pod, labels: Mapping[str, str]) -> bool:
+    return labels.items() <= pod.labels.items()
 
 
-def _behind(slices: Iterable[Json]) -> dict[str, str]:
-    """Address -> pod, of every ready endpoint; the pod is empty where there is no targetRef."""
-    entries = [entry for body in slices for entry in body.get("endpoints") or [] if _serves(entry)]
-    return {ip: entry.get("targetRef", {}).get("name", "") for entry in entries for ip in entry["addresses"]}
+def _selected_ips(service: Json, backends: Mapping[str, str], ready_pods: Sequence[Pod]) -> frozenset[str]:
+    """Return the addresses of the ready pods that a Service selects, or of all if it selects none.
+
+    A controller may give a Service only the pods of one role or version.
+    """
+    if selector := service["spec"].get("selector"):
+        selected = [pod for pod in ready_pods if _has_labels(pod, selector)]
+    else:
+        selected = [pod for pod in ready_pods if pod.ip in backends]
+    return frozenset(pod.ip for pod in selected or ready_pods)
 
 
-def _arrivals(service: Json, slices: Sequence[Json]) -> list[Arrival]:
-    return [
-        Arrival(service["metadata"]["name"], port, ip, target)
-        for body in slices
-        for port, target in _targets(service["spec"], body).items()
-        for ip in _behind([body])
-    ]
+def _ready_backends(slices: Iterable[Json]) -> dict[str, str]:
+    """Map the address of each ready endpoint to its pod's name, which is empty if it has no targetRef."""
+    backends = {}
+    for endpoint_slice in slices:
+        for endpoint in endpoint_slice.get("endpoints") or []:
+            if endpoint.get("conditions", {}).get("ready") is False:  # a missing condition means ready
+                continue
+            for ip in endpoint["addresses"]:
+                backends[ip] = endpoint.get("targetRef", {}).get("name", "")
+    return backends
 
 
-def _targets(spec: Json, body: Json) -> dict[int, int]:
-    """Service port -> target port in one EndpointSlice; without those that no pod has."""
-    called = {one.get("name") or "": int(one["port"]) for one in spec.get("ports") or []}
-    if spec.get("clusterIP") == "None":  # headless: the name resolves to the pods, and the port stays the same
-        return {port: port for port in called.values()}
-    targets = {one.get("name") or "": one.get("port") for one in body.get("ports") or []}
-    return {port: int(targets[name]) for name, port in called.items() if targets.get(name)}
+def _endpoints(service: Json, slices: Sequence[Json]) -> list[Arrival]:
+    endpoints = []
+    for endpoint_slice in slices:
+        for port, target_port in _target_ports(service["spec"], endpoint_slice).items():
+            for ip in _ready_backends([endpoint_slice]):
+                endpoints.append(Arrival(service["metadata"]["name"], port, ip, target_port))
+    return endpoints
 
 
-def _serves(entry: Json) -> bool:
-    return entry.get("conditions", {}).get("ready") is not False  # absent means ready
+def _target_ports(service_spec: Json, endpoint_slice: Json) -> dict[int, int]:
+    """Map each port of a Service to its target port in one EndpointSlice. Leave out ports that no pod has."""
+    service_ports = {port.get("name") or "": int(port["port"]) for port in service_spec.get("ports") or []}
+    if service_spec.get("clusterIP") == "None":  # headless: the name resolves to the pods, and the port stays the same
+        return {number: number for number in service_ports.values()}
+    pod_ports = {port.get("name") or "": port.get("port") for port in endpoint_slice.get("ports") or []}
+    return {number: int(pod_ports[name]) for name, number in service_ports.items() if pod_ports.get(name)}
 
 
 def lead_to_living_parts() -> ComplaintMatcher[Sequence[Address]]:
-    def complaints(addresses: Sequence[Address]) -> list[str]:
-        if not addresses:
+    """Match if every Service's endpoints are exactly its workload's ready pods. An empty list never matches."""
+
+    def complaints(services: Sequence[Address]) -> list[str]:
+        if not services:
             return ["no address was looked at"]
-        return [text for address in addresses for text in address.complaints()]
+        problems: list[str] = []
+        for service in services:
+            problems.extend(service.complaints())
+        return problems
 
     return without_complaints("every address leads to exactly the ready parts behind it", complaints)
 
 
 def unheard(observer: Observer, arrivals: Iterable[Arrival]) -> list[str]:
-    """The Services whose target port has no listener."""
-    called = list(arrivals)
-    refused = observer.refusing({(one.ip, one.target) for one in called})
-    found: dict[str, set[str]] = {}
-    for one in called:
-        if (one.ip, one.target) in refused:
-            found.setdefault(f"{one.service} leads to port {one.target}, where no process listens", set()).add(one.ip)
-    return [f"{words}: {', '.join(sorted(ips))}" for words, ips in found.items()]
+    """Describe the Services that have endpoints at which no process listens."""
+    endpoints = list(arrivals)
+    refused = observer.refusing({(endpoint.ip, endpoint.target) for endpoint in endpoints})
+    refusing_ips: dict[tuple[str, int], set[str]] = {}
+    for endpoint in endpoints:
+        if (endpoint.ip, endpoint.target) in refused:
+            refusing_ips.setdefault((endpoint.service, endpoint.target), set()).add(endpoint.ip)
+    return [
+        f"{service} leads to port {port}, where no process listens: {', '.join(sorted(ips))}"
+        for (service, port), ips in refusing_ips.items()
+    ]

@@ -7,7 +7,8 @@ from holdfast.faults.guards import RUSH
 from holdfast.faults.node_agent.effects import probed_ports
 from holdfast.kube import Json
 
-# Kinds of fault. Any other counts as one that ends a process but keeps its pod.
+# Values of `Fault.kind`, by their effect on a pod. A kind that is not listed counts as one that ends a process but
+# keeps its pod. Gentle faults leave the pod alone, and silencing ones keep it from responding.
 GENTLE = {RUSH, "copy-restored", "calls-disturbed", "database-switchover", "cache-master-move"}
 FREEZING = {"processes-frozen", "containers-frozen", "clients-held"}
 SILENCING = {*FREEZING, "packets-dropped", "packets-delayed", "parts-cut-off", "machine-cut-off"}
@@ -20,7 +21,11 @@ REPLACING = {*DELETING, "size-set", "machine-power-off", "machine-cut-off", "clu
 def fails_liveness_probe(container: Json, silent_s: float) -> bool:
     """Return whether the kubelet may restart a container that does not respond for this long."""
     probe = container.get("livenessProbe")
-    return bool(probe and silent_s >= probe.get("periodSeconds", 10) * (probe.get("failureThreshold", 3) - 1))
+    if not probe:
+        return False
+    # The first failure may come at the very start of the silence.
+    shortest_fatal_s = probe.get("periodSeconds", 10) * (probe.get("failureThreshold", 3) - 1)
+    return bool(silent_s >= shortest_fatal_s)
 
 
 def may_restart(fault: Fault, pod: Json, container: str) -> bool:

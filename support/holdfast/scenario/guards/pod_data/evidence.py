@@ -74,9 +74,10 @@ class Application:
 
     @property
     def containers_to_search(self) -> list[Json]:
-        """All but a mesh's proxy and privileged sidecars, such as a container engine with its own bookkeeping."""
+        """The containers to search: not a mesh's proxy, nor a privileged sidecar such as a container engine."""
         containers = []
         for container in own_containers(self.spec):
+            # A container engine's databases are only its own bookkeeping.
             if container is self.main_container or not (container.get("securityContext") or {}).get("privileged"):
                 containers.append(container)
         return containers
@@ -281,10 +282,11 @@ def _file_findings(files: dict[str, Storage]) -> list[Finding]:
 
 def _warnings(application: Application) -> list[Finding]:
     """Warn about ephemeral volumes, except at paths such as /tmp where nobody expects files to last."""
-    findings = []
+    findings_by_text = {}  # several containers may mount the same volume
     for container in application.containers_to_search:
         for path in application.mounts(container, *POD_VOLUMES):
             storage = storage_of(application.spec, container, path)
             if not _TEMPORARY_FOLDER.search(path):
-                findings.append(EPHEMERAL_VOLUME.found(f"{path} is {storage.value}, which is erased with the pod"))
-    return list(dict.fromkeys(findings))
+                text = f"{path} is {storage.value}, which is erased with the pod"
+                findings_by_text[text] = EPHEMERAL_VOLUME.found(text)
+    return list(findings_by_text.values())

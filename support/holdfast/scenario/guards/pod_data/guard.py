@@ -29,6 +29,12 @@ class _Assessed:
     findings: dict[str, list[Finding]] = field(default_factory=dict)
 
 
+def _assessed_in(world: World) -> _Assessed:
+    assessed = world.things.find(_Assessed) or _Assessed()
+    world.things.put(assessed)
+    return assessed
+
+
 def data_at_risk(world: World, name: str) -> list[Finding]:
     """Return the findings that protect an application's pods under this profile.
 
@@ -37,8 +43,7 @@ def data_at_risk(world: World, name: str) -> list[Finding]:
     profile = world.suite.profile
     if profile.allow.data_loss or name not in profile.workloads:
         return []
-    assessed = world.things.find(_Assessed) or _Assessed()
-    world.things.put(assessed)
+    assessed = _assessed_in(world)
     if name not in assessed.findings:
         data = _assessor(world).assess(name)
         assessed.findings[name] = data.at_risk
@@ -99,7 +104,8 @@ def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
 
 
 def _assessor(world: World) -> Assessor:
-    cluster, profile = world.installation.cluster, world.suite.profile
+    cluster = world.installation.cluster
+    profile = world.suite.profile
     parts = Parts(cluster, profile)
 
     @cache

@@ -22,7 +22,8 @@ _FILE_URL = re.compile(r"(?:sqlite3?(?:\+\w+)?|duckdb|h2:file):(?P<path>[\w./-]+
 _FILE_PATH = re.compile(rf"(?:^|=|file:)(?P<path>[\w./-]+\.(?:{'|'.join(DATABASE_SUFFIXES)}))(?:$|\?)")
 _READ_ONLY = re.compile(r"mode=(ro|memory)\b|immutable=(1|true)")
 _HINTS = yaml.safe_load(Path(__file__).with_name("hints.yaml").read_text(encoding="utf-8"))
-_STORE_NAMES, _STORE_PORTS = _HINTS["products"], _HINTS["ports"]
+_STORE_NAMES = _HINTS["products"]
+_STORE_PORTS = _HINTS["ports"]
 _STORE_VARIABLE = re.compile(
     rf"{_STORE_NAMES}|bucket|^pg(host|password|service)|connection_?string"
     r"|(^|_)(db|database|datasource|sql|s3|etcd)_*(url|uri|dsn|host|addr|server|endpoint|user|pass)",
@@ -79,7 +80,8 @@ def read_settings(pod_spec: Json, container: Json, read_data: ReadData) -> Conta
         for source in volume.get("projected", {}).get("sources") or [volume]:
             if volume["name"] in mounted and "configMap" in source:
                 lines += read_data("configmaps", source["configMap"].get("name", "")).values()
-    text = re.sub(r"(?m)^[ \t]*[#;].*", "", "\n".join(lines))
+    text = re.sub(r"(?m)^[ \t]*[#;].*", "", "\n".join(lines))  # removes comments
+    # Expand $NAME, ${NAME} and $(NAME).
     text = re.sub(r"\$[({]?(\w+)[)}]?", lambda reference: variables.get(reference[1]) or "$", text)
     return ContainerSettings(variables, text, container.get("workingDir", ""))
 
