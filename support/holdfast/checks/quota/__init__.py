@@ -1,0 +1,1 @@
+"""Checks of ResourceQuotas, LimitRanges and resource usage. Start with `quota.py`."""
