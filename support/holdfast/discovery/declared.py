@@ -11,7 +11,6 @@ from holdfast.discovery.discover import described, with_pod_data
 from holdfast.discovery.kinds import KINDS
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.ways import missed
-from holdfast.discovery.web import risks_of
 from holdfast.discovery.workload import Found, workloads
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
@@ -44,7 +43,7 @@ def entries_in(around: Namespace, profile: Profile, found: Sequence[Found]) -> d
             (its for its in one.containers if its["name"] == behind[one.kind, one.name]), one.containers[0]
         )
         own = Found("workloads", one.name, "", {"container": container["name"]}, covers=[one])
-        by_workload[one.name] = replace(own, risks=mended(own, risks_of(one, container)))
+        by_workload[one.name] = replace(own, risks=mended(own, rules.check_application(one, container)))
     unrecognised = {(entry.kind, entry.name) for entry in profile.workloads.values() if entry.name not in by_workload}
     for workload in workloads(around) if unrecognised else ():
         if (workload.kind, workload.name) in unrecognised:

@@ -23,7 +23,7 @@ from holdfast.discovery.namespace import Namespace, read
 from holdfast.discovery.uses import with_uses
 from holdfast.discovery.workers import with_workers
 from holdfast.discovery.workload import DeclaredWorkload, Found, program_of, workloads
-from holdfast.findings.finding import listing
+from holdfast.findings.printing import listing
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.profiles import Profile
 

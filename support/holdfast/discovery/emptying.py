@@ -8,19 +8,10 @@ from dataclasses import replace
 from holdfast.discovery.applications import pod_data_of
 from holdfast.discovery.workload import Data, DeclaredWorkload
 from holdfast.findings import rules
+from holdfast.findings.change import Change
 from holdfast.findings.commands import all_of, kubectl
-from holdfast.findings.finding import Change, Rule
+from holdfast.findings.finding import Rule
 from holdfast.scenario.guards.pod_data.evidence import PodData
-
-_BESIDE_ITS_PODS = (
-    *(rules.NO_BUDGET, rules.BUDGET_ALLOWS_ALL, rules.BUDGET_BLOCKS_DRAIN),
-    *(rules.SINGLE_PROXY, rules.SLOW_PROXY, rules.INCOMPLETE),
-)
-_ADDING_PODS = (rules.SINGLE_REPLICA, rules.INCOMPLETE, rules.ROLLOUT_GAP)
-
-
-def wants_volume(rule: Rule) -> bool:
-    return rule.code.endswith("not-on-volume")
 
 
 def guarded(one: DeclaredWorkload, data: Data | None, rule: Rule, changes: Sequence[Change]) -> Sequence[Change]:
@@ -31,31 +22,39 @@ def guarded(one: DeclaredWorkload, data: Data | None, rule: Rule, changes: Seque
     """
     if data is None and (pod_data := pod_data_of(one)):
         return [_guard_application(one, pod_data, rule, change) for change in changes]
-    moves = wants_volume(rule) or (data and not data.lasts and rule in data.need_volume)
-    if not moves and (not data or data.lasts or rule in _BESIDE_ITS_PODS):
-        return changes
-    warning = f"THIS EMPTIES {one.name}: its data is on no persistent volume, and the change below replaces its pods."
-    known = _save_and_restore(one, data, warning) if data and data.save and len(one.pods) == one.size == 1 else None
+    return [_guard_store(one, data, rule, change) for change in changes]
 
-    def told(change: Change) -> Change:
-        if not (moves or change.into):
-            return change
-        if not known:
-            first = Change(f"{warning} Back it up first, and try the restore; no command for that is known here.")
-            return Change(change.in_words or change.text.removesuffix(change.into).strip(), before=(first,))
-        return replace(change, before=(known[0], *change.before), after=(known[1], *change.after))
 
-    return [*map(told, changes)]
+def _guard_store(workload: DeclaredWorkload, data: Data | None, rule: Rule, change: Change) -> Change:
+    if not _empties_store(data, rule, change):
+        return change
+    warning = (
+        f"THIS EMPTIES {workload.name}: its data is on no persistent volume, and the change below replaces its pods."
+    )
+    if data and data.save and len(workload.pods) == workload.size == 1:
+        save, restore = _save_and_restore(workload, data, warning)
+        return replace(change, before=(save, *change.before), after=(restore, *change.after))
+    back_up = Change(f"{warning} Back it up first, and try the restore; no command for that is known here.")
+    return Change(change.without_copy, before=(back_up,))
+
+
+def _empties_store(data: Data | None, rule: Rule, change: Change) -> bool:
+    if rules.wants_volume(rule):  # a new volume begins empty
+        return True
+    if data is None or data.lasts:
+        return False
+    upgrade_replaces_pods = bool(change.into) and not rule.fix_keeps_pods
+    return rule in data.need_volume or upgrade_replaces_pods
 
 
 def _guard_application(workload: DeclaredWorkload, data: PodData, rule: Rule, change: Change) -> Change:
-    in_words = change.in_words or change.text.removesuffix(change.into).strip()
-    if rule in _ADDING_PODS and (reason := _why_not_scalable(workload, data, rule)):
+    in_words = change.without_copy
+    if rule.fix_adds_pods and (reason := _why_not_scalable(workload, data, rule)):
         return Change(
             f"Do not add a pod to {workload.name} yet: {reason}. "
             f"First move the data to a store that all pods share. Only then: {in_words}"
         )
-    if rule in _BESIDE_ITS_PODS:
+    if rule.fix_keeps_pods:
         return change
     if data.at_risk:
         warning = (
@@ -63,10 +62,11 @@ def _guard_application(workload: DeclaredWorkload, data: PodData, rule: Rule, ch
             "Move the data out of the pods before you make the changes below."
         )
         return Change(in_words, before=(Change(warning),))
-    if rule in _ADDING_PODS and data.has_persistent_volume:  # it is not known whether two pods can share the files
+    if rule.fix_adds_pods and data.has_persistent_volume:  # it is not known whether two pods can share the files
         return Change(in_words, after=change.after)
     if data.findings:
-        caution = Change(f"First check that {workload.name} keeps no data there: {'; '.join(data.findings)}.")
+        evidence = "; ".join(finding.text for finding in data.findings)
+        caution = Change(f"First check that {workload.name} keeps no data there: {evidence}.")
         return replace(change, before=(caution, *change.before))
     return change
 

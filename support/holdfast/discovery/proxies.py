@@ -11,10 +11,8 @@ from holdfast.discovery.hints import hint, named_in, pattern
 from holdfast.discovery.upstreams import hosts_in, is_elsewhere, is_for_reads, leads_to, service_at
 from holdfast.discovery.workload import DeclaredWorkload, nearest, program_of
 from holdfast.findings import rules
-from holdfast.findings.finding import Finding
+from holdfast.findings.finding import Finding, PromiseIds
 from holdfast.kube import Json
-
-_NOTICES_S = 10.0  # a third of the time that is promised for a failover
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,13 +41,12 @@ class Proxy:
         size = self.workload.size
         return f"applications come through {self.service} ({self.program}, {size} instance{'s' * (size > 1)})"
 
-    def risks(self, endangered: str) -> list[Finding]:
-        alone = f"there is only one {self.program} ({self.workload.name}), and all writes stop with it"
-        found = [rules.SINGLE_PROXY.found(alone, endangered)] if self.workload.size == 1 else []
-        if self.notices_s > _NOTICES_S:
-            slow = f"the health checks of {self.workload.name} take {self.notices_s:g} s to follow a failover"
-            found.append(rules.SLOW_PROXY.found(slow, endangered))
-        return [one.of(self.workload.name) for one in found]
+    def risks(self, endangered: PromiseIds) -> list[Finding]:
+        """Return the proxy's findings, which put these promises of its store at risk."""
+        return [
+            *rules.detect_single_proxy(self.workload, self.program, endangered),
+            *rules.detect_slow_proxy(self.workload, self.notices_s, endangered),
+        ]
 
 
 def proxies_in(one: DeclaredWorkload, ports: Collection[int], kind: str) -> list[Proxy]:

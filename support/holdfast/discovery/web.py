@@ -9,20 +9,16 @@ from typing import Any
 from pydantic import ValidationError
 
 from holdfast.base.hosts import bracketed, is_address
-from holdfast.discovery import lifecycle
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.namespace import Namespace
-from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk, merged
+from holdfast.discovery.workload import DeclaredWorkload, Found, merged
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.kube.balancers import in_front, short_cut, skip
-from holdfast.kube.ingresses import without_controller
-from holdfast.kube.rollouts import gap_in_rollout
 from holdfast.kube.routes import Route, balancer_of
 from holdfast.profiles.model import Autoscaler
 
-_ENDANGERED = PromisesAtRisk(spare="WB-102, WB-103", readiness="WB-104, WB-105", budget="WB-108", machines="WB-106")
 _ANY_PAGE = "add `contains`, or any page counts, even an empty one"
 _ITS_PATH = "only this path is routed to it; if that is no page, name one below it, or add its `status`"
 _FROM_INSIDE = "requests from inside the cluster {}; `from_outside` in the profile asks through it, too"
@@ -102,8 +98,9 @@ def _routed(around: Namespace, serving: Mapping[str, Sequence[DeclaredWorkload]]
             continue
         asked[host].append(set(names))
         behind = [(services[name], _port(services[name], route)) for name, route in names.items()]
-        unserved = first.kind == "Ingress" and without_controller(first.body, around.classes, around.controllers)
-        risks = [rules.INGRESS_UNSERVED.found(unserved, "WB-101")] if unserved else []
+        risks: list[Finding] = []
+        if first.kind == "Ingress":
+            risks.extend(rules.detect_unserved_ingress(first.body, around.classes, around.controllers))
         more = f" {path.strip('/').replace('/', ' ') or first.service}" if asked[host][1:] else ""
         known = first.address or around.entrance or first.kind != "Ingress"
         if (public := host or first.address) and "*" not in public and known:
@@ -218,32 +215,34 @@ def _container(one: DeclaredWorkload, port: int) -> Json:
     return next(has_it, one.containers[0])
 
 
-def _serving(one: DeclaredWorkload, ports: Sequence[Port]) -> Found:
-    port = one.target(ports[0][1])
-    container, (health, health_port) = _container(one, port), _health(one, port)
+def _serving(workload: DeclaredWorkload, ports: Sequence[Port]) -> Found:
+    """Describe a workload that serves a website behind these ports of Services."""
+    port = workload.target(ports[0][1])
+    container = _container(workload, port)
     services = list({service["metadata"]["name"]: service for service, _ in ports}.values())
-    entry = one.entry(container) | one.reached(port, services) | {"port": port}
-    entry |= ({"health": health} if health else {}) | (
-        {"health_port": health_port} if health_port not in (0, port) else {}
-    )
-    steered, comments, blind = _autoscaler(one)
-    entry = {key: value for key, value in entry.items() if not (steered and key == "replicas")} | steered
-    risks = [*risks_of(one, container), *blind]
+    entry = workload.entry(container) | workload.reached(port, services) | {"port": port}
+    health_path, health_port = _health(workload, port)
+    if health_path:
+        entry["health"] = health_path
+    if health_port not in (0, port):
+        entry["health_port"] = health_port
+    scaling, comments, autoscaler_findings = _autoscaler(workload)
+    if scaling:
+        entry.pop("replicas", None)
+        entry.update(scaling)
+    findings = [*rules.check_application(workload, container), *autoscaler_findings]
     for service in services:
-        name = service["metadata"]["name"]
-        risks += [
-            rules.STRANGER.found(f"the Service {name} also leads to pod {pod}, which is no replica", "WB-101")
-            for pod in one.strangers(service)
-        ]
-    return Found("workloads", one.name, _what(one), entry, risks, (), comments, [one], one.shut_out(port))
-
-
-def risks_of(one: DeclaredWorkload, container: Json) -> Iterator[Finding]:
-    """Those of any workload that serves a website."""
-    yield from one.risks(container, _ENDANGERED)
-    yield from lifecycle.risks(one, container)
-    if (one.kind == "Deployment" or one.size > 1) and all(gaps := [gap_in_rollout(part.body) for part in one.parts]):
-        yield rules.ROLLOUT_GAP.found(f"a rollout stops every pod before it starts new ones: {gaps[0]}", "WB-104")
+        findings.extend(rules.detect_strangers(workload, service))
+    return Found(
+        "workloads",
+        workload.name,
+        _what(workload),
+        entry,
+        findings,
+        comments=comments,
+        covers=[workload],
+        shut_out=workload.shut_out(port),
+    )
 
 
 def _speaking_grpc(one: DeclaredWorkload) -> Found | None:
@@ -287,11 +286,7 @@ def _autoscaler(one: DeclaredWorkload) -> tuple[dict[str, Any], Mapping[str, str
             "cpu_percent": wanted.get("cpu", {}).get("averageUtilization"),
             "memory_average": wanted.get("memory", {}).get("averageValue"),
         }
-        blind = [
-            rules.BLIND_AUTOSCALER.found(f"the HPA {name} has no metrics", "WB-109")
-            for state in body.get("status", {}).get("conditions", [])
-            if state["status"] == "False" and str(state.get("reason")).startswith("FailedGet")
-        ]
+        blind = list(rules.detect_blind_autoscaler(body))
         known = {key: value for key, value in found.items() if value is not None}
         try:
             Autoscaler.model_validate(known)

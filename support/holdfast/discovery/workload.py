@@ -1,28 +1,27 @@
-"""A workload with its related objects in the namespace, and the risks common to all workloads."""
+"""A workload with its related objects in the namespace, and the record of what was discovered."""
 
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
 from holdfast.clusters.asleep import AWAKE_SIZE
-from holdfast.discovery.disruption_budgets import budget_findings
 from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.sources import Sources
 from holdfast.findings import rules
-from holdfast.findings.finding import Change, Finding, Rule, as_findings
+from holdfast.findings.change import Change
+from holdfast.findings.finding import Finding, PromiseIds, Rule, as_findings
+from holdfast.findings.scope import PromisesAtRisk, Subject
 from holdfast.kube import Json, policies
 from holdfast.kube.meshes import own_containers
 from holdfast.kube.workloads import is_finished
 
 _KINDS = {"deployments": "Deployment", "statefulsets": "StatefulSet", "daemonsets": "DaemonSet"}
 _NO_WORKLOADS = {*_KINDS.values(), "ReplicaSet", "Job", "Node"}  # as owners of pods
-_REVISION = "controller-revision-hash"
 _PERSISTENT = ("persistentVolumeClaim", "hostPath", "nfs")  # kinds of volumes that outlive a pod
 
 
@@ -61,17 +60,6 @@ class Found:
     @property
     def findings(self) -> list[Finding]:
         return as_findings(self.risks, rules.OTHER)
-
-
-@dataclass(frozen=True, slots=True)
-class PromisesAtRisk:
-    """The promises that are at risk, by what a workload lacks."""
-
-    spare: str
-    readiness: str
-    budget: str
-    machines: str
-    volume: str = ""  # empty: it keeps nothing
 
 
 @dataclass(frozen=True, eq=False)
@@ -272,31 +260,16 @@ class DeclaredWorkload:
         )
 
     def risks(self, container: Json, endangered: PromisesAtRisk) -> Iterator[Finding]:
-        """What it lacks to stay available through pod loss, node loss and rollouts, where a promise is at risk."""
-        if self.size == 1 and endangered.spare:
-            yield rules.SINGLE_REPLICA.found("there is only one replica, so nothing can take over", endangered.spare)
-        if "readinessProbe" not in container:
-            seen = "no readiness probe: pods get requests before they can answer"
-            yield rules.NO_READINESS_PROBE.found(seen, endangered.readiness)
-        if self.size > 1 and endangered.budget:
-            yield from self._budget_risks(endangered.budget)
-        if self.size > 1 and endangered.machines:
-            yield from self.crowded(self.size - 1, endangered.machines)
-        if endangered.volume and not self.has_lasting_volume(container):
-            yield rules.NO_VOLUME.found("the data is not on a volume: it is gone with the pod", endangered.volume)
-        for one in self.parts:
-            newest = one.body.get("status", {}).get("updateRevision")
-            pods = (pod["metadata"] for pod in replace(one, others=()).pods) if newest else ()
-            if old := [pod["name"] for pod in pods if pod.get("labels", {}).get(_REVISION, newest) != newest]:
-                yield rules.OUTDATED_PODS.found(f"pods of an older revision: {', '.join(old)}")
+        """Yield the findings that any workload can have. They are defined in findings/rules.py."""
+        return rules.ANY_WORKLOAD.findings(Subject(self, container, endangered))
 
-    def crowded(self, bearable: int, endangered: str) -> Iterator[Finding]:
-        """Whether one node carries more pods than may be lost at once."""
-        for machine, number in Counter(pod["spec"].get("nodeName", "") for pod in self.pods).most_common(1):
-            if machine and number > bearable:
-                all_of = "all" if number == self.size else f"{number} of"
-                seen = f"{all_of} {self.size} pods are on the node {machine}, and go with it"
-                yield rules.ONE_NODE.found(seen, endangered).of(self.name)
+    def crowded(self, bearable: int, endangered: PromiseIds) -> Iterator[Finding]:
+        """Yield a finding if one node has more than `bearable` of the workload's pods."""
+        return rules.detect_crowded_node(self, bearable, endangered)
+
+    def separately(self) -> list[DeclaredWorkload]:
+        """Return this workload and each of the `others`, each with only its own pods."""
+        return [replace(part, others=()) for part in self.parts]
 
     def strangers(self, service: Json) -> list[str]:
         """Running pods outside any workload, such as a Job's, that the Service also selects."""
@@ -314,15 +287,6 @@ class DeclaredWorkload:
             if name in paths:
                 return {"volume": {"claim": name, "size": size, "path": paths[name]}}
         return {}
-
-    def _budget_risks(self, endangered: str) -> Iterator[Finding]:
-        """Whether PodDisruptionBudgets allow a drain to evict all pods at once, or none ever."""
-        known = [pod["metadata"].get("labels") or {} for pod in self.pods] or [self.labels]
-        budgets = self.around.selecting("poddisruptionbudgets", known)
-        if not budgets and self.around.is_read("poddisruptionbudgets"):
-            yield rules.NO_BUDGET.found("no PodDisruptionBudget: a drain may evict all pods at once", endangered)
-        for budget in budgets:
-            yield from budget_findings(self.around, budget, self.pods, self.size, endangered)
 
     def has_lasting_volume(self, container: Json) -> bool:
         """Whether anything that the container mounts outlives its pod."""

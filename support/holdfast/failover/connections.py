@@ -17,7 +17,12 @@ from holdfast.scenario.judging.blame import changes_of
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
 from holdfast.scenario.platform.workloads import Workload
 
-FEW_CONNECTIONS = Rule("few-free-connections", "Raise the limit that is named, or shrink the applications' pools.")
+FEW_CONNECTIONS = Rule(
+    "few-free-connections",
+    "Raise the limit that is named, or shrink the applications' pools.",
+    summary="fewer than 3 [connections](measurements.md#connection-limits) are free; "
+    "this stops holdfast's writers, even with `allow.data_loss`",
+)
 _FEWEST_FREE = 3  # one for a writer, one for holdfast's queries, and one for the applications
 
 

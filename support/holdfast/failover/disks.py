@@ -12,7 +12,6 @@ from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.kube import Cluster
 
-_MIB = 2**20
 _DF_ROW = re.compile(r"(?m) (\d+) +\d+ +(-?\d+) +\d+% +(/.*)$")  # size, used, available, percentage, mount point
 
 
@@ -21,14 +20,11 @@ def nearly_full(cluster: Cluster, places: Sequence[Place], folders: Sequence[str
     if not folders:
         return []
     results = at_once({place.pod: partial(_free_bytes, cluster, place, folders) for place in places})
-    findings = []
+    findings: list[Finding] = []
     for pod, free_by_mount in results.items():
         if not isinstance(free_by_mount, dict):  # an error, for example because the image has no `df`
             continue
-        for mount, free in free_by_mount.items():
-            if free < needed:
-                text = f"{pod} has {free / _MIB:.1f} MiB free in {mount}, and {needed // _MIB} are needed"
-                findings.append(rules.DISK_LOW.found(text))
+        findings.extend(rules.detect_full_disks(pod, free_by_mount, needed))
     return findings
 
 

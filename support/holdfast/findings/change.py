@@ -22,3 +22,8 @@ class Change:
     installation: str = field(default="", compare=False, kw_only=True)
     evidence: str = field(default="", compare=False, kw_only=True)
     in_words: str = field(default="", compare=False, kw_only=True)
+
+    @property
+    def without_copy(self) -> str:
+        """The text to print when `copy` is withheld."""
+        return self.in_words or self.text.removesuffix(self.into).strip()

@@ -1,4 +1,4 @@
-"""Commands to copy, aimed at the cluster and the profile that this process has chosen."""
+"""Builds commands to paste, aimed at the cluster and the profile that this process has chosen."""
 
 from __future__ import annotations
 
@@ -10,60 +10,89 @@ from pathlib import Path
 
 from holdfast.base.paths import PROFILE_FILE
 
-STARTED_WITH = "HOLDFAST_STARTED_WITH"  # in the suite's pod: `choice()` of the process that has started it, as JSON
-_NO_CONTEXT = "CONTEXT_OF_THE_TESTED_CLUSTER"  # a pod's own account has none, and the reader's current one may be any
+# In a run inside the cluster, this variable has `choice()` of the process that started the run, as JSON.
+STARTED_WITH = "HOLDFAST_STARTED_WITH"
+# A pod's service account has no context, and the reader's current context may be any cluster.
+_CONTEXT_PLACEHOLDER = "CONTEXT_OF_THE_TESTED_CLUSTER"
 
 
 def choice() -> Mapping[str, str]:
-    """The platform, kubeconfig, context and profile, as whoever runs a printed command knows them."""
-    names = ("platform", "kubeconfig", "context", "profile")
-    own = {name: os.environ.get(f"HOLDFAST_{name.upper()}", "") for name in names}
-    if own["kubeconfig"] == os.path.expanduser("~/.kube/config"):
-        own["kubeconfig"] = ""
-    return json.loads(os.environ[STARTED_WITH]) if STARTED_WITH in os.environ else own
+    """Return the platform, kubeconfig, context and profile, as the reader of a printed command knows them."""
+    if STARTED_WITH in os.environ:
+        return dict(json.loads(os.environ[STARTED_WITH]))
+    chosen = {}
+    for name in ("platform", "kubeconfig", "context", "profile"):
+        chosen[name] = os.environ.get(f"HOLDFAST_{name.upper()}", "")
+    if chosen["kubeconfig"] == os.path.expanduser("~/.kube/config"):
+        chosen["kubeconfig"] = ""
+    return chosen
 
 
 def kubectl(namespace: str, *words: str) -> str:
-    """It names kubeconfig and context: in another shell, a context such as `default` is another cluster."""
-    files, program = choice()["kubeconfig"], ["kubectl", *_cluster()]
-    if _own_platform():
-        program = [*_own_platform(), "holdfast", "kubectl"]
-    elif os.pathsep in files:  # kubectl's flag takes one file
-        program = ["env", f"KUBECONFIG={files}", "kubectl", *_context()]
+    """Return a kubectl command for the tested cluster.
+
+    It names the kubeconfig too, because in another shell a context such as `default` may be another cluster.
+    """
+    kubeconfig = choice()["kubeconfig"]
+    if variable := _platform_variable():
+        program = [variable, "holdfast", "kubectl"]
+    elif os.pathsep in kubeconfig:  # kubectl's flag takes only one file
+        program = ["env", f"KUBECONFIG={kubeconfig}", "kubectl", *_context_flag()]
+    else:
+        program = ["kubectl", *_kubeconfig_flag(), *_context_flag()]
     return shlex.join([*program, "-n", namespace, *words])
 
 
 def patch(namespace: str, target: str, body: object, kind: str = "") -> str:
-    """`target`: <kind>/<name>. `kind`: of the patch, if it is no strategic one."""
-    return kubectl(namespace, "patch", target, *(["--type", kind] if kind else []), "-p", json.dumps(body))
+    """Return the command that patches a target such as "deployment/web". `kind` is kubectl's `--type`."""
+    type_flag = ["--type", kind] if kind else []
+    return kubectl(namespace, "patch", target, *type_flag, "-p", json.dumps(body))
 
 
 def holdfast_test(*words: str, profile: str = "") -> str:
-    """`profile`: one of several."""
-    named = choice()["profile"].split(",")
-    named = sorted((one for one in named if one and profile.endswith(one)), key=len)[-1:] or named
-    named = [one.removeprefix(f"{Path.cwd()}/") if one.endswith((".yaml", ".yml")) else one for one in named]
-    own = ["--profile", ",".join(named)] if any(named) and named != [PROFILE_FILE] else []
-    inside = ["--in-cluster"] if STARTED_WITH in os.environ else []
-    cluster = [] if _own_platform() else _cluster()
-    return shlex.join([*_own_platform(), "holdfast", "test", *cluster, *own, *inside, *words])
+    """Return a `holdfast test` command like that of this run. `profile` selects one of the run's profiles."""
+    if variable := _platform_variable():
+        command = [variable, "holdfast", "test"]
+    else:
+        command = ["holdfast", "test", *_kubeconfig_flag(), *_context_flag()]
+    command.extend(_profile_flag(profile))
+    if STARTED_WITH in os.environ:
+        command.append("--in-cluster")
+    return shlex.join([*command, *words])
 
 
 def all_of(*commands: str) -> str:
-    """Each on a line, and run only if the one before has succeeded."""
-    return " &&\n".join(filter(None, commands))
+    """Chain the commands that are not empty, one on each line, so that the first failure stops the rest."""
+    return " &&\n".join(command for command in commands if command)
 
 
-def _own_platform() -> list[str]:
+def _platform_variable() -> str:
+    """Return the assignment that selects a cluster made by holdfast, or an empty string for any other cluster."""
     platform = choice()["platform"]
-    return [] if platform in ("", "existing") else [f"HOLDFAST_PLATFORM={platform}"]
+    return "" if platform in ("", "existing") else f"HOLDFAST_PLATFORM={platform}"
 
 
-def _cluster() -> list[str]:
-    files = choice()["kubeconfig"]
-    return [*(["--kubeconfig", files] if files else []), *_context()]
+def _kubeconfig_flag() -> list[str]:
+    kubeconfig = choice()["kubeconfig"]
+    return ["--kubeconfig", kubeconfig] if kubeconfig else []
 
 
-def _context() -> list[str]:
-    context = choice()["context"] or (_NO_CONTEXT if choice()["platform"] else "")
-    return ["--context", context] if context else []
+def _context_flag() -> list[str]:
+    chosen = choice()
+    if not chosen["context"] and not chosen["platform"]:
+        return []
+    return ["--context", chosen["context"] or _CONTEXT_PLACEHOLDER]
+
+
+def _profile_flag(selected: str) -> list[str]:
+    profiles = choice()["profile"].split(",")
+    matching = [profile for profile in profiles if profile and selected.endswith(profile)]
+    if matching:
+        profiles = [max(matching, key=len)]
+    names = []
+    for profile in profiles:
+        is_file = profile.endswith((".yaml", ".yml"))
+        names.append(profile.removeprefix(f"{Path.cwd()}/") if is_file else profile)
+    if not any(names) or names == [PROFILE_FILE]:
+        return []
+    return ["--profile", ",".join(names)]

@@ -1,22 +1,22 @@
-"""A finding, the rule that it is an instance of, and how findings are printed."""
+"""A finding, and the rule that defines its kind."""
 
 from __future__ import annotations
 
 import copy
-from collections.abc import Collection, Container, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import KW_ONLY, dataclass, field
 from enum import Enum
 from types import MappingProxyType
+from typing import Any
 
 from holdfast.base.matchers import Final
-from holdfast.findings.change import Change as Change
-from holdfast.findings.commands import holdfast_test
-from holdfast.findings.tried import printable
-from holdfast.findings.values import as_one
+from holdfast.findings.change import Change
+
+PromiseIds = Sequence[str]  # such as ("WB-102", "WB-103")
 
 
 class Stops(Enum):
-    """What holdfast leaves undone while a finding holds. The value says so to a reader."""
+    """What holdfast refuses to do while a finding holds. The value is printed below the finding."""
 
     NOTHING = ""
     WRITES = "holdfast writes nothing there without `allow.data_loss`"
@@ -30,31 +30,62 @@ class Stops(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """One kind of finding. Its code is stable from release to release; the wording is not."""
+    """One kind of finding.
+
+    Attributes:
+        code: The name in reports. It is stable from release to release; the wording is not.
+        fix: What to change, in words that fit every installation.
+        stops: What holdfast refuses to do while the finding holds.
+        explains: The promises whose red results offer the fix. If left out, they are the promises at risk.
+            A check that observes the finding as the cause of its failure offers the fix in any case.
+        summary: The finding's row in docs/findings.md.
+        promises: The promises at risk. If they depend on the installation, pass them to `found` instead.
+        chart_values: The values that fix the finding, by the id of a chart or an operator in charts.yaml.
+        fix_keeps_pods: The fix replaces no pod, so it needs no warning about data that would go with the pods.
+        fix_adds_pods: The fix starts another pod, which could split an application's data.
+        assumes_default_limits: The finding does not explain a promise for which the profile sets its own limit.
+        hidden_by_single_replica: The fix is offered along with a website's second replica, which would expose it.
+    """
 
     code: str
-    fix: str  # what to change, in the user's terms
+    fix: str
     stops: Stops = Stops.NOTHING
-    # The promises whose red result it explains, if not those that it puts at risk. A check may blame it for others.
-    explains: str | None = None
+    explains: PromiseIds | None = None
+    _: KW_ONLY
+    summary: str = field(default="", compare=False)
+    promises: PromiseIds = ()
+    chart_values: Mapping[str, Mapping[str, Any]] = field(default_factory=dict, compare=False)
+    fix_keeps_pods: bool = False
+    fix_adds_pods: bool = False
+    assumes_default_limits: bool = False
+    hidden_by_single_replica: bool = False
 
-    def found(self, seen: str, promises: str = "", *, passing: bool = False) -> Finding:
-        """`seen` names the object and the setting. `promises`: the ids of those at risk, with commas between them.
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "promises", _as_tuple(self.promises))
+        if self.explains is not None:
+            object.__setattr__(self, "explains", _as_tuple(self.explains))
 
-        `passing`: it may end by itself within seconds, so it is waited for.
+    def found(self, seen: str, promises: PromiseIds | None = None, *, passing: bool = False) -> Finding:
+        """Return a finding of this kind. `seen` is its text, which names the object and the setting.
+
+        `promises` replaces the rule's own. A `passing` finding may end by itself within seconds, so guards wait for it.
         """
-        finding = (Finding if passing else _Lasting)(seen)
-        finding.rule, finding.promises = self, tuple(filter(None, promises.split(", ")))
+        finding = Finding(seen) if passing else _LastingFinding(seen)
+        finding.rule = self
+        finding.promises = self.promises if promises is None else _as_tuple(promises)
         return finding
 
 
 class Finding(str):
-    """What was seen. As text it is a complaint like any other, which is what steps and plugins may take it for."""
+    """One occurrence of a rule in an installation. Make it with `Rule.found`.
+
+    It is a string only because plugins may treat it as one. holdfast reads its fields.
+    """
 
     rule: Rule
-    promises: Sequence[str]
-    about: str = ""  # the name of the workload, if not that of its subject
-    facts: Mapping[str, str] = MappingProxyType({})  # what its change needs to know
+    promises: PromiseIds
+    about: str = ""  # the name of the workload, if that is not the one which was assessed
+    facts: Mapping[str, str] = MappingProxyType({})  # what the detection passes on to the fix
     _changes: Sequence[Change] = ()
 
     @property
@@ -67,119 +98,75 @@ class Finding(str):
         """What was observed, as a plain string."""
         return str(self)
 
+    @property
+    def is_lasting(self) -> bool:
+        """Whether the finding holds until somebody changes the installation."""
+        return isinstance(self, Final)
+
+    @property
+    def changes(self) -> Sequence[Change]:
+        """The steps of the fix for this installation, or else the rule's fix in words."""
+        return self._changes or [Change(self.rule.fix, recipe=f"{self.code}-in-words")]
+
+    @property
+    def explains(self) -> PromiseIds:
+        """The promises whose red results offer this finding's fix."""
+        return self.promises if self.rule.explains is None else self.rule.explains
+
+    @property
+    def line(self) -> str:
+        """The text, followed by the promises at risk and the code."""
+        at_risk = f" ({', '.join(self.promises)})" if self.promises else ""
+        return f"{self.text}{at_risk} [{self.code}]"
+
     def of(self, workload: str = "", **facts: str) -> Finding:
-        """The same with these details."""
+        """Return a copy that names its workload, or that has more facts for its fix."""
         finding = copy.copy(self)
-        finding.about, finding.facts = workload or self.about, {**self.facts, **facts}
+        finding.about = workload or self.about
+        finding.facts = {**self.facts, **facts}
+        return finding
+
+    def with_text(self, text: str) -> Finding:
+        """Return a copy with another text."""
+        finding = type(self)(text)
+        vars(finding).update(vars(self))
         return finding
 
     def changed_by(self, changes: Sequence[Change]) -> Finding:
-        """The same with what mends it in this installation, in that order."""
+        """Return a copy whose fix has these steps."""
         finding = copy.copy(self)
         finding._changes = changes
         return finding
 
-    @property
-    def changes(self) -> Sequence[Change]:
-        """Its rule's fix, where nothing more is known."""
-        return self._changes or [Change(self.rule.fix, recipe=f"{self.rule.code}-in-words")]
 
-    @property
-    def explains(self) -> Sequence[str]:
-        """The promises whose red result it explains."""
-        return self.promises if self.rule.explains is None else self.rule.explains.split(", ")
-
-    @property
-    def line(self) -> str:
-        """With the promises that it endangers, and its code."""
-        at_risk = f" ({', '.join(self.promises)})" if self.promises else ""
-        return f"{self}{at_risk} [{self.rule.code}]"
+class _LastingFinding(Finding, Final):
+    """A finding at which a poll gives up at once, because waiting cannot help."""
 
 
-class _Lasting(Finding, Final):
-    pass
-
-
-def as_findings(told: Iterable[str], rule: Rule, promises: str = "") -> list[Finding]:
-    """Plain texts, such as a plugin's, become findings of this rule."""
-    return [
-        one if isinstance(one, Finding) else rule.found(one, promises, passing=not isinstance(one, Final))
-        for one in told
-    ]
-
-
-def in_order(findings: Iterable[Finding]) -> list[tuple[Change, list[Finding]]]:
-    """Each change once, behind the codes of the findings that it mends, in an order that is safe to follow.
-
-    A block of YAML stands where its last piece would: what any piece needs first is done by then.
-    """
-    groups: dict[str | Change, list[tuple[Change, Finding]]] = {}
-    for one in findings:
-        for change in printable(one.changes):
-            key = change.into or change
-            groups[key] = [*(groups.pop(key, []) if change.into else groups.get(key, [])), (change, one)]
-    steps: dict[Change, list[Finding]] = {}
-    for group in groups.values():
-        changes = [*dict.fromkeys(change for change, _ in group)]
-        for change, one in group:
-            for first in change.before:
-                steps.setdefault(first, []).append(one)
-        steps.setdefault(_block(changes), []).extend(one for _, one in group)
-        for change, one in group:
-            for last in change.after:
-                steps[last] = [*steps.pop(last, []), one]
-    return [(Change(f"{_codes(own)} {step.text}", step.copy), own) for step, own in steps.items()]
-
-
-def _block(changes: Sequence[Change]) -> Change:
-    into = changes[0].into
-    if not changes[1:]:
-        return Change(changes[0].text, changes[0].copy)
-    texts = dict.fromkeys(one.text.removesuffix(into).strip() for one in changes)
-    return Change(" ".join([*texts, into]), as_one(one.copy for one in changes))
-
-
-def _codes(findings: Collection[Finding]) -> str:
-    return " ".join(dict.fromkeys(f"[{one.rule.code}]" for one in findings))
-
-
-def fixes(findings: Iterable[Finding], running: Container[str] | None = None) -> list[str]:
-    """Each change once, and after a finding's last one its proof; what can be copied follows on lines of its own.
-
-    `running`: the promises that have a scenario which is not skipped here; no other is named.
-    """
-    steps, told = in_order(findings), []
-    last = {id(one): change for change, own in steps for one in own}
-    for change, own in steps:
-        ids = dict.fromkeys(promise for one in own if last[id(one)] is change for promise in _proof(one, running))
-        tags = " or ".join(f"@{one}" for one in ids)
-        proof = [f"To prove it: `{holdfast_test('--tags', tags)}`."] if ids else []
-        lines = [change.text, *(f"    {line}" for line in change.copy.splitlines()), *proof]
-        told.append(("\n" if change.copy else " ").join(lines))
-    return told
-
-
-def _proof(one: Finding, running: Container[str] | None) -> list[str]:
-    own = [promise for promise in one.explains if promise[:2] in {its[:2] for its in one.promises}]
-    return [promise for promise in (*own, *one.promises) if running is None or promise in running][:1]
-
-
-def listing(
-    by_subject: Mapping[str, Sequence[Finding]], *, data_loss: bool = False, running: Container[str] = ()
-) -> Iterator[str]:
-    """Every finding with what it stops, then the fixes. `data_loss`: whether the profile allows that."""
-    for name, findings in by_subject.items():
-        stopped = stopped_by(findings, data_loss=data_loss)
-        for stop in stopped:
-            yield from (f"  {name}: {one.line}" for one in findings if one.rule.stops is stop)
-            yield f"    So {stop.value}."
-        yield from (f"  {name}: {one.line}" for one in findings if one.rule.stops not in stopped)
-    if told := fixes((one for findings in by_subject.values() for one in findings), running):
-        yield "What to change:"
-        yield from (f"  {line}" for one in told for line in one.splitlines())
+def as_findings(told: Iterable[str], rule: Rule, promises: PromiseIds = ()) -> list[Finding]:
+    """Turn the plain texts among a plugin's risks into findings of this rule. Findings stay as they are."""
+    findings = []
+    for risk in told:
+        if isinstance(risk, Finding):
+            findings.append(risk)
+        else:
+            findings.append(rule.found(risk, promises, passing=not isinstance(risk, Final)))
+    return findings
 
 
 def stopped_by(findings: Iterable[Finding], *, data_loss: bool = False) -> list[Stops]:
-    """What these findings stop under a profile that does or does not allow the loss of data."""
-    stops = dict.fromkeys(one.rule.stops for one in findings)
-    return [one for one in stops if one is Stops.FAULTS or not (data_loss or one is Stops.NOTHING)]
+    """Return what these findings stop. `data_loss` is whether the profile allows the loss of data."""
+    stopped: list[Stops] = []
+    for finding in findings:
+        stop = finding.rule.stops
+        is_lifted = data_loss and stop is not Stops.FAULTS
+        if stop is not Stops.NOTHING and not is_lifted and stop not in stopped:
+            stopped.append(stop)
+    return stopped
+
+
+def _as_tuple(promises: PromiseIds) -> tuple[str, ...]:
+    """Return the ids as a tuple. Released plugins pass one string, such as "DB-102, DB-103"."""
+    if isinstance(promises, str):
+        return tuple(promise for promise in promises.split(", ") if promise)
+    return tuple(promises)

@@ -13,15 +13,13 @@ def as_guess(finding: Finding, *, unless: bool = False) -> Finding:
     """Return the finding marked as inferred from the manifests. If `unless` is true, return it unchanged."""
     if unless:
         return finding
-    marked = type(finding)(mark_inferred(finding, MANIFESTS))
-    vars(marked).update(vars(finding))
-    return marked.of(**{_UNMARKED_TEXT: str(finding)})
+    marked = finding.with_text(mark_inferred(finding.text, MANIFESTS))
+    return marked.of(**{_UNMARKED_TEXT: finding.text})
 
 
 def as_confirmed(guess: Finding) -> Finding:
     """Return a guess without its mark, for when a running server has confirmed it."""
-    confirmed = type(guess)(guess.facts[_UNMARKED_TEXT])
-    vars(confirmed).update(vars(guess))
+    confirmed = guess.with_text(guess.facts[_UNMARKED_TEXT])
     confirmed.facts = {name: value for name, value in guess.facts.items() if name != _UNMARKED_TEXT}
     return confirmed
 

@@ -1,75 +1,806 @@
-"""The kinds of finding that any workload or store can have. Those of one technology are in its folder."""
+"""The findings that any workload can have. Those of one technology are in stores/<name>/rules.py.
+
+Each section has a `Rule`, then the functions that detect it, then the one that builds its fix. To add a finding, add
+such a section: "Rollouts" is a short one to copy, and docs/fixes.md has a complete example.
+
+A detection with a decorator runs by itself, in the order of this file. One without needs more than the workload, such
+as a measurement, and is called by the code that has that. A check may also blame a rule for a failure that it has
+observed. Without a fix function, the rule's `fix` is printed.
+
+A fix has a command only if that is harmless as it stands. It never restarts a store, and never repeats a header or a
+script, which may hold a secret.
+"""
 
 from __future__ import annotations
 
-from holdfast.findings.finding import Rule, Stops
+import math
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from textwrap import indent
 
-COPY_FIRST = "This EMPTIES the store, so save its data first: a new PersistentVolumeClaim begins empty."
-ON_VOLUME = "Put its data directory on a PersistentVolumeClaim."
+from holdfast.findings import keepers
+from holdfast.findings.change import Change
+from holdfast.findings.commands import kubectl, patch
+from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
+from holdfast.findings.fixer import Fixer, in_profile
+from holdfast.findings.scope import PromisesAtRisk, Scope, Subject
+from holdfast.findings.values import as_yaml
+from holdfast.findings.workload import WorkloadView, new_claim_warning
+from holdfast.kube import Json
+from holdfast.kube.ingresses import without_controller
+from holdfast.kube.rollouts import gap_in_rollout
+from holdfast.kube.workloads import is_finished
 
-IF_BLAMED = ""  # as `explains`: no red result, unless its check blames it
+ANY_WORKLOAD = Scope()  # applications and stores
+APPLICATION = Scope()  # the workloads that serve a website, whose pods a fix may replace
+
+_WEBSITE_PROMISES = PromisesAtRisk(
+    spare=("WB-102", "WB-103"), readiness=("WB-104", "WB-105"), budget=("WB-108",), machines=("WB-106",)
+)
+
+
+def check_application(workload: WorkloadView, container: Json) -> Iterator[Finding]:
+    """Yield the findings in the manifests of a workload that serves a website."""
+    subject = Subject(workload, container, _WEBSITE_PROMISES)
+    yield from ANY_WORKLOAD.findings(subject)
+    yield from APPLICATION.findings(subject)
+
+
+# --- Replicas ---
 
 SINGLE_REPLICA = Rule(
     "single-replica",
-    "Set `replicas` to 2 or more, also in the profile.",
-    explains="WB-102, WB-103, WB-105, WB-106, WB-113, WB-114, PG-103, PG-108, RD-103",
+    summary="a workload has one pod",
+    fix="Set `replicas` to 2 or more, also in the profile.",
+    explains=("WB-102", "WB-103", "WB-105", "WB-106", "WB-113", "WB-114", "PG-103", "PG-108", "RD-103"),
+    fix_adds_pods=True,
 )
+SINGLE_PROXY = Rule(
+    "single-proxy",
+    summary="one pooler or proxy before a store",
+    fix="Run two replicas of the pooler or proxy.",
+    explains=(),
+    fix_keeps_pods=True,
+)
+
+
+@ANY_WORKLOAD.detects
+def _detect_single_replica(subject: Subject) -> Iterator[Finding]:
+    if subject.workload.size == 1 and subject.at_risk.spare:
+        yield SINGLE_REPLICA.found("there is only one replica, so nothing can take over", subject.at_risk.spare)
+
+
+def detect_single_proxy(proxy: WorkloadView, program: str, promises: PromiseIds) -> Iterator[Finding]:
+    """Check the replicas of a pooler or proxy in front of a store."""
+    if proxy.size == 1:
+        text = f"there is only one {program} ({proxy.name}), and all writes stop with it"
+        yield SINGLE_PROXY.found(text, promises).of(proxy.name)
+
+
+@APPLICATION.fixes(SINGLE_REPLICA)
+@ANY_WORKLOAD.fixes(SINGLE_PROXY)
+def _add_second_replica(fixer: Fixer) -> Change:
+    workload = fixer.workload
+    if workload.size > 1:  # the check that blamed the rule has counted only the ready pods
+        return Change(f"Find out why only one of the {workload.size} pods of {fixer.title} was ready.")
+    text = f"Run 2 replicas of {fixer.title}."
+    profile_edit = in_profile(fixer.title, "replicas: 2")
+    if workload.is_stateful or fixer.has_volume:
+        change = fixer.in_words(f"{text} It has a volume: first see that two can share the work.")
+    elif autoscaler := _autoscaler_of(workload):
+        change = _raise_autoscaler_minimum(fixer, autoscaler, text)
+        note = f"If the profile names the `autoscaler` of {fixer.title}, put this there:"
+        profile_edit = Change(note, "min: 2", recipe="profile-entry")
+    elif workload.kind == "DaemonSet":
+        return fixer.in_words(text)
+    else:
+        change = fixer.scale(text, 2, recipe="scale-proxy" if fixer.finding.rule is SINGLE_PROXY else "scale-up")
+    if fixer.is_application and _lacks_budget(workload, [workload.labels]):
+        # The missing budget becomes a finding only with the second replica, so it is fixed in the same round.
+        budget = _add_budget(replace(fixer, finding=NO_BUDGET.found("")))
+        return replace(change, after=(budget, profile_edit))
+    return replace(change, after=(profile_edit,))
+
+
+def _autoscaler_of(workload: WorkloadView) -> Json | None:
+    for autoscaler in workload.around.all("horizontalpodautoscalers"):
+        target = autoscaler["spec"]["scaleTargetRef"]
+        if target.get("kind") == workload.kind and target.get("name") == workload.name:
+            return autoscaler
+    return None
+
+
+def _raise_autoscaler_minimum(fixer: Fixer, autoscaler: Json, text: str) -> Change:
+    name = autoscaler["metadata"]["name"]
+    limits = {"minReplicas": 2}
+    helm_values = None
+    if autoscaler["spec"]["maxReplicas"] < 2:
+        limits["maxReplicas"] = 2
+    else:
+        helm_values = {"autoscaling": limits}
+    manifest = {"spec": limits}
+    text += f" Its HorizontalPodAutoscaler {name} decides that, by `minReplicas`."
+    command = patch(fixer.workload.around.name, f"hpa/{name}", manifest)
+    return fixer.command(text, command, manifest, recipe="autoscaler-minimum", body=autoscaler, helm_values=helm_values)
+
+
+# --- Readiness probes ---
+
 NO_READINESS_PROBE = Rule(
-    "no-readiness-probe", "Give the container a `readinessProbe` that asks the server itself.", explains="WB-105"
+    "no-readiness-probe",
+    summary="pods get requests before they can answer",
+    fix="Give the container a `readinessProbe` that asks the server itself.",
+    explains=("WB-105",),
+    hidden_by_single_replica=True,
+    chart_values={
+        "valkey": {"readinessProbe": {"enabled": True}},
+    },
 )
-TCP_READINESS_PROBE = Rule("tcp-readiness-probe", "Replace `tcpSocket` in the `readinessProbe` by `httpGet`.")
+TCP_READINESS_PROBE = Rule(
+    "tcp-readiness-probe",
+    summary="a hung pod passes its probe",
+    fix="Replace `tcpSocket` in the `readinessProbe` by `httpGet`.",
+    promises=("WB-105",),
+)
 SLOW_READINESS_PROBE = Rule(
-    "slow-readiness-probe", "Lower `periodSeconds` and `failureThreshold` of the `readinessProbe`."
+    "slow-readiness-probe",
+    summary="a hung pod gets requests for more than 10 s",
+    fix="Lower `periodSeconds` and `failureThreshold` of the `readinessProbe`.",
+    promises=("WB-105",),
+    assumes_default_limits=True,
 )
+_UNREADY_WITHIN_S = 10  # what WB-105 promises of a pod that hangs
+_READINESS_TIMES = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold": 2}  # notices a hang within 6 s
+
+
+@ANY_WORKLOAD.detects
+def _detect_missing_readiness_probe(subject: Subject) -> Iterator[Finding]:
+    if "readinessProbe" not in subject.container:
+        text = "no readiness probe: pods get requests before they can answer"
+        yield NO_READINESS_PROBE.found(text, subject.at_risk.readiness)
+
+
+@APPLICATION.detects
+def _detect_weak_readiness_probe(subject: Subject) -> Iterator[Finding]:
+    probe = subject.container.get("readinessProbe")
+    if not probe:
+        return
+    seconds = seconds_to_fail(probe)
+    if "tcpSocket" in probe:
+        yield TCP_READINESS_PROBE.found("the readiness probe is a tcpSocket: a hung pod passes it")
+    elif seconds > _UNREADY_WITHIN_S:
+        yield SLOW_READINESS_PROBE.found(f"the readiness probe takes up to {seconds} s to notice a hung pod")
+
+
+def seconds_to_fail(probe: Json) -> int:
+    """Return the longest time from a hang until the probe has reached its failure threshold."""
+    timeout = probe.get("timeoutSeconds", 1)
+    period = max(probe.get("periodSeconds", 10), timeout)
+    return int(period * probe.get("failureThreshold", 3) + timeout)
+
+
+@APPLICATION.fixes(NO_READINESS_PROBE, TCP_READINESS_PROBE, SLOW_READINESS_PROBE)
+def _set_readiness_probe(fixer: Fixer) -> Change:
+    name = fixer.container["name"]
+    text = f"Let the readiness probe of the container {name} ask for a page every 2 s, and fail after 2 tries."
+    probe = fixer.container.get("readinessProbe", {})
+    if probe and "tcpSocket" not in probe:
+        times = {"readinessProbe": _READINESS_TIMES}
+        return fixer.patch_container(text, times, recipe="readiness-times", helm_values=times)
+    page = _page_of_other_probes(fixer.container) or fixer.health_page
+    if not page:
+        return fixer.in_words(f"{text} Give it `httpGet` with a page that the container serves.")
+    removed: Json = {"tcpSocket": None} if probe else {}
+    fields = {"readinessProbe": {**removed, "httpGet": page, **_READINESS_TIMES}}
+    return fixer.patch_container(text, fields, recipe="readiness-page", helm_values=fields)
+
+
+def _page_of_other_probes(container: Json) -> Json | None:
+    """Return a request that the container is known to serve. One with headers or a query may hold a secret."""
+    for kind in ("livenessProbe", "startupProbe"):
+        request = container.get(kind, {}).get("httpGet")
+        if request and "httpHeaders" not in request and "?" not in request.get("path", ""):
+            return dict(request)
+    return None
+
+
+# --- Liveness probes ---
+
 NO_RESTART = Rule(
-    "no-restart-after-hang", "Give the container a `livenessProbe` on a page that needs no other service."
+    "no-restart-after-hang",
+    summary="no liveness probe restarts a hung pod within 60 s",
+    fix="Give the container a `livenessProbe` on a page that needs no other service.",
+    promises=("WB-105",),
 )
-NO_PRE_STOP = Rule("no-prestop-pause", "Give the container a `preStop` hook that sleeps for 5 s.", explains=IF_BLAMED)
+_RESTARTED_WITHIN_S = 60  # what WB-105 promises of a pod that hangs
+_LIVENESS_TIMES = {"periodSeconds": 5, "timeoutSeconds": 5, "failureThreshold": 4, "terminationGracePeriodSeconds": 10}
+
+
+@APPLICATION.detects
+def _detect_weak_liveness_probe(subject: Subject) -> Iterator[Finding]:
+    probe = subject.container.get("livenessProbe")
+    if not probe:
+        yield NO_RESTART.found("no liveness probe: a hung pod is never restarted")
+    elif "tcpSocket" in probe:
+        yield NO_RESTART.found("the liveness probe is a tcpSocket: a hung pod is never restarted")
+    else:
+        grace_s = probe.get("terminationGracePeriodSeconds", _grace_period(subject.workload.template))
+        seconds = seconds_to_fail(probe) + grace_s
+        if seconds > _RESTARTED_WITHIN_S:
+            yield NO_RESTART.found(f"liveness probe and grace period take up to {seconds} s to restart a hung pod")
+
+
+@APPLICATION.fixes(NO_RESTART)
+def _set_liveness_probe(fixer: Fixer) -> Change:
+    name = fixer.container["name"]
+    probe = fixer.container.get("livenessProbe", {})
+    if not probe or "tcpSocket" in probe:
+        # No page is guessed: if it needed the database, all pods would restart whenever that is down.
+        times = ", ".join(f"`{key}: {value}`" for key, value in _LIVENESS_TIMES.items())
+        return fixer.in_words(
+            f"Give the container {name} a `livenessProbe` on a page that needs no other service: {times}."
+        )
+    new_probe = dict(_LIVENESS_TIMES)
+    # Without a startup probe, the container must keep as much time to start as it had.
+    old_start_s = probe.get("periodSeconds", 10) * probe.get("failureThreshold", 3)
+    new_start_s = new_probe["periodSeconds"] * (new_probe["failureThreshold"] - 1)
+    if "startupProbe" not in fixer.container and old_start_s > new_start_s:
+        new_probe["initialDelaySeconds"] = probe.get("initialDelaySeconds", 0) + old_start_s - new_start_s
+    text = (
+        f"Let the liveness probe of the container {name} give up after 20 s, and kill it 10 s later. "
+        "First see that it needs no other service: else every pod restarts when that one is away."
+    )
+    fields = {"livenessProbe": new_probe}
+    return fixer.patch_container(text, fields, recipe="liveness-times", helm_values=fields)
+
+
+# --- Shutdown ---
+
+NO_PRE_STOP = Rule(
+    "no-prestop-pause",
+    summary="a pod may exit while requests are still sent to it",
+    fix="Give the container a `preStop` hook that sleeps for 5 s.",
+    promises=("WB-102", "WB-104", "WB-113"),
+    explains=(),
+    hidden_by_single_replica=True,
+)
+DEFAULT_GRACE_S = 30
+_PRE_STOP_PAUSE_S = 5  # until proxies have dropped a pod's endpoint
+
+
+@APPLICATION.detects
+def _detect_early_exit(subject: Subject) -> Iterator[Finding]:
+    # A sidecar's hook delays only the sidecar.
+    without_sidecars = {**subject.workload.template, "containers": [subject.container]}
+    if setting := early_exit(without_sidecars):
+        yield NO_PRE_STOP.found(f"{setting}: a pod may exit while requests are still sent to it")
+
+
+def early_exit(pod: Json) -> str:
+    """Return the setting of a pod spec that lets the pod exit before proxies have dropped it, or an empty string."""
+    if _grace_period(pod) <= 1:
+        return f"terminationGracePeriodSeconds: {_grace_period(pod)}"
+    if not any(_has_pre_stop_hook(container) for container in pod["containers"]):
+        return "no preStop hook"
+    return ""
+
+
+def _grace_period(pod: Json) -> int:
+    return int(pod.get("terminationGracePeriodSeconds", DEFAULT_GRACE_S))
+
+
+def _has_pre_stop_hook(container: Json) -> bool:
+    return "preStop" in (container.get("lifecycle") or {})
+
+
+@APPLICATION.fixes(NO_PRE_STOP)
+def _pause_before_exit(fixer: Fixer) -> Change:
+    grace_s = max(DEFAULT_GRACE_S, _grace_period(fixer.workload.template) + _PRE_STOP_PAUSE_S)
+    grace = {"terminationGracePeriodSeconds": grace_s}
+    if _has_pre_stop_hook(fixer.container):
+        text = f"Give the pods of {fixer.title} {grace_s} s to shut down."
+        return fixer.patch_pod(text, grace, recipe="grace-period")
+    name = fixer.container["name"]
+    text = (
+        f"Let the container {name} serve on for {_PRE_STOP_PAUSE_S} s when its pod is told to stop, "
+        "until no request is sent to it any more (a `preStop` hook with `sleep` needs Kubernetes 1.30)."
+    )
+    hook = {"lifecycle": {"preStop": {"sleep": {"seconds": _PRE_STOP_PAUSE_S}}}}
+    if keepers.is_from_helm_create(fixer.workload):
+        return _add_hook_to_template(fixer.workload, text + fixer.rollout_warning, grace, hook)
+    return fixer.patch_pod(text, {**grace, "containers": [{"name": name, **hook}]}, recipe="prestop-pause")
+
+
+def _add_hook_to_template(workload: WorkloadView, text: str, grace: Json, hook: Json) -> Change:
+    """Edit the template of a chart from `helm create`, which has no value for a hook."""
+    file = f"templates/deployment.yaml of the chart {keepers.chart_name(workload.body)}"
+    name_line = "- name: {{ .Chart.Name }}"
+    lines = [as_yaml(grace), "containers:", f"  {name_line}", indent(as_yaml(hook), " " * 4)]
+    return Change(
+        f"{text} For the same upgrade, in {file}, {keepers.IF_AS_CREATED}, "
+        f"replace the lines `containers:` and `{name_line}` by:",
+        indent("\n".join(lines), " " * 6),  # as deep as in that file
+        recipe="prestop-pause",
+        installation=keepers.HELM_CREATE,
+        in_words=f"{text} The `preStop` hook belongs in {file}.",
+    )
+
+
+# --- Rollouts ---
+
+ROLLOUT_GAP = Rule(
+    "rollout-gap",
+    summary="a rollout stops every pod first",
+    fix="Use the strategy `RollingUpdate`, with a `maxUnavailable` below the replicas.",
+    promises=("WB-104",),
+    fix_adds_pods=True,
+)
+
+
+@APPLICATION.detects
+def _detect_rollout_gap(subject: Subject) -> Iterator[Finding]:
+    workload = subject.workload
+    if workload.kind == "Deployment" or workload.size > 1:
+        gaps = [gap_in_rollout(part.body) for part in workload.separately()]
+        if all(gaps):
+            yield ROLLOUT_GAP.found(f"a rollout stops every pod before it starts new ones: {gaps[0]}")
+
+
+@APPLICATION.fixes(ROLLOUT_GAP)
+def _use_rolling_update(fixer: Fixer) -> Change:
+    if fixer.has_volume:
+        return fixer.in_words(f"{ROLLOUT_GAP.fix} Old and new pods must be able to share its volume.")
+    if fixer.workload.kind != "Deployment":
+        return fixer.in_words(ROLLOUT_GAP.fix)
+    text = f"Let {fixer.title} start a new pod before it stops an old one. Two versions then run side by side."
+    strategy = {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 1, "maxUnavailable": 0}}
+    return fixer.patch_workload(text, {"strategy": strategy}, recipe="rolling-update")
+
+
+# --- A missing disruption budget ---
+
 NO_BUDGET = Rule(
-    "no-disruption-budget", "Add a PodDisruptionBudget with `maxUnavailable: 1` for these pods.", explains="WB-108"
+    "no-disruption-budget",
+    summary="a drain may evict all pods at once",
+    fix="Add a PodDisruptionBudget with `maxUnavailable: 1` for these pods.",
+    explains=("WB-108",),
+    fix_keeps_pods=True,
+    chart_values={
+        "bitnami-redis-master": {"master": {"pdb": {"create": True, "maxUnavailable": 1}}},
+        "bitnami-redis": {"replica": {"pdb": {"create": True, "maxUnavailable": 1}}},
+        "valkey": {"podDisruptionBudget": {"enabled": True, "maxUnavailable": 1}},
+        "redis-ha": {"podDisruptionBudget": {"maxUnavailable": 1}},
+        "bitnami-rabbitmq": {"pdb": {"create": True, "maxUnavailable": 1}},
+        # Its schema rejects a number. The default is 1.
+        "cloudpirates-rabbitmq": {"pdb": {"create": True}},
+        "bitnami-kafka-broker": {"broker": {"pdb": {"create": True, "maxUnavailable": 1}}},
+        "bitnami-kafka": {"controller": {"pdb": {"create": True, "maxUnavailable": 1}}},
+        "bitnami-mariadb-galera": {"pdb": {"create": True, "maxUnavailable": 1}},
+        "bitnami-mongodb": {"pdb": {"create": True, "maxUnavailable": 1}},
+    },
 )
+_BUDGETS = "poddisruptionbudgets"
+
+
+@ANY_WORKLOAD.detects
+def _detect_missing_budget(subject: Subject) -> Iterator[Finding]:
+    workload = subject.workload
+    if workload.size > 1 and subject.at_risk.budget and _lacks_budget(workload, _pod_labels(workload)):
+        yield NO_BUDGET.found("no PodDisruptionBudget: a drain may evict all pods at once", subject.at_risk.budget)
+
+
+def _lacks_budget(workload: WorkloadView, pod_labels: Sequence[Mapping[str, str]]) -> bool:
+    return workload.around.is_read(_BUDGETS) and not workload.around.selecting(_BUDGETS, pod_labels)
+
+
+def _pod_labels(workload: WorkloadView) -> list[Mapping[str, str]]:
+    if not workload.pods:
+        return [workload.labels]
+    return [pod["metadata"].get("labels") or {} for pod in workload.pods]
+
+
+@ANY_WORKLOAD.fixes(NO_BUDGET)
+def _add_budget(fixer: Fixer) -> Change:
+    workload = fixer.workload
+    selector = workload.body["spec"]["selector"]
+    text = f"Add a PodDisruptionBudget that lets one pod of {fixer.title} be evicted at a time."
+    if keepers.chart_with_values(workload, NO_BUDGET) or workload.others or selector.keys() != {"matchLabels"}:
+        return fixer.in_words(text)
+    name = workload.name
+    if name in workload.around.index(_BUDGETS).by_name:
+        name += "-pods"
+    labels = ",".join(f"{key}={value}" for key, value in selector["matchLabels"].items())
+    command = kubectl(
+        workload.around.name, "create", "poddisruptionbudget", name, f"--selector={labels}", "--max-unavailable=1"
+    )
+    return Change(f"{text} Keep it with its manifests.", command, recipe="new-budget")
+
+
+# --- A disruption budget that is too strict or too loose ---
+
 BUDGET_BLOCKS_DRAIN = Rule(
     "budget-blocks-drain",
-    "Give the PodDisruptionBudget `maxUnavailable: 1`.",
-    explains="WB-108, WB-113, PG-114, RD-111",
+    summary="a PodDisruptionBudget allows no eviction",
+    fix="Give the PodDisruptionBudget `maxUnavailable: 1`.",
+    explains=("WB-108", "WB-113", "PG-114", "RD-111"),
+    fix_keeps_pods=True,
 )
-BUDGET_ALLOWS_ALL = Rule("budget-allows-all", "Give the PodDisruptionBudget `maxUnavailable: 1`.", explains="WB-108")
+BUDGET_ALLOWS_ALL = Rule(
+    "budget-allows-all",
+    summary="a PodDisruptionBudget allows the eviction of all pods at once",
+    fix="Give the PodDisruptionBudget `maxUnavailable: 1`.",
+    explains=("WB-108",),
+    fix_keeps_pods=True,
+)
+
+
+@ANY_WORKLOAD.detects
+def _detect_unfit_budgets(subject: Subject) -> Iterator[Finding]:
+    workload = subject.workload
+    if workload.size <= 1 or not subject.at_risk.budget:
+        return
+    for budget in workload.around.selecting(_BUDGETS, _pod_labels(workload)):
+        name = budget["metadata"]["name"]
+        evictable = _evictable_pods(workload, budget["spec"])
+        if evictable is None:
+            continue
+        if evictable <= 0:
+            text = f"the PodDisruptionBudget {name} allows no eviction: no node with one of its pods can be drained"
+            yield BUDGET_BLOCKS_DRAIN.found(text, subject.at_risk.budget).of(budget=name)
+        elif evictable >= workload.size:
+            text = f"the PodDisruptionBudget {name} allows the eviction of all {workload.size} pods at once"
+            yield BUDGET_ALLOWS_ALL.found(text, subject.at_risk.budget).of(budget=name)
+
+
+def _evictable_pods(workload: WorkloadView, budget_spec: Json) -> int | None:
+    """Return how many evictions a budget allows at once, or None if it sets no limit.
+
+    A budget counts every pod that it selects. Strimzi, for example, has one budget for brokers and controllers.
+    """
+    selected = workload.size + _count_other_pods(workload, budget_spec.get("selector") or {})
+    if "maxUnavailable" in budget_spec:
+        return _as_pod_count(budget_spec["maxUnavailable"], selected)
+    if "minAvailable" in budget_spec:
+        return selected - _as_pod_count(budget_spec["minAvailable"], selected)
+    return None
+
+
+def _count_other_pods(workload: WorkloadView, selector: Json) -> int:
+    """Count the pods outside the workload that the selector matches, except Job, finished and terminating pods."""
+    workload_pods = {pod["metadata"]["name"] for pod in workload.pods}
+    count = 0
+    for pod in workload.around.index("pods").selected(selector):
+        metadata = pod["metadata"]
+        from_job = any(owner["kind"] == "Job" for owner in metadata.get("ownerReferences", []))
+        temporary = from_job or is_finished(pod) or "deletionTimestamp" in metadata
+        if metadata["name"] not in workload_pods and not temporary:
+            count += 1
+    return count
+
+
+def _as_pod_count(value: int | str, total: int) -> int:
+    """Resolve a number or a percentage. Kubernetes rounds a percentage up."""
+    if isinstance(value, int):
+        return value
+    return math.ceil(int(value.removesuffix("%")) * total / 100)
+
+
+@ANY_WORKLOAD.fixes(BUDGET_BLOCKS_DRAIN, BUDGET_ALLOWS_ALL)
+def _allow_one_eviction(fixer: Fixer) -> Change:
+    namespace = fixer.workload.around
+    name = fixer.finding.facts.get("budget", "")
+    budget = namespace.index(_BUDGETS).by_name.get(name)
+    if not budget:
+        return Change(fixer.finding.rule.fix)
+    manifest: Json = {"spec": {"maxUnavailable": 1}}
+    if "minAvailable" in budget["spec"]:
+        manifest["spec"]["minAvailable"] = None
+    text = f"Let the PodDisruptionBudget {name} allow one eviction at a time."
+    command = patch(namespace.name, f"poddisruptionbudget/{name}", manifest, "merge")
+    return fixer.command(text, command, manifest, recipe="budget-of-one", body=budget)
+
+
+# --- Pods on one node ---
+
 ONE_NODE = Rule(
     "pods-on-one-node",
-    "Spread the pods by `topologySpreadConstraints` on `kubernetes.io/hostname`.",
-    explains="WB-106, WB-114, PG-108",
+    summary="one node carries more pods than may be lost",
+    fix="Spread the pods by `topologySpreadConstraints` on `kubernetes.io/hostname`.",
+    explains=("WB-106", "WB-114", "PG-108"),
+    chart_values={
+        "bitnami-redis": {"replica": {"podAntiAffinityPreset": "hard"}},
+        "bitnami-rabbitmq": {"podAntiAffinityPreset": "hard"},
+        "bitnami-kafka-broker": {"broker": {"podAntiAffinityPreset": "hard"}},
+        "bitnami-kafka": {"controller": {"podAntiAffinityPreset": "hard"}},
+        "bitnami-mariadb-galera": {"podAntiAffinityPreset": "hard"},
+        "bitnami-mongodb": {"podAntiAffinityPreset": "hard"},
+    },
 )
-ROLLOUT_GAP = Rule("rollout-gap", "Use the strategy `RollingUpdate`, with a `maxUnavailable` below the replicas.")
-INGRESS_UNSERVED = Rule("ingress-unserved", "Set `ingressClassName` to a class that a running controller serves.")
-STRANGER = Rule("service-selects-stranger", "Give that pod other labels, or narrow the selector of the Service.")
-BLIND_AUTOSCALER = Rule("autoscaler-without-metrics", "Install metrics-server, and give every container `requests`.")
-SINGLE_PROXY = Rule("single-proxy", "Run two replicas of the pooler or proxy.", explains=IF_BLAMED)
-SLOW_PROXY = Rule("slow-proxy-check", "Give the proxy's servers `check inter 1s fall 2 rise 1`.")
-WAY_NOT_MEASURED = Rule(
-    "way-not-measured", "If applications take that way, add it to `writes_to` in the profile.", explains=IF_BLAMED
+
+
+@ANY_WORKLOAD.detects
+def _detect_all_pods_on_one_node(subject: Subject) -> Iterator[Finding]:
+    workload = subject.workload
+    if workload.size > 1 and subject.at_risk.machines:
+        yield from detect_crowded_node(workload, workload.size - 1, subject.at_risk.machines)
+
+
+def detect_crowded_node(workload: WorkloadView, spare_pods: int, promises: PromiseIds) -> Iterator[Finding]:
+    """Check whether one node has more pods than the workload can lose at once."""
+    pods_by_node = Counter(pod["spec"].get("nodeName", "") for pod in workload.pods)
+    for node, count in pods_by_node.most_common(1):
+        if node and count > spare_pods:
+            share = "all" if count == workload.size else f"{count} of"
+            text = f"{share} {workload.size} pods are on the node {node}, and go with it"
+            yield ONE_NODE.found(text, promises).of(workload.name)
+
+
+@APPLICATION.fixes(ONE_NODE)
+def _spread_pods(fixer: Fixer) -> Change:
+    workload = fixer.workload
+    domain = fixer.finding.facts.get("over", "node")
+    text = f"Spread the pods of {fixer.title} over the {domain}s; a cluster of one {domain} needs another first."
+    for placement in ("nodeName", "nodeSelector", "affinity"):
+        if workload.template.get(placement):
+            return fixer.in_words(f"{text} See that its `{placement}` allows more than one.")
+    if workload.kind != "Deployment" or fixer.has_volume:
+        return fixer.in_words(f"{text} A pod cannot leave a volume that is bound to its node.")
+    key = "topology.kubernetes.io/zone" if domain == "zone" else "kubernetes.io/hostname"
+    if not _would_patch_spread(workload, key):
+        return fixer.in_words(
+            f"{text} See that a constraint on `{key}` selects them and has `maxSkew: 1`, `DoNotSchedule` and "
+            "`matchLabelKeys: [pod-template-hash]`; then restart its pods."
+        )
+    constraint = {
+        "maxSkew": 1,
+        "topologyKey": key,
+        "whenUnsatisfiable": "DoNotSchedule",
+        "nodeTaintsPolicy": "Honor",
+        "matchLabelKeys": ["pod-template-hash"],
+        "labelSelector": workload.body["spec"]["selector"],
+    }
+    text += f" Use `topologySpreadConstraints` on `{key}`."
+    return fixer.patch_pod(text, {"topologySpreadConstraints": [constraint]}, recipe=f"spread-over-{domain}s")
+
+
+def _would_patch_spread(workload: WorkloadView, topology_key: str) -> bool:
+    constraints = workload.template.get("topologySpreadConstraints", [])
+    existing = [constraint for constraint in constraints if constraint["topologyKey"] == topology_key]
+    if not existing:
+        return True
+    # A patch changes only the first constraint with this key, and a patch that changes nothing moves no pod.
+    is_strict_already = existing[0]["maxSkew"] == 1 and existing[0]["whenUnsatisfiable"] == "DoNotSchedule"
+    return len(existing) == 1 and not is_strict_already
+
+
+# --- Volumes ---
+
+COPY_FIRST = "This EMPTIES the store, so save its data first: a new PersistentVolumeClaim begins empty."
+ON_VOLUME = "Put its data directory on a PersistentVolumeClaim."
+NO_VOLUME = Rule(
+    "data-not-on-volume",
+    summary="the data directory is on no PersistentVolumeClaim",
+    fix=f"{COPY_FIRST} Put the data directory on one.",
+    stops=Stops.OUTAGE,
+    chart_values={
+        "bitnami-redis-master": {"master": {"persistence": {"enabled": True}}},
+        "bitnami-redis": {"replica": {"persistence": {"enabled": True}}},
+        "bitnami-postgresql": {"primary": {"persistence": {"enabled": True}}},
+        # A rolling update would run two servers on one volume.
+        "valkey": {"dataStorage": {"enabled": True, "requestedSize": "5Gi"}, "deploymentStrategy": "Recreate"},
+        "bitnami-rabbitmq": {"persistence": {"enabled": True}},
+        "cloudpirates-rabbitmq": {"persistence": {"enabled": True}},
+        "bitnami-kafka-broker": {"broker": {"persistence": {"enabled": True}}},
+        "bitnami-kafka": {"controller": {"persistence": {"enabled": True}}},
+        "cloudpirates-kafka": {"persistence": {"enabled": True}},
+        "bitnami-mariadb-galera": {"persistence": {"enabled": True}},
+        "bitnami-mariadb": {
+            "primary": {"persistence": {"enabled": True}},
+            "secondary": {"persistence": {"enabled": True}},
+        },
+        "bitnami-mysql": {
+            "primary": {"persistence": {"enabled": True}},
+            "secondary": {"persistence": {"enabled": True}},
+        },
+        "cloudpirates-mariadb": {"persistence": {"enabled": True}},
+        "bitnami-mongodb": {"persistence": {"enabled": True}},
+        "cloudpirates-mongodb": {"persistence": {"enabled": True}},
+    },
 )
-ADDRESS_ASTRAY = Rule(
-    "address-not-primary",
-    "Point the name at the primary alone; or, if it is a reader endpoint, put the writer's into `external.host`.",
+DISK_LOW = Rule(
+    "disk-nearly-full",
+    summary="too little room on a member's volume",
+    fix="Enlarge the volume, or free space on it.",
+    stops=Stops.WRITES,
 )
-NO_FAILOVER = Rule("no-failover", "Run replicas under a failover manager, if writes must outlast the primary.")
-SLOW_FAILOVER = Rule(
-    "slow-failover", "Lower the timeout that is named, or agree on a longer time under `limits`.", explains=IF_BLAMED
-)
-OTHER = Rule("other", "See the manual of the plugin that reports it.")
+_MIB = 2**20
+
+
+@ANY_WORKLOAD.detects
+def _detect_missing_volume(subject: Subject) -> Iterator[Finding]:
+    if subject.at_risk.volume and not subject.workload.has_lasting_volume(subject.container):
+        yield NO_VOLUME.found("the data is not on a volume: it is gone with the pod", subject.at_risk.volume)
+
+
+def detect_full_disks(pod: str, free_bytes_by_mount: Mapping[str, int], needed_bytes: int) -> Iterator[Finding]:
+    """Check the free space that was measured in a pod."""
+    for mount, free_bytes in free_bytes_by_mount.items():
+        if free_bytes < needed_bytes:
+            free = f"{pod} has {free_bytes / _MIB:.1f} MiB free in {mount}"
+            yield DISK_LOW.found(f"{free}, and {needed_bytes // _MIB} are needed")
+
+
+def wants_volume(rule: Rule) -> bool:
+    """Return whether the rule's fix is `add_volume`. A store's or a plugin's rule says so by the end of its code."""
+    return rule.code.endswith("not-on-volume")
+
+
+def add_volume(fixer: Fixer) -> Change:
+    """Describe how to move a store onto a persistent volume."""
+    return fixer.in_words(ON_VOLUME + new_claim_warning(fixer.workload))
+
+
+# --- A workload that is not ready for a fault. scenario/platform/workloads.py reports these of the live pods. ---
 
 INCOMPLETE = Rule(
     "incomplete",
-    "Mend the workload; or, if its size is meant, set `replicas` in the profile (1 where it names none).",
-    Stops.FAULTS,
+    summary="a workload has fewer or more replicas than the profile says, or a pod that does not keep running",
+    fix="Mend the workload; or, if its size is meant, set `replicas` in the profile (1 where it names none).",
+    stops=Stops.FAULTS,
+    fix_keeps_pods=True,
+    fix_adds_pods=True,
 )
 OUTDATED_PODS = Rule(
     "outdated-pods",
-    "Finish the rollout: under `OnDelete` or a `partition`, replace the old pods one by one, a primary last.",
-    Stops.FAULTS,
+    summary="pods of an older revision, as under `OnDelete`",
+    fix="Finish the rollout: under `OnDelete` or a `partition`, replace the old pods one by one, a primary last.",
+    stops=Stops.FAULTS,
 )
-PAUSED = Rule("failover-paused", "End the maintenance mode of the failover manager.", Stops.FAULTS)
-NO_VOLUME = Rule("data-not-on-volume", f"{COPY_FIRST} Put the data directory on one.", Stops.OUTAGE)
-DISK_LOW = Rule("disk-nearly-full", "Enlarge the volume, or free space on it.", Stops.WRITES)
-UNSAFE_SETTING = Rule("unsafe-setting", "Change the setting that is named.", Stops.PRIMARY)
-SPLIT_BRAIN = Rule("unsafe-when-cut-off", "Change the setting that is named.", Stops.PARTITION)
+
+
+@ANY_WORKLOAD.detects
+def _detect_outdated_pods(subject: Subject) -> Iterator[Finding]:
+    for part in subject.workload.separately():
+        newest = part.body.get("status", {}).get("updateRevision")
+        if not newest:
+            continue
+        outdated = []
+        for pod in part.pods:
+            if pod["metadata"].get("labels", {}).get("controller-revision-hash", newest) != newest:
+                outdated.append(pod["metadata"]["name"])
+        if outdated:
+            yield OUTDATED_PODS.found(f"pods of an older revision: {', '.join(outdated)}")
+
+
+@ANY_WORKLOAD.fixes(INCOMPLETE)
+def _scale_to_profile(fixer: Fixer) -> Change:
+    replicas = fixer.finding.facts.get("replicas")
+    if not replicas or fixer.workload.others or fixer.workload.kind == "DaemonSet":
+        return Change(INCOMPLETE.fix)
+    text = f"Scale {fixer.title} to the {replicas} replicas that the profile names, or correct the profile."
+    return fixer.scale(text, int(replicas), recipe="scale-up")
+
+
+# --- A website's Ingress, Service and autoscaler ---
+
+INGRESS_UNSERVED = Rule(
+    "ingress-unserved",
+    summary="the Ingress has no address, and no controller of its class was found",
+    fix="Set `ingressClassName` to a class that a running controller serves.",
+    promises=("WB-101",),
+)
+STRANGER = Rule(
+    "service-selects-stranger",
+    summary="a Service also leads to a pod of no workload",
+    fix="Give that pod other labels, or narrow the selector of the Service.",
+    promises=("WB-101",),
+)
+BLIND_AUTOSCALER = Rule(
+    "autoscaler-without-metrics",
+    summary="an HPA has no metrics",
+    fix="Install metrics-server, and give every container `requests`.",
+    promises=("WB-109",),
+)
+
+
+def detect_unserved_ingress(
+    ingress: Json, classes: Sequence[Json] | None, controllers: Sequence[Json]
+) -> Iterator[Finding]:
+    """Check an Ingress against the cluster's IngressClasses and ingress controllers."""
+    if problem := without_controller(ingress, classes, controllers):
+        yield INGRESS_UNSERVED.found(problem)
+
+
+def detect_strangers(workload: WorkloadView, service: Json) -> Iterator[Finding]:
+    """Check whether a Service of the workload also selects pods of no workload, such as a Job's."""
+    for pod in workload.strangers(service):
+        yield STRANGER.found(f"the Service {service['metadata']['name']} also leads to pod {pod}, which is no replica")
+
+
+def detect_blind_autoscaler(autoscaler: Json) -> Iterator[Finding]:
+    """Check the conditions of a HorizontalPodAutoscaler."""
+    for condition in autoscaler.get("status", {}).get("conditions", []):
+        if condition["status"] == "False" and str(condition.get("reason")).startswith("FailedGet"):
+            yield BLIND_AUTOSCALER.found(f"the HPA {autoscaler['metadata']['name']} has no metrics")
+
+
+# --- The endpoints of a store ---
+
+SLOW_PROXY = Rule(
+    "slow-proxy-check",
+    summary="HAProxy's checks take more than 10 s to follow a failover",
+    fix="Give the proxy's servers `check inter 1s fall 2 rise 1`.",
+    fix_keeps_pods=True,
+    assumes_default_limits=True,
+    chart_values={
+        "redis-ha": {"haproxy": {"checkInterval": "1s", "checkFall": 2}},
+    },
+)
+WAY_NOT_MEASURED = Rule(
+    "way-not-measured",
+    summary="a store has an endpoint that `writes_to` does not name",
+    fix="If applications take that way, add it to `writes_to` in the profile.",
+    explains=(),
+)
+ADDRESS_ASTRAY = Rule(
+    "address-not-primary",
+    summary="the address of a store outside the cluster leads to a replica, or to several servers",
+    fix="Point the name at the primary alone; or, if it is a reader endpoint, put the writer's into `external.host`.",
+)
+_PROXY_FOLLOWS_WITHIN_S = 10.0  # a third of the time that is promised for a failover
+
+
+def detect_slow_proxy(proxy: WorkloadView, follows_after_s: float, promises: PromiseIds) -> Iterator[Finding]:
+    """Check the time that a proxy's health checks need to follow a failover."""
+    if follows_after_s > _PROXY_FOLLOWS_WITHIN_S:
+        text = f"the health checks of {proxy.name} take {follows_after_s:g} s to follow a failover"
+        yield SLOW_PROXY.found(text, promises).of(proxy.name)
+
+
+# --- Failover. Each technology detects and fixes these in its own rules.py. ---
+
+NO_FAILOVER = Rule(
+    "no-failover",
+    summary="nothing replaces the primary",
+    fix="Run replicas under a failover manager, if writes must outlast the primary.",
+)
+SLOW_FAILOVER = Rule(
+    "slow-failover",
+    summary="a store's timeouts allow more than the promised time",
+    fix="Lower the timeout that is named, or agree on a longer time under `limits`.",
+    explains=(),
+    chart_values={
+        "bitnami-redis": {"sentinel": {"downAfterMilliseconds": 5000}},
+        "valkey": {"replica": {"sentinel": {"downAfterMilliseconds": 5000}}},
+        "redis-ha": {"sentinel": {"config": {"down-after-milliseconds": 5000}}},
+        "spotahome-operator": {"spec": {"sentinel": {"customConfig": ["down-after-milliseconds 5000"]}}},
+    },
+)
+PAUSED = Rule(
+    "failover-paused",
+    summary="Patroni is paused, or CloudNativePG fenced or not reconciling",
+    fix="End the maintenance mode of the failover manager.",
+    stops=Stops.FAULTS,
+)
+
+
+# --- The rules that a plugin's plain texts are given ---
+
+UNSAFE_SETTING = Rule(
+    "unsafe-setting",
+    summary="a [plugin's](extending.md#a-store) store could lose confirmed writes",
+    fix="Change the setting that is named.",
+    stops=Stops.PRIMARY,
+)
+SPLIT_BRAIN = Rule(
+    "unsafe-when-cut-off",
+    summary="a plugin's store could lose confirmed writes when its primary is cut off",
+    fix="Change the setting that is named.",
+    stops=Stops.PARTITION,
+)
+OTHER = Rule(
+    "other",
+    summary="what else a plugin's `discover` reports",
+    fix="See the manual of the plugin that reports it.",
+)

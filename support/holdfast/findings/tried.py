@@ -73,7 +73,7 @@ def _as_suggestion(change: Change) -> Change:
         # A plugin's text may mean nothing without its command, so the command stays, as a comment.
         commented = "\n".join(f"# {line}" for line in change.copy.splitlines())
         return Change(f"{UNTESTED} {change.text}", commented)
-    words = change.in_words or change.text.removesuffix(change.into).strip()
+    words = change.without_copy
     if words.endswith(":"):
         words = words.removesuffix(":") + "."
     return Change(f"{UNTESTED} {words}")

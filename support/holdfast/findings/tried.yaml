@@ -1,7 +1,7 @@
 # The fixes that have been tried: applied as printed, with the scenario passing afterwards and the data intact.
 # Only these are printed ready to paste. See docs/fixes.md.
 #
-# recipes:       values of `Change.recipe`. For an entry of discovery/charts.yaml, the finding's code.
+# recipes:       values of `Change.recipe`. For a rule's `chart_values`, its code.
 # installations: kinds from discovery/installation_kind.py, or "<name in charts.yaml>, <kind of the workload>".
 # test:          the test that applies them, below support/tests. Without a test:
 # trial:         what was done and seen, and

@@ -1,9 +1,8 @@
-"""YAML to copy, and several pieces of it as one."""
+"""Renders and merges the YAML that a fix offers for pasting."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from functools import reduce
 from typing import Any
 
 import yaml
@@ -17,6 +16,7 @@ class _Dumper(yaml.SafeDumper):
 
 
 def as_yaml(body: object) -> str:
+    """Render values in their given order."""
     return yaml.dump(body, Dumper=_Dumper, sort_keys=False).rstrip()
 
 
@@ -33,20 +33,28 @@ def _paths(body: Mapping[str, Any]) -> Iterator[str]:
             yield key
 
 
-def as_one(pieces: Iterable[str]) -> str:
-    """Pasted one below the other, a key that two of them have would count only once."""
-    return as_yaml(reduce(_merged, (yaml.safe_load(f"{one}\n") for one in pieces)))
+def merge_yaml(pieces: Iterable[str]) -> str:
+    """Merge pieces of YAML. If they were pasted one below the other, a repeated key would count only once."""
+    merged = None
+    for piece in pieces:
+        merged = _merge(merged, yaml.safe_load(f"{piece}\n"))
+    return as_yaml(merged)
 
 
-def _merged(old: Any, new: Any) -> Any:
+def _merge(old: Any, new: Any) -> Any:
+    """Merge mappings by key, lists by the `name` of their items, and texts by line. Otherwise `new` wins."""
     if isinstance(old, dict) and isinstance(new, dict):
-        return old | {key: _merged(old.get(key), value) for key, value in new.items()}
+        merged = dict(old)
+        for key, value in new.items():
+            merged[key] = _merge(old.get(key), value)
+        return merged
     if isinstance(old, list) and isinstance(new, list):
-        items: dict[str, Any] = {}
-        for one in (*old, *new):
-            key = str(one.get("name", one) if isinstance(one, dict) else one)
-            items[key] = _merged(items.get(key), one)
-        return [*items.values()]
+        items_by_name: dict[str, Any] = {}
+        for item in (*old, *new):
+            name = str(item.get("name", item) if isinstance(item, dict) else item)
+            items_by_name[name] = _merge(items_by_name.get(name), item)
+        return list(items_by_name.values())
     if isinstance(old, str) and isinstance(new, str) and "\n" in old:
-        return "".join(dict.fromkeys((old + new).splitlines(keepends=True)))
+        distinct_lines = dict.fromkeys((old + new).splitlines(keepends=True))
+        return "".join(distinct_lines)
     return new

@@ -4,27 +4,20 @@ Its `discover` gets the `Namespace` and the workloads in it, and yields a `Found
 """
 
 from holdfast.discovery.addresses import Address
-from holdfast.discovery.changes import in_profile, rolled_out, target_of
-from holdfast.discovery.keepers import at_source, is_known
+from holdfast.discovery.compat import at_source, is_known, rolled_out, target_of
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.outside import NO_LOGIN, stores_outside
 from holdfast.discovery.sources import Sources
 from holdfast.discovery.upstreams import is_for_reads
 from holdfast.discovery.ways import Mentions, follows_a_label, services_for_writes, with_ways
-from holdfast.discovery.workload import (
-    Data,
-    DeclaredWorkload,
-    Found,
-    PromisesAtRisk,
-    merged,
-    nearest,
-    port_of,
-    program_of,
-)
+from holdfast.discovery.workload import Data, DeclaredWorkload, Found, merged, nearest, port_of, program_of
 from holdfast.findings import rules
+from holdfast.findings.change import Change
 from holdfast.findings.commands import all_of, kubectl, patch
-from holdfast.findings.finding import Change, Finding, Rule, Stops
+from holdfast.findings.finding import Finding, Rule, Stops
+from holdfast.findings.fixer import in_profile
 from holdfast.findings.guesses import as_confirmed, as_guess
+from holdfast.findings.scope import PromisesAtRisk
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
 

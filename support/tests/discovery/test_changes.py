@@ -13,7 +13,7 @@ from holdfast.discovery.discover import discover
 from holdfast.discovery.haproxy import bound_ports
 from holdfast.discovery.hints import pattern
 from holdfast.findings import commands
-from holdfast.findings.finding import fixes
+from holdfast.findings.printing import fixes
 from support.tests.discovery import arrangements as made
 from support.tests.discovery.arrangements import NS, QUICK
 from support.tests.discovery.test_risks import alone, budget, server, spoilt

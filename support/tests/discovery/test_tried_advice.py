@@ -8,13 +8,13 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-import yaml
 
 from holdfast.base.paths import package_dir
 from holdfast.discovery import namespace
 from holdfast.discovery.declared import declared_in
 from holdfast.findings import rules
-from holdfast.findings.finding import fixes
+from holdfast.findings.keepers import known_charts
+from holdfast.findings.printing import fixes
 from holdfast.findings.tried import UNTESTED, recorded_evidence
 from holdfast.plugin.store import Change, Rule
 from holdfast.profiles import Profile
@@ -25,6 +25,7 @@ from support.tests.discovery.test_changes import _chosen, kept, redis  # noqa: F
 from support.tests.discovery.test_harmless_changes import NO_AOF, blamed
 from support.tests.discovery.test_one_round import steps
 from support.tests.discovery.test_risks import server
+from support.tests.findings_reference import all_rules
 
 TESTS = Path(__file__).parents[1]
 TRIED = Change("Scale it:", "kubectl scale", recipe="scale-up", installation="application Deployment")
@@ -79,7 +80,8 @@ def test_no_shipped_change_gets_around_the_record():
         builds_advice = "Change(" in source and re.search(r"from holdfast\.(findings|plugin)", source)
         if (
             not builds_advice
-            or file.parent.name == "findings"
+            or file.match("findings/printing.py")
+            or file.match("findings/tried.py")
             or re.search(r"class Change\b|(leadership|faults\.changes) import", source)
         ):
             continue
@@ -108,9 +110,10 @@ def test_a_fix_for_plain_manifests_is_untested_under_an_operator():
 
 
 def test_values_that_were_seen_to_be_wrong_are_not_offered():
-    for entry in yaml.safe_load((package_dir() / "discovery/charts.yaml").read_text()):
-        wrong = "arbiter|min.insync.replicas" if "chart" in entry else "semiSyncAckTimeout"
-        assert not re.search(wrong, str(entry["values"])), entry["name"]
+    for rule in all_rules():
+        for chart_id, values in rule.chart_values.items():
+            wrong = "arbiter|min.insync.replicas" if known_charts()[chart_id].chart else "semiSyncAckTimeout"
+            assert not re.search(wrong, str(values)), chart_id
 
 
 @pytest.mark.parametrize("labels", [{}, {"helm.sh/chart": "unknown-1.0.0"}], ids=["manifest", "chart"])

@@ -18,7 +18,7 @@ from holdfast.commands.profile_check.fault_plan.listing import with_faults
 from holdfast.discovery.discover import discover
 from holdfast.faults.releases import Released
 from holdfast.faults.sizes import ReplicasSet
-from holdfast.findings.finding import in_order
+from holdfast.findings.printing import in_order
 from holdfast.kube import Cluster, Unreachable
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles import Profile

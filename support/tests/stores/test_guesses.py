@@ -11,10 +11,8 @@ from holdfast.base.waiting import Deadline
 from holdfast.findings.finding import Stops
 from holdfast.findings.guesses import as_guess, is_guess
 from holdfast.stores.postgres import rules
-from holdfast.stores.rabbitmq import guesses as rabbitmq_guesses
-from holdfast.stores.rabbitmq.discovery import CHANGING_NAME, NO_CLUSTER
-from holdfast.stores.redis.configuration import eviction_risks
-from holdfast.stores.redis.discovery import slow_detection_risks
+from holdfast.stores.rabbitmq.rules import CHANGING_NAME, NO_CLUSTER, verify_guess
+from holdfast.stores.redis.rules import detect_eviction, detect_slow_failover
 from support.tests.discovery import arrangements
 from support.tests.discovery.controllers import manifests
 from support.tests.discovery.test_risks import risks, server
@@ -60,16 +58,16 @@ def test_redis_s_live_settings_replace_guesses(tmp_path: Path, maxmemory: str, d
     with running(tmp_path, settings, f"sentinel down-after-milliseconds mymaster {down_after_s}000") as servers:
         cache = servers.scenario().installation.cache
         until(cache.leading_pod, "the master is known")
-        cache.declared = [as_guess(risk) for risk in eviction_risks("allkeys-lru", "$MAX") + slow_detection_risks(30)]
-        expected = eviction_risks("allkeys-lru", maxmemory) + slow_detection_risks(down_after_s)
+        cache.declared = [as_guess(risk) for risk in detect_eviction("allkeys-lru", "$MAX") + detect_slow_failover(30)]
+        expected = detect_eviction("allkeys-lru", maxmemory) + detect_slow_failover(down_after_s)
         assert cache.findings(Deadline(HUNG_S), Stops.NOTHING) == expected
 
 
 def test_rabbitmq_s_nodes_confirm_or_refute_guesses() -> None:
     changing_name = as_guess(CHANGING_NAME.found("named after its pod"))
-    assert rabbitmq_guesses.verify(changing_name, {"rabbit@localhost": "mq-5d9-x7"}, {}) == []
-    (confirmed,) = rabbitmq_guesses.verify(changing_name, {"rabbit@mq-5d9-x7": "mq-5d9-x7"}, {})
+    assert verify_guess(changing_name, {"rabbit@localhost": "mq-5d9-x7"}, {}) == []
+    (confirmed,) = verify_guess(changing_name, {"rabbit@mq-5d9-x7": "mq-5d9-x7"}, {})
     assert (confirmed, confirmed.rule, is_guess(confirmed)) == ("named after its pod", CHANGING_NAME, False)
     not_joined = as_guess(NO_CLUSTER.found("not joined"))
-    assert rabbitmq_guesses.verify(not_joined, {}, {"mq-0": ["a", "b"]}) == []
-    assert rabbitmq_guesses.verify(not_joined, {}, {"mq-0": ["a"]}) == ["not joined"]
+    assert verify_guess(not_joined, {}, {"mq-0": ["a", "b"]}) == []
+    assert verify_guess(not_joined, {}, {"mq-0": ["a"]}) == ["not joined"]

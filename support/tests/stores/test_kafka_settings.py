@@ -7,7 +7,7 @@ import pytest
 import yaml
 from pydantic import ValidationError
 
-from holdfast.stores.kafka import probe, queries
+from holdfast.stores.kafka import probe, queries, rules
 from holdfast.stores.kafka.section import KafkaSection
 from holdfast.stores.kafka.settings import MIN_ISR, OFFSETS, UNCLEAN, Settings, Topic
 from holdfast.stores.kafka.view import View, pod_behind
@@ -58,7 +58,12 @@ def settings(*topics, **changes):
     ],
 )
 def test_each_unsafe_setting_is_one_finding(seen, codes):
-    found = [*seen.risks(), *seen.stops_writes(), *seen.stops_readers(), *seen.unseen()]
+    found = [
+        *rules.detect_message_loss(seen),
+        *rules.detect_blocked_producers(seen),
+        *rules.detect_blocked_consumers(seen),
+        *rules.detect_hidden_settings(seen),
+    ]
     assert [one.rule.code for one in found] == codes
 
 

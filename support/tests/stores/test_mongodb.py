@@ -82,26 +82,28 @@ def test_only_a_server_alone_is_reached_through_its_service():
 def test_what_a_write_concern_is_worth(members, concern, found):
     config = {"members": [{"_id": number, **own} for number, own in enumerate(members)]}
     for one in (Durability(config, {}, concern), Durability(config, {"defaultWriteConcern": concern}, {})):
-        assert [finding.rule for finding in (*one.losses(), *one.stalls())] == found
+        assert [finding.rule for finding in (*rules.detect_write_loss(one), *rules.detect_stalls(one))] == found
 
 
 def test_the_application_s_concern_counts_before_the_server_s():
     config = {"members": [DATA] * 3}
-    (finding,) = Durability(config, {"defaultWriteConcern": MAJORITY}, {"w": 1}).losses()
+    (finding,) = rules.detect_write_loss(Durability(config, {"defaultWriteConcern": MAJORITY}, {"w": 1}))
     assert "{w: 1} (from the profile)" in finding
-    assert not list(Durability(config, {"defaultWriteConcern": {"w": 1}}, MAJORITY).losses())
+    assert not list(rules.detect_write_loss(Durability(config, {"defaultWriteConcern": {"w": 1}}, MAJORITY)))
 
 
 def test_a_weak_default_is_told_beside_a_safe_application():
     config = {"members": [DATA] * 3}
-    assert [one.rule for one in Durability(config, {"ok": 1}, MAJORITY).weak_default()] == [rules.WEAK_DEFAULT]
-    assert not list(Durability(config, {"ok": 1, "defaultWriteConcern": MAJORITY}, MAJORITY).weak_default())
+    assert [one.rule for one in rules.detect_weak_default(Durability(config, {"ok": 1}, MAJORITY))] == [
+        rules.WEAK_DEFAULT
+    ]
+    assert not list(rules.detect_weak_default(Durability(config, {"ok": 1, "defaultWriteConcern": MAJORITY}, MAJORITY)))
 
 
 @pytest.mark.parametrize(("fills_in", "found"), [(True, []), (False, [WEAK])])
 def test_the_journal_alone_gets_the_default_s_w_where_the_server_fills_that_in(fills_in, found):
     durability = Durability({"members": [DATA] * 3}, {"defaultWriteConcern": MAJORITY}, {"j": True}, fills_in)
-    assert [one.rule for one in durability.losses()] == found
+    assert [one.rule for one in rules.detect_write_loss(durability)] == found
 
 
 def test_a_server_that_is_too_old_for_the_client_is_refused_and_not_called_silent():
@@ -115,9 +117,9 @@ def test_a_server_that_is_too_old_for_the_client_is_refused_and_not_called_silen
 
 def test_a_majority_without_its_journal_is_a_risk_unless_the_application_asks_for_that():
     config = {"members": [DATA] * 3, "writeConcernMajorityJournalDefault": False}
-    (finding,) = Durability(config, {}, MAJORITY).losses()
+    (finding,) = rules.detect_write_loss(Durability(config, {}, MAJORITY))
     assert "writeConcernMajorityJournalDefault" in finding
-    assert not list(Durability(config, {}, {**MAJORITY, "j": True}).losses())
+    assert not list(rules.detect_write_loss(Durability(config, {}, {**MAJORITY, "j": True})))
 
 
 @pytest.mark.parametrize(

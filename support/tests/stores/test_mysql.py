@@ -68,7 +68,7 @@ def test_privileges_are_read_from_the_grants(grants: list[str], lacking: list[st
 def test_members_with_the_same_setting_are_one_finding() -> None:
     flush = "innodb_flush_log_at_trx_commit"
     members = [Member(f"db-{at}", {flush: value}, [], True, [], []) for at, value in enumerate("0201")]
-    found = rules.together(one for member in members for one in rules.of_disk(member, "DB-104"))
+    found = rules.merge_members(one for member in members for one in rules.detect_unflushed(member, "DB-104"))
     assert [one.line.partition(": ")[2] for one in found] == [
         f"db-0, db-2 have {flush} = 0 (DB-104) [mysql-commits-not-flushed]",
         f"db-1 has {flush} = 2 (DB-104) [mysql-commits-not-flushed]",

@@ -16,7 +16,7 @@ from holdfast.base.waiting import AccessDenied, Deadline, Unknown
 from holdfast.clients.sql import HOST_TIMEOUT_S
 from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.agent.sql import Account, Connection
-from holdfast.stores.postgres import discovery, writer
+from holdfast.stores.postgres import rules, writer
 from holdfast.stores.postgres.view import asynchrony_in, gaps_in
 from support.tests.discovery.test_host_lists import auto_failover
 from support.tests.discovery.trial import Trial
@@ -160,8 +160,8 @@ def test_without_a_primary_replication_is_inconclusive(members: Members, tmp_pat
     with pytest.raises(Unknown, match="whether its replicas are synchronous: the address for writes leads to"):
         database.risks(Deadline(HUNG_S))
 
-    wrong_service = discovery.to_replicas({"service": "db"})
-    database.declared = [wrong_service, discovery.ASYNCHRONOUS]
+    wrong_service = rules.writes_reach_replicas({"service": "db"})
+    database.declared = [wrong_service, rules.ASYNCHRONOUS_FINDING]
     assert database.findings(Deadline(HUNG_S)) == [wrong_service], "a red result still gets its advice"
 
 

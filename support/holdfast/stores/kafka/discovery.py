@@ -9,27 +9,21 @@ from functools import cached_property
 from typing import Any
 
 from holdfast.plugin.discovery import (
-    Change,
     Data,
     DeclaredWorkload,
-    Finding,
     Found,
     Json,
     Namespace,
-    PromisesAtRisk,
-    as_guess,
     port_of,
     program_of,
-    rules,
 )
-from holdfast.stores.kafka.settings import MIN_ISR, QUORUM, UNCLEAN, WEAK_DEFAULTS
+from holdfast.plugin.discovery import rules as general
+from holdfast.stores.kafka import rules
 
-_PORT, _SAFE_SIZE = 9092, 3
+_PORT = 9092
 _PROGRAM = re.compile(r"^(cp-kafka|cp-server|kafka(-native)?)\s|\skafka$")  # the image's name, or the container's
-_STRIMZI, _FACTOR = "strimzi.io/cluster", "default.replication.factor"
+_STRIMZI = "strimzi.io/cluster"
 _MECHANISMS = ("PLAIN", "SCRAM-SHA-512", "SCRAM-SHA-256")
-_ENDANGERED = PromisesAtRisk(spare="QU-102", readiness="QU-102", budget="QU-106", machines="QU-102", volume="QU-103")
-_NEW_POOL = "Add a KafkaNodePool whose `storage` is a `persistent-claim`, move the partitions, and remove the old pool."
 
 # It stops nothing, since the team's topics may set their own.
 
@@ -158,39 +152,23 @@ def _found(group: Sequence[_Nodes]) -> Found:
     login, unseen = brokers.login(listener)
     entry |= ({"port": port} if port != _PORT else {}) | one.reached(port) | login | one.volume(brokers.server)
     what, covers = f"a Kafka of {one.size} brokers" if one.size > 1 else "a Kafka of one broker", [one]
-    risks = [*one.risks(brokers.server, _ENDANGERED), *_weak_defaults(brokers)]
+    risks = [
+        *one.risks(brokers.server, rules.AT_RISK),
+        *rules.detect_weak_defaults_in_manifests(brokers.told, one.size),
+    ]
     if apart := [nodes for nodes in group if not nodes.is_a("broker")]:
         controllers, entry["controllers"] = _as_one(apart)
         its = controllers.workload
         what += f" and {its.size} controller{'s' * (its.size > 1)}"
         covers.append(its)
-        of_theirs = its.risks(controllers.server, replace(_ENDANGERED, spare=""))
-        risks += [
-            risk.rule.found(f"the controllers: {risk}", ", ".join(risk.promises)).of(its.name, **risk.facts)
-            for risk in of_theirs
-        ]
-    if one.size > 1 and 0 < (voters := sum(its.workload.size for its in group if its.is_a("controller"))) < _SAFE_SIZE:
-        told = f"no leader is elected while one controller is away: the quorum has only {voters}"
-        risks.append(QUORUM.found(told, "QU-102, QU-106"))
+        for finding in its.risks(controllers.server, replace(rules.AT_RISK, spare=())):
+            risks.append(finding.with_text(f"the controllers: {finding.text}").of(its.name))
+    if one.size > 1:
+        risks += rules.detect_small_quorum(sum(nodes.workload.size for nodes in group if nodes.is_a("controller")))
     unseen.append("the replicas and settings of its topics: `holdfast profile check` asks the brokers")
     comments = {"service": "add `topics: [...]` for those that matter, and `acks` unless the producers use `all`"}
-    changes = {rules.NO_VOLUME: _new_pool} if _STRIMZI in one.labels else {}
+    changes = {general.NO_VOLUME: rules.move_to_new_node_pool} if _STRIMZI in one.labels else {}
     name = one.labels.get(_STRIMZI, one.name)
     data = Data(one.has_lasting_volume(brokers.server), brokers.server["name"], suffix="", save="", restore="")
     found = Found("kafka", name, what, entry, risks, unseen, comments, covers, one.shut_out(port))
     return replace(found, changes=changes, data=data)
-
-
-def _new_pool(_: Finding) -> Sequence[Change]:
-    return [Change(_NEW_POOL)]
-
-
-def _weak_defaults(brokers: _Nodes) -> Iterator[Finding]:
-    """Kafka's own defaults count only where the configuration can be read."""
-    if brokers.workload.size < _SAFE_SIZE or "listeners" not in brokers.told:
-        return
-    weak = [f"{key} is 1" for key in (_FACTOR, MIN_ISR) if brokers.told.get(key, "1") == "1"]
-    if weak := [*weak, *([f"{UNCLEAN} is true"] if brokers.told.get(UNCLEAN) == "true" else [])]:
-        seen = f"a topic without settings of its own can lose accepted messages with one broker: {', '.join(weak)}"
-        was_read = _FACTOR in brokers.told and MIN_ISR in brokers.told
-        yield as_guess(WEAK_DEFAULTS.found(seen, "QU-101, QU-103"), unless=was_read)

@@ -55,6 +55,7 @@ from holdfast.plugin.store import (
     start_member_writer,
     without_complaints,
 )
+from holdfast.stores.kafka import rules
 from holdfast.stores.kafka.brokers import Brokers
 from holdfast.stores.kafka.section import KafkaSection
 from holdfast.stores.kafka.settings import BROKER_KEYS, OFFSETS, TAKEOVER_KEYS, TOPIC_KEYS, Settings, Topic
@@ -102,7 +103,7 @@ class Kafka(
 
     def risks(self, deadline: Deadline) -> list[str]:
         del deadline
-        return [*self._settings().risks(), *self.not_persistent()]
+        return [*rules.detect_message_loss(self._settings()), *self.not_persistent()]
 
     def not_persistent(self, among: Sequence[Pod] = ()) -> list[str]:
         """Also separate controllers: the metadata of every topic goes with theirs."""
@@ -117,13 +118,21 @@ class Kafka(
 
     def other_risks(self) -> Sequence[str]:
         settings = self._settings()
-        # With fewer than three brokers, no defaults are both safe and available.
-        defaults = settings.unsafe_defaults() if self.entry.least >= 3 else ()
-        return [*settings.stops_writes(), *settings.stops_readers(), *defaults, *settings.unseen()]
+        defaults = rules.detect_weak_defaults(settings.broker, self.entry.least)
+        return [
+            *rules.detect_blocked_producers(settings),
+            *rules.detect_blocked_consumers(settings),
+            *defaults,
+            *rules.detect_hidden_settings(settings),
+        ]
 
     def why_down(self) -> Sequence[str]:
         settings = self._settings()
-        return [*settings.no_copy(), *settings.stops_writes(), *(settings.stops_readers() if self._reads else ())]
+        return [
+            *rules.detect_single_replicas(settings),
+            *rules.detect_blocked_producers(settings),
+            *(rules.detect_blocked_consumers(settings) if self._reads else ()),
+        ]
 
     def takeover(self) -> RecoveryBudget:
         """The controller fences a silent broker when its session ends, which a new controller counts anew."""

@@ -18,8 +18,9 @@ from holdfast.plugin.store import (
     tls_of,
     with_port,
 )
+from holdfast.stores.mongodb.member import Json, Member, process_of
 from holdfast.stores.mongodb.section import MongoSection
-from holdfast.stores.mongodb.view import Json, Member, View, process_of
+from holdfast.stores.mongodb.view import View
 
 _ASK_S = 3.0  # seconds; a healthy member answers in milliseconds, after a sign-in that takes some dozen
 _NO_OPERATION = {"currentOp": 1, "opid": -1}  # lists none, and says whether the server is locked

@@ -10,17 +10,14 @@ from urllib.parse import parse_qsl
 
 from holdfast.plugin.discovery import (
     DeclaredWorkload,
-    Finding,
     Found,
     Json,
     Namespace,
-    PromisesAtRisk,
     merged,
     nearest,
     port_of,
     program_of,
 )
-from holdfast.plugin.discovery import rules as general
 from holdfast.stores.mongodb import rules
 
 _PORT = 27017
@@ -38,8 +35,6 @@ _ACCOUNTS = (
     ("MONGODB_DATABASE_ADMIN_USER", "MONGODB_DATABASE_ADMIN_PASSWORD"),
 )
 _MAKE_ACCOUNT = "make this account and its Secret, as stores.md says"
-_OF_A_SET = PromisesAtRisk(spare="", readiness="DB-109", budget="DB-109", machines="DB-103", volume="DB-104")
-_ALONE = PromisesAtRisk(spare="", readiness="DB-110", budget="", machines="", volume="DB-110")
 
 
 def server_of(one: DeclaredWorkload) -> Json | None:
@@ -87,17 +82,8 @@ def _found(
     what = f"a MongoDB replica set of {one.size} members" if one.size > 1 else "a single MongoDB, without failover"
     if arbiter:
         entry["arbiter"], what = arbiter[0].entry(arbiter[1], _PORT), f"{what} and an arbiter"
-    risks = [
-        *one.risks(server, _OF_A_SET if one.size > 1 else _ALONE),
-        *_of_shape(one, arbiter[0].size if arbiter else 0),
-    ]
-    if one.size > 1 and concern.get("w") == 1:
-        seen = (
-            f"{named_by} has its writes confirmed by the primary alone (w=1 or 0), and a failover rolls the last back"
-        )
-        risks.append(rules.WEAK_CONCERN.found(seen, "DB-104, DB-108"))
-    if flag := re.search(r"--nojournal\b|--storageEngine[ =]inMemory", text):
-        risks.append(rules.NO_JOURNAL.found(f"it keeps no journal ({flag[0]})", "DB-104" if one.size > 1 else "DB-110"))
+    arbiters = arbiter[0].size if arbiter else 0
+    risks = list(rules.check_manifests(one, server, arbiters, named_by, concern))
     unseen = [] if concern else ["the applications' write concern: add `write_concern` if they name one"]
     unseen += ["an account: no variable of its pods names one"] if comment == _MAKE_ACCOUNT else []
     comments = {
@@ -141,14 +127,3 @@ def _concern(options: Mapping[str, str]) -> dict[str, Any]:
     w, journal = options.get("w", ""), options.get("journal", "")
     concern: dict[str, Any] = {"w": min(max(int(w), 1), 50)} if w.isdecimal() else {"w": w} if w == "majority" else {}
     return concern | ({"j": journal == "true"} if journal in ("true", "false") else {})
-
-
-def _of_shape(one: DeclaredWorkload, arbiters: int) -> Iterator[Finding]:
-    """Whether the set can do without one of its members."""
-    if one.size == 1:
-        yield general.NO_FAILOVER.found("nothing fails it over: writes stop until it is back", "DB-102")
-    elif one.size + arbiters == 2:
-        yield rules.NO_ELECTION.found("two members cannot elect a primary when one is away", "DB-102, DB-103")
-    elif one.size - 1 <= (one.size + arbiters) // 2:
-        seen = f"of {one.size} members with data none may be away for a majority of writes: an arbiter stores none"
-        yield rules.NEEDS_EVERY_MEMBER.found(seen, "DB-102, DB-107")

@@ -51,9 +51,10 @@ from holdfast.plugin.store import (
 from holdfast.stores.mongodb import rules
 from holdfast.stores.mongodb.asking import Members
 from holdfast.stores.mongodb.durability import Durability
+from holdfast.stores.mongodb.member import Json, Member, process_of
 from holdfast.stores.mongodb.section import MongoSection
 from holdfast.stores.mongodb.stepdown import demand_possible, step_down
-from holdfast.stores.mongodb.view import Json, Member, View, process_of
+from holdfast.stores.mongodb.view import View
 
 _RATE, _BESIDE_RATE = 20.0, 10.0  # writes per second
 _SLOW_S = 20.0  # seconds to make, read or drop a collection
@@ -110,24 +111,26 @@ class MongoDB(
         """A second replica set, the write concern, the journal and the volumes."""
         del deadline
         view = self.look()
-        found = [*view.second_set(), *self._durability(view).losses()]
+        found = [*view.second_set(), *rules.detect_write_loss(self._durability(view))]
         for pod in (one.pod for one in view.members if one.leads or one.hello.get("secondary")):
             storage = self.members.settings(pod)[1].get("storage", {})
-            if storage.get("engine") == "inMemory" or storage.get("journal", {}).get("enabled") is False:
-                found.append(
-                    rules.NO_JOURNAL.found(f"{pod.name} keeps no journal", self.at_risk[rules.NO_JOURNAL.stops])
-                )
+            found += rules.detect_no_journal(pod.name, storage, self.at_risk[rules.NO_JOURNAL.stops])
         return [*found, *self.outage_risks()]
 
     def why_down(self) -> Sequence[str]:
         """The shape, if writes need every member."""
-        return list(self._durability(self.look()).stalls())
+        return list(rules.detect_stalls(self._durability(self.look())))
 
     def other_risks(self) -> Sequence[str]:
         """What stops the writes while one member is away, and what endangers other applications."""
         view = self.look()
         durability = self._durability(view)
-        return [*view.voters_without_pod(), *durability.stalls(), *durability.weak_default(), *view.chains()]
+        return [
+            *view.voters_without_pod(),
+            *rules.detect_stalls(durability),
+            *rules.detect_weak_default(durability),
+            *view.chains(),
+        ]
 
     def takeover(self) -> RecoveryBudget:
         """Secondaries call an election when they have not heard of the primary for `electionTimeoutMillis`."""
@@ -236,7 +239,7 @@ class MongoDB(
                 before, former = self._before.get(name, (count, process))
                 if count - before > (process != former):  # a start after a crash counts as one, too
                     causes.append(f"confirmed writes were rolled back on {name}")
-            causes += self._durability(self.look()).losses()
+            causes += rules.detect_write_loss(self._durability(self.look()))
         return causes
 
     def remove_own_data(self) -> str:

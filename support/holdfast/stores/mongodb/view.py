@@ -4,65 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 
-from holdfast.plugin.store import Finding, Leadership, Pod
+from holdfast.plugin.store import Finding, Leadership
 from holdfast.stores.mongodb import rules
+from holdfast.stores.mongodb.member import Member
 
-Json = Mapping[str, Any]
 _BEHIND_S = 12  # seconds; an idle primary writes every ten, so a secondary may seem that late for a moment
-
-
-@dataclass(frozen=True, slots=True)
-class Member:
-    """A pod's replies to `hello`, `replSetGetStatus` and `replSetGetConfig`; the last two may be empty."""
-
-    pod: Pod
-    hello: Json
-    status: Json
-    config: Json
-    locked: bool = False  # by `fsyncLock`, as for a backup
-
-    @property
-    def host(self) -> str:
-        """Its name and port in the replica set; empty when it is in none."""
-        return str(self.hello.get("me", ""))
-
-    @property
-    def leads(self) -> bool:
-        """Also true of a server without a replica set."""
-        return bool(self.hello.get("isWritablePrimary"))
-
-    @property
-    def applied(self) -> tuple[int, int, int]:
-        """Term, second and number of its latest write."""
-        latest = self.hello.get("lastWrite", {}).get("opTime", {"t": 0, "ts": (0, 0)})
-        return (latest["t"], *latest["ts"])
-
-    @property
-    def own(self) -> Json:
-        """Its entry in the configuration."""
-        return next((one for one in self.config.get("members", ()) if one["host"] == self.host), {})
-
-    @property
-    def keeps_up(self) -> bool:
-        """Whether it is meant to have every write at once."""
-        return not (self.hello.get("arbiterOnly") or delay_of(self.own))
-
-    @property
-    def set_id(self) -> str:
-        """Two sets that were founded apart differ in this, even under one name."""
-        return str(self.config.get("settings", {}).get("replicaSetId", ""))
-
-
-def process_of(hello: Json) -> str:
-    """What tells a server's process from every other, also from its own successor."""
-    return str(hello.get("topologyVersion", {}).get("processId", ""))
-
-
-def delay_of(entry: Json) -> int:
-    """The seconds by which a member of the configuration stays behind on purpose."""
-    return int(entry.get("secondaryDelaySecs") or entry.get("slaveDelay") or 0)
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,36 +31,18 @@ class View:
         return self.primary or next((one for one in self.members if one.config), None)
 
     def second_set(self) -> list[str]:
-        """A finding if the pods are not all of one replica set."""
-        sets: dict[str, list[str]] = {}
-        for one in (one for one in self.members if one.set_id or one.leads):
-            title = f"the replica set {one.hello.get('setName')} ({one.set_id})" if one.set_id else "no replica set"
-            sets.setdefault(title, []).append(one.pod.name)
-        told = "; ".join(f"{', '.join(names)} in {title}" for title, names in sets.items())
-        seen = f"the members have formed a second replica set, with data of its own: {told}"
-        return [rules.SECOND_SET.found(seen, "DB-101, DB-104")] if len(sets) > 1 else []
+        """Return a finding if the pods are not all of one replica set."""
+        return list(rules.detect_second_set(self.members))
 
-    def chains(self) -> list[str]:
-        """A finding for each voter that copies another secondary: when that one hangs, neither confirms."""
-        primary, names = self.primary, {one.host: one.pod.name for one in self.members}
-        sources = {one.pod.name: one.status.get("syncSourceHost") for one in self.members if one.own.get("votes")}
-        chained = {name: to for name, to in sources.items() if primary and to in names and to != primary.host}
-        seen = (f"{name} copies the secondary {names[to]}, and stalls when that hangs" for name, to in chained.items())
-        return [rules.CHAINED.found(one, "DB-107") for one in seen]
+    def chains(self) -> list[Finding]:
+        """Return a finding for each voter that replicates from another secondary."""
+        return list(rules.detect_chains(self.members, self.primary)) if self.primary else []
 
     def voters_without_pod(self) -> list[Finding]:
         """Return a finding for each unreachable voter that is none of the store's pods."""
         if self.speaker is None or self.silent:  # a pod that does not answer may be that voter
             return []
-        pod_hosts = {member.host for member in self.members}
-        voters = {entry["host"] for entry in self.speaker.config.get("members", ()) if entry.get("votes", 1)}
-        findings = []
-        for entry in self.speaker.status.get("members", ()):
-            host = entry["name"]
-            if host in voters and host not in pod_hosts and entry.get("health") == 0:
-                message = f"{host} has one of {len(voters)} votes, but is unreachable and none of the running pods"
-                findings.append(rules.VOTER_WITHOUT_POD.found(message, "DB-101, DB-102, DB-103", passing=True))
-        return findings
+        return list(rules.detect_voters_without_pod(self.members, self.speaker))
 
     def strangers(self) -> list[str]:
         """The members with data that the set sees at work, and that are none of these pods."""

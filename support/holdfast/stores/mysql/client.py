@@ -158,7 +158,7 @@ class Client:
     def _granting(self, grants: Sequence[str]) -> str:
         return " ".join(f"GRANT {one} TO '{self.login['user']}'@'%';" for one in grants)
 
-    def unsafe_tables(self, host: str, member: Member, promises: str) -> list[Finding]:
+    def unsafe_tables(self, host: str, member: Member, promises: Sequence[str]) -> list[Finding]:
         """The team's, as far as the account sees them. Aria survives a crash, but Galera does not copy it."""
         if self._unsafe is None:  # once: the server may open every table for it
             if not self.rows(host, _SCHEMAS):
@@ -167,6 +167,4 @@ class Client:
                     f"their tables are InnoDB. This shows it their names, and no row: {self._granting([_TO_LIST])}"
                 )
             self._unsafe = self.rows(host, _NOT_INNODB.format(", 'Aria'" if member.in_galera else ""))
-        named = ", ".join(row["told"] for row in self._unsafe)
-        seen = f"writes to these tables do not outlive a member: {named}"
-        return [rules.NOT_TRANSACTIONAL.found(seen, promises)] if named else []
+        return rules.detect_unsafe_tables([row["told"] for row in self._unsafe], promises)

@@ -11,13 +11,10 @@ from holdfast.plugin.discovery import (
     NO_LOGIN,
     Address,
     DeclaredWorkload,
-    Finding,
     Found,
     Json,
     Mentions,
     Namespace,
-    PromisesAtRisk,
-    as_guess,
     follows_a_label,
     is_for_reads,
     merged,
@@ -28,7 +25,6 @@ from holdfast.plugin.discovery import (
     stores_outside,
     with_ways,
 )
-from holdfast.plugin.discovery import rules as general
 from holdfast.stores.mysql import rules
 from holdfast.stores.mysql.operators import recovery_switch
 
@@ -37,15 +33,9 @@ _SERVERS = re.compile(r"^(mysql(-server)?|mariadb(-galera)?|percona(-server|-xtr
 _FAMILY = re.compile(r"^(?!.*(maxscale|router)).*(mysql|maria|percona|galera)")  # others speak its protocol, too
 _PROXIES = re.compile(r"haproxy|proxysql|maxscale|(mysql|community)-router")
 _GALERA = re.compile(r"(?im)^\s*wsrep[_-]on\s*=\s*(on|1)\b|--wsrep[_-]on\b(?!=(off|0))|gcomm://\w")
-_BY_SHAPE = {
-    "galera": PromisesAtRisk(spare="", readiness="DB-111", budget="DB-109", machines="DB-111", volume="DB-104"),
-    "failover_by": PromisesAtRisk(spare="", readiness="DB-102", budget="DB-109", machines="DB-103", volume="DB-104"),
-    "": PromisesAtRisk(spare="", readiness="DB-110", budget="", machines="", volume="DB-110"),
-}
 _GROUP_REPLICATION = re.compile(
     r"(?im)^[^#\n]*group[_-]replication[_-]group[_-]name\s*=|^CLUSTER_TYPE=group-replication$"
 )
-_NO_FAILOVER = general.NO_FAILOVER.found("nothing fails it over: writes stop until its primary is back", "DB-102")
 _NO_ACCOUNT = {"secret": "holdfast-mysql/password"}
 _MAKE_ACCOUNT = "an account other than root, which holdfast refuses: make one and its Secret, as stores.md says"
 
@@ -155,9 +145,7 @@ def _found(
     services = sorted(one.leading_to(port), key=lambda its: its["metadata"]["name"] not in written)
     entry = {**one.entry(server, _PORT), **one.reached(port, services), **one.volume(server), **shape}
     entry["account"] = _account(one, server)
-    endangered = _BY_SHAPE[next(iter(shape), "")]
-    risks = [*one.risks(server, endangered), *_unsafe(one, server, shape, endangered.volume)]
-    risks += [] if shape else [as_guess(_NO_FAILOVER, unless=one.size == 1)]
+    risks = list(rules.check_manifests(one, server, shape))
     unseen = ["the settings that its image or operator makes: `holdfast profile check` asks the servers"]
     unseen += [_MAKE_ACCOUNT] if entry["account"] == _NO_ACCOUNT else []
     what += "".join(f"; applications come through {proxy.name}" for proxy in proxies)
@@ -202,29 +190,3 @@ def _account(one: DeclaredWorkload, server: Json) -> dict[str, str]:
 def _comments(entry: Mapping[str, Any]) -> dict[str, str]:
     own = entry["account"] != _NO_ACCOUNT
     return {"account": "the application's; holdfast may have its own" if own else "make this account and its Secret"}
-
-
-def _unsafe(one: DeclaredWorkload, server: Json, shape: Mapping[str, Any], lost: str) -> Iterator[Finding]:
-    """What a restart brings back, whatever the running servers say."""
-    text, settings = one.text(server), one.settings(server)
-    if (flush := _last(text, "innodb.flush.log.at.trx.commit")) in ("0", "2"):
-        effect = f"commits are not flushed, so a crash{' of the machine' * (flush == '2')} loses the last"
-        yield rules.NOT_FLUSHED.found(f"{effect}: its manifests set innodb_flush_log_at_trx_commit = {flush}", lost)
-    if "galera" in shape:
-        for option, effect in rules.IGNORING.items():
-            if _last(text, re.escape(option)) in ("true", "yes", "on", "1"):
-                seen = f"{effect}: its manifests set {option}"
-                yield rules.SPLIT_BRAIN.found(seen, "DB-108, DB-104")
-    if shape.get("failover_by") == "mariadb-operator" and "MARIADB_REPL_ENABLED" in settings:
-        timeout_ms = settings.get("MARIADB_REPL_SEMI_SYNC_MASTER_TIMEOUT", "10000")  # the server's default
-        if settings.get("MARIADB_REPL_SEMI_SYNC_ENABLED") != "true":
-            seen = "writes are confirmed before a replica has them: no semiSyncEnabled"
-            yield as_guess(rules.ASYNCHRONOUS.found(seen, lost), unless="MARIADB_REPL_SEMI_SYNC_ENABLED" in settings)
-        elif timeout_ms.isdigit() and int(timeout_ms) < rules.FOR_GOOD_MS:
-            seen = f"writes are confirmed without a copy after {int(timeout_ms) / 1000:g} s (semiSyncAckTimeout)"
-            yield as_guess(rules.GIVES_UP.found(seen, lost), unless="MARIADB_REPL_SEMI_SYNC_MASTER_TIMEOUT" in settings)
-
-
-def _last(text: str, option: str) -> str:
-    """The value that counts: a later file overrides an earlier one, and the command line both."""
-    return "".join(re.findall(rf"(?i){option}[ \t]*=[ \t]*[\"']?(\w+)", re.sub(r"(?m)\s#.*", "", text))[-1:]).lower()

@@ -1,82 +1,153 @@
-"""The kinds of finding of a MySQL or a MariaDB, and the settings that show them."""
+"""The findings of a MySQL or a MariaDB: each rule, with its fix, and the functions that detect it.
+
+discovery.py passes in the manifests. The other callers pass a `Member`, which has the variables of a running server.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import Any
 
-from holdfast.plugin.store import Finding, Rule, Stops
+from holdfast.plugin.discovery import DeclaredWorkload, Finding, Json, PromisesAtRisk, Rule, Stops, as_guess
+from holdfast.plugin.discovery import rules as general
 from holdfast.stores.mysql.member import Member
 
-FOR_GOOD_MS = 3_600_000  # a source that waits for an hour outlasts every failover
-IGNORING = {  # Galera's option -> its effect; three members split in halves once one of them is away
-    "pc.ignore_sb": "both sides confirm writes when the cluster splits in halves",
-    "pc.ignore_quorum": "both sides confirm writes when the cluster splits",
+_BY_SHAPE = {
+    "galera": PromisesAtRisk(
+        spare=(), readiness=("DB-111",), budget=("DB-109",), machines=("DB-111",), volume=("DB-104",)
+    ),
+    "failover_by": PromisesAtRisk(
+        spare=(), readiness=("DB-102",), budget=("DB-109",), machines=("DB-103",), volume=("DB-104",)
+    ),
+    "": PromisesAtRisk(spare=(), readiness=("DB-110",), budget=(), machines=(), volume=("DB-110",)),
 }
 
+
+def check_manifests(workload: DeclaredWorkload, server: Json, shape: Mapping[str, Any]) -> Iterator[Finding]:
+    """Yield the findings in the manifests. A restart brings them back, whatever the running servers say.
+
+    `shape` has the profile's key `galera` or `failover_by`, or is empty.
+    """
+    at_risk = _BY_SHAPE[next(iter(shape), "")]
+    data_promises = at_risk.volume
+    manifests = workload.text(server)
+    yield from workload.risks(server, at_risk)
+    yield from _detect_unflushed_in_manifests(manifests, data_promises)
+    if "galera" in shape:
+        yield from _detect_ignored_quorum_in_manifests(manifests)
+    if shape.get("failover_by") == "mariadb-operator":
+        yield from _detect_weak_replication_of_operator(workload.settings(server), data_promises)
+    if not shape:
+        text = "nothing fails it over: writes stop until its primary is back"
+        yield as_guess(general.NO_FAILOVER.found(text, ("DB-102",)), unless=workload.size == 1)
+
+
+def _last_value(manifests: str, option: str) -> str:
+    """Return the value that counts, if any: a later file overrides an earlier one, and the command line both."""
+    without_comments = re.sub(r"(?m)\s#.*", "", manifests)
+    values: list[str] = re.findall(rf"(?i){option}[ \t]*=[ \t]*[\"']?(\w+)", without_comments)
+    return values[-1].lower() if values else ""
+
+
+def _report_setting(
+    rule: Rule, member: Member, setting: str, effect: str, promises: Sequence[str] = (), *, safe: str, actual: str = ""
+) -> Finding:
+    """Return the finding for one member's setting, with the facts that `merge_members` needs."""
+    actual = actual or member[setting] or "OFF"
+    finding = rule.found(f"{effect}: {member.name} has {setting} = {actual}", promises)
+    return finding.of(pod=member.name, setting=setting, value=safe, actual=actual, effect=effect)
+
+
+def merge_members(findings: Iterable[Finding]) -> list[Finding]:
+    """Merge the findings of members that have the same setting, so that a result has room for what was lost."""
+    groups: dict[tuple[str, str, str], list[Finding]] = {}
+    for finding in findings:
+        key = (finding.facts["effect"], finding.facts["setting"], finding.facts["actual"])
+        groups.setdefault(key, []).append(finding)
+    merged = []
+    for (effect, setting, actual), group in groups.items():
+        pods = ", ".join(finding.facts["pod"] for finding in group)
+        verb = "has" if len(group) == 1 else "have"
+        merged.append(group[0].with_text(f"{effect}: {pods} {verb} {setting} = {actual}"))
+    return merged
+
+
+# --- Commits that a crash loses ---
+
 _AT_START = "in the server's option file or on its command line. `SET GLOBAL` lasts only until the next restart."
-NOT_FLUSHED = Rule("mysql-commits-not-flushed", f"Set `innodb_flush_log_at_trx_commit = 1` {_AT_START}", Stops.PRIMARY)
-BINLOG_NOT_FLUSHED = Rule("mysql-binlog-not-flushed", f"Set `sync_binlog = 1` {_AT_START}", Stops.PRIMARY)
+NOT_FLUSHED = Rule(
+    "mysql-commits-not-flushed",
+    summary="`innodb_flush_log_at_trx_commit` is 0 or 2; only a power cut shows 2",
+    fix=f"Set `innodb_flush_log_at_trx_commit = 1` {_AT_START}",
+    stops=Stops.PRIMARY,
+    chart_values={
+        "bitnami-mariadb-galera": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+        "bitnami-mariadb": {
+            "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+            "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+        },
+        "bitnami-mysql": {
+            "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+            "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+        },
+        "cloudpirates-mariadb": {"galera": {"innodb": {"flushLogAtTrxCommit": 1}}},
+        "mariadb-operator": {"spec": {"myCnf": "[mariadb]\ninnodb_flush_log_at_trx_commit=1\n"}},
+        "percona-xtradb-operator": {
+            "spec": {"pxc": {"configuration": "[mysqld]\ninnodb_flush_log_at_trx_commit=1\nsync_binlog=1\n"}}
+        },
+    },
+)
+BINLOG_NOT_FLUSHED = Rule(
+    "mysql-binlog-not-flushed",
+    summary="a binary log, and `sync_binlog` is not 1, or was set to 1 only by `SET GLOBAL`",
+    fix=f"Set `sync_binlog = 1` {_AT_START}",
+    stops=Stops.PRIMARY,
+    chart_values={
+        "bitnami-mariadb-galera": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+        "bitnami-mariadb": {
+            "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+            "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+        },
+        "bitnami-mysql": {
+            "primary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+            "secondary": {"extraFlags": "--innodb-flush-log-at-trx-commit=1 --sync-binlog=1"},
+        },
+        "mariadb-operator-replication": {"spec": {"replication": {"syncBinlog": 1}}},
+        "percona-xtradb-operator": {
+            "spec": {"pxc": {"configuration": "[mysqld]\ninnodb_flush_log_at_trx_commit=1\nsync_binlog=1\n"}}
+        },
+    },
+)
 NOT_TRANSACTIONAL = Rule(
     "mysql-tables-not-innodb",
-    "Convert each to the engine InnoDB; that locks and rewrites the table.",
-    Stops.PRIMARY,
+    summary="MyISAM or MEMORY tables that the account sees; under Galera also Aria",
+    fix="Convert each to the engine InnoDB; that locks and rewrites the table.",
+    stops=Stops.PRIMARY,
 )
-ASYNCHRONOUS = Rule(
-    "mysql-async-replicas",
-    "Switch semi-synchronous replication on, and run two replicas: with one, writes stop whenever it is away.",
-    Stops.PRIMARY,
-)
-GIVES_UP = Rule(
-    "mysql-semi-sync-gives-up",
-    "Semi-synchronous replication can lose writes once it stops waiting for a replica. If you cannot accept that, use "
-    "Galera or Group Replication. Do not just raise the timeout: some failover managers, such as mariadb-operator, "
-    "write to the new primary before any replica follows it, so every failover would hang for that long.",
-    Stops.PRIMARY,
-)
-SPLIT_BRAIN = Rule(
-    "mysql-ignores-quorum",
-    "Remove `pc.ignore_sb` and `pc.ignore_quorum` from `wsrep_provider_options`, and run three members.",
-    Stops.PRIMARY,
-)
-AFTER_COMMIT = Rule("mysql-semi-sync-after-commit", "Set the wait point of semi-synchronous replication to AFTER_SYNC.")
-WRITABLE_REPLICA = Rule("mysql-writable-replica", "Set `read_only = ON` on every replica.")
-NO_QUORUM = Rule("mysql-two-members", "Run three members, or two and the arbitrator `garbd`.")
+_FLUSH = "innodb_flush_log_at_trx_commit"
+_EFFECT_OF_FLUSH = {
+    "0": "commits are not flushed, so a crash loses the last",
+    "2": "commits are not flushed, so a crash of the machine loses the last",
+}
 
 
-def _found(rule: Rule, member: Member, setting: str, safe: str, effect: str, promises: str) -> Finding:
-    seen = f"{effect}: {member.name} has {setting} = {member[setting] or 'OFF'}"
-    return rule.found(seen, promises).of(pod=member.name, setting=setting, value=safe)
-
-
-def together(findings: Iterable[Finding]) -> list[Finding]:
-    """One for all members that have the same setting, so that a result has room for what was lost."""
-    alike: dict[tuple[str, str], list[Finding]] = {}
-    for one in findings:
-        effect, _, setting = one.partition(f": {one.facts['pod']} has ")
-        alike.setdefault((effect, setting), []).append(one)
-    return [
-        first.rule.found(
-            f"{effect}: {', '.join(one.facts['pod'] for one in (first, *more))} have {setting}",
-            ", ".join(first.promises),
-        ).of(**first.facts)
-        if more
-        else first
-        for (effect, setting), (first, *more) in alike.items()
-    ]
-
-
-def of_disk(member: Member, promises: str) -> Iterator[Finding]:
-    """What a crash of this member, or of its machine, would lose."""
-    flush = "innodb_flush_log_at_trx_commit"
-    if member[flush] in ("0", "2"):
-        effect = f"commits are not flushed, so a crash{' of the machine' * (member[flush] == '2')} loses the last"
-        yield _found(NOT_FLUSHED, member, flush, "1", effect, promises)
+def detect_unflushed(member: Member, promises: Sequence[str]) -> Iterator[Finding]:
+    """Check what a crash of this member, or of its node, would lose."""
+    if effect := _EFFECT_OF_FLUSH.get(member[_FLUSH]):
+        yield _report_setting(NOT_FLUSHED, member, _FLUSH, effect, promises, safe="1")
     if member["log_bin"] == "ON" and member["sync_binlog"] != "1":
         effect = "the binary log is not flushed, so a crash of the machine loses the last commits"
-        yield _found(BINLOG_NOT_FLUSHED, member, "sync_binlog", "1", effect, promises)
+        yield _report_setting(BINLOG_NOT_FLUSHED, member, "sync_binlog", effect, promises, safe="1")
 
 
-def binlog_after_restart(member: Member, configured: str, promises: str) -> Iterator[Finding]:
+def _detect_unflushed_in_manifests(manifests: str, promises: Sequence[str]) -> Iterator[Finding]:
+    value = _last_value(manifests, "innodb.flush.log.at.trx.commit")
+    if effect := _EFFECT_OF_FLUSH.get(value):
+        yield NOT_FLUSHED.found(f"{effect}: its manifests set {_FLUSH} = {value}", promises)
+
+
+def detect_binlog_after_restart(member: Member, configured: str, promises: Sequence[str]) -> Iterator[Finding]:
     """Report a `sync_binlog` that is safe only until a restart. `configured` is its value in the manifests, if any."""
     if member["log_bin"] != "ON" or member["sync_binlog"] != "1" or configured == "1":
         return
@@ -89,35 +160,136 @@ def binlog_after_restart(member: Member, configured: str, promises: str) -> Iter
     yield BINLOG_NOT_FLUSHED.found(f"{member.name} may not flush its binary log after a restart: {reason}", promises)
 
 
-def of_source(member: Member, promises: str) -> Iterator[Finding]:
-    """What a replica that takes over from this member could lack."""
-    (switch, enabled), (timeout, ms) = member.semi_sync("enabled"), member.semi_sync("timeout")
+def detect_unsafe_tables(tables: Sequence[str], promises: Sequence[str]) -> list[Finding]:
+    """Report the tables whose engine is not crash-safe or not replicated."""
+    if not tables:
+        return []
+    return [NOT_TRANSACTIONAL.found(f"writes to these tables do not outlive a member: {', '.join(tables)}", promises)]
+
+
+# --- Replication ---
+
+ASYNCHRONOUS = Rule(
+    "mysql-async-replicas",
+    summary="with `failover_by`: no semi-synchronous replication",
+    fix="Switch semi-synchronous replication on, and run two replicas: with one, writes stop whenever it is away.",
+    stops=Stops.PRIMARY,
+    chart_values={
+        "mariadb-operator": {"spec": {"replication": {"semiSyncEnabled": True}}},
+    },
+)
+GIVES_UP = Rule(
+    "mysql-semi-sync-gives-up",
+    summary="with `failover_by`: semi-sync waits less than an hour, or does not wait without a replica",
+    fix="Semi-synchronous replication can lose writes once it stops waiting for a replica. If you cannot accept "
+    "that, use Galera or Group Replication. Do not just raise the timeout: some failover managers, such as "
+    "mariadb-operator, write to the new primary before any replica follows it, so every failover would hang "
+    "for that long.",
+    stops=Stops.PRIMARY,
+)
+AFTER_COMMIT = Rule(
+    "mysql-semi-sync-after-commit",
+    summary="writes are visible before they are copied",
+    fix="Set the wait point of semi-synchronous replication to AFTER_SYNC.",
+    chart_values={
+        "mariadb-operator": {"spec": {"replication": {"semiSyncWaitPoint": "AfterSync"}}},
+    },
+)
+WRITABLE_REPLICA = Rule(
+    "mysql-writable-replica",
+    summary="a replica without `read_only`",
+    fix="Set `read_only = ON` on every replica.",
+)
+FOR_GOOD_MS = 3_600_000  # a source that waits for an hour outlasts every failover
+
+
+def detect_weak_replication(member: Member, promises: Sequence[str]) -> Iterator[Finding]:
+    """Check whether a replica that takes over from this member could lack confirmed writes."""
+    setting, enabled = member.semi_sync("enabled")
     if enabled != "ON":
-        yield _found(ASYNCHRONOUS, member, switch, "ON", "writes are confirmed before a replica has them", promises)
+        effect = "writes are confirmed before a replica has them"
+        yield _report_setting(ASYNCHRONOUS, member, setting, effect, promises, safe="ON")
         return
-    if int(ms) < FOR_GOOD_MS:
-        effect = f"writes are confirmed without a copy once no replica has answered for {int(ms) / 1000:g} s"
-        yield _found(GIVES_UP, member, timeout, str(FOR_GOOD_MS), effect, promises)
-    if (alone := member.semi_sync("wait_no_slave"))[1] == "OFF":
+    setting, timeout_ms = member.semi_sync("timeout")
+    if int(timeout_ms) < FOR_GOOD_MS:
+        effect = f"writes are confirmed without a copy once no replica has answered for {int(timeout_ms) / 1000:g} s"
+        yield _report_setting(GIVES_UP, member, setting, effect, promises, safe=str(FOR_GOOD_MS))
+    setting, waits_without_replica = member.semi_sync("wait_no_slave")
+    if waits_without_replica == "OFF":
         effect = "writes are confirmed without a copy while no replica is connected"
-        yield _found(GIVES_UP, member, alone[0], "ON", effect, promises)
-    if member.semi_sync("status")[1] == "OFF":
+        yield _report_setting(GIVES_UP, member, setting, effect, promises, safe="ON")
+    _, status = member.semi_sync("status")
+    if status == "OFF":
         yield GIVES_UP.found(f"{member.name} has given up waiting for a replica", promises, passing=True)
 
 
-def of_wait_point(member: Member) -> Iterator[Finding]:
-    setting, point = member.semi_sync("wait_point")
-    if member.semi_sync("enabled")[1] == "ON" and point == "AFTER_COMMIT":
-        yield _found(AFTER_COMMIT, member, setting, "AFTER_SYNC", "others can read writes that a failover loses", "")
+def _detect_weak_replication_of_operator(variables: Mapping[str, str], promises: Sequence[str]) -> Iterator[Finding]:
+    if "MARIADB_REPL_ENABLED" not in variables:
+        return
+    switch = "MARIADB_REPL_SEMI_SYNC_ENABLED"
+    timeout = "MARIADB_REPL_SEMI_SYNC_MASTER_TIMEOUT"
+    timeout_ms = variables.get(timeout, "10000")  # the server's default
+    if variables.get(switch) != "true":
+        text = "writes are confirmed before a replica has them: no semiSyncEnabled"
+        yield as_guess(ASYNCHRONOUS.found(text, promises), unless=switch in variables)
+    elif timeout_ms.isdigit() and int(timeout_ms) < FOR_GOOD_MS:
+        text = f"writes are confirmed without a copy after {int(timeout_ms) / 1000:g} s (semiSyncAckTimeout)"
+        yield as_guess(GIVES_UP.found(text, promises), unless=timeout in variables)
 
 
-def of_replica(member: Member) -> Iterator[Finding]:
+def detect_late_wait_point(member: Member) -> Iterator[Finding]:
+    """Check whether a primary shows a write to other sessions before a replica has it."""
+    _, enabled = member.semi_sync("enabled")
+    setting, wait_point = member.semi_sync("wait_point")
+    if enabled == "ON" and wait_point == "AFTER_COMMIT":
+        effect = "others can read writes that a failover loses"
+        yield _report_setting(AFTER_COMMIT, member, setting, effect, safe="AFTER_SYNC")
+
+
+def detect_writable_replica(member: Member) -> Iterator[Finding]:
+    """Check that a replica rejects writes."""
     if member.writable:
-        yield _found(WRITABLE_REPLICA, member, "read_only", "ON", "a replica takes writes that no other gets", "")
+        effect = "a replica takes writes that no other gets"
+        yield _report_setting(WRITABLE_REPLICA, member, "read_only", effect, safe="ON")
 
 
-def of_quorum(member: Member, promises: str) -> Iterator[Finding]:
+# --- Galera's quorum ---
+
+SPLIT_BRAIN = Rule(
+    "mysql-ignores-quorum",
+    summary="`pc.ignore_quorum`, or `pc.ignore_sb`, which takes effect in an even split",
+    fix="Remove `pc.ignore_sb` and `pc.ignore_quorum` from `wsrep_provider_options`, and run three members.",
+    promises=("DB-108", "DB-104"),
+    stops=Stops.PRIMARY,
+)
+NO_QUORUM = Rule(
+    "mysql-two-members",
+    summary="Galera has no majority without one of its two members",
+    fix="Run three members, or two and the arbitrator `garbd`.",
+    promises=("DB-111",),
+)
+IGNORING = {  # Galera's option -> its effect; three members split in halves once one of them is down
+    "pc.ignore_sb": "both sides confirm writes when the cluster splits in halves",
+    "pc.ignore_quorum": "both sides confirm writes when the cluster splits",
+}
+_TRUE = ("true", "yes", "on", "1")
+
+
+def detect_ignored_quorum(member: Member, promises: Sequence[str] = SPLIT_BRAIN.promises) -> Iterator[Finding]:
+    """Check whether a member would confirm writes without a majority."""
     for option, effect in IGNORING.items():
-        if member.galera_option(option) in ("true", "yes", "on", "1"):
-            seen = f"{effect}: {member.name} has {option} = true"
-            yield SPLIT_BRAIN.found(seen, promises).of(pod=member.name, setting=option, value="false")
+        if member.galera_option(option) in _TRUE:
+            yield _report_setting(SPLIT_BRAIN, member, option, effect, promises, safe="false", actual="true")
+
+
+def _detect_ignored_quorum_in_manifests(manifests: str) -> Iterator[Finding]:
+    for option, effect in IGNORING.items():
+        if _last_value(manifests, re.escape(option)) in _TRUE:
+            yield SPLIT_BRAIN.found(f"{effect}: its manifests set {option}")
+
+
+def detect_two_members(pod_count: int, members: Iterable[Member]) -> list[Finding]:
+    """Report a Galera cluster of two members that has no arbitrator."""
+    if pod_count == 2 and {member["wsrep_cluster_size"] for member in members} == {"2"}:
+        return [NO_QUORUM.found("one of two members is no majority, so it stops without the other")]
+    return []

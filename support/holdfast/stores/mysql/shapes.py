@@ -5,7 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 
-from holdfast.plugin.store import Deadline, Leadership, Pod, Skipped, Store, Unknown, World, access_denied
+from holdfast.plugin.store import (
+    Deadline,
+    ExplainsDowntime,
+    Finding,
+    GuardsOutage,
+    Leadership,
+    NeedsBootstrap,
+    Pod,
+    ReportsOtherRisks,
+    Skipped,
+    Store,
+    Unknown,
+    World,
+    access_denied,
+)
 from holdfast.stores.mysql import rules
 from holdfast.stores.mysql.member import Member
 from holdfast.stores.mysql.operators import recovery_switch
@@ -15,7 +29,7 @@ _SPLIT = "the cluster has split"
 _BEHIND_S = 5  # seconds that a replica may lag while writes go on
 
 
-class Replicated(InPods, Store):
+class Replicated(InPods, Store, NeedsBootstrap, ReportsOtherRisks):
     """One primary: alone, with replicas, or elected by Group Replication."""
 
     # Oracle's operator removes it only while the group is online, and reboots the group only when every pod responds.
@@ -72,14 +86,18 @@ class Replicated(InPods, Store):
     def copy_risks(self, view: View) -> Iterable[str]:
         """A fixed primary comes back with its own data, and a group confirms only what a majority has."""
         (primary,) = self.writing(view)
-        return rules.of_source(primary, "DB-104, DB-108") if self.entry.failover and not primary.in_group else ()
+        return (
+            rules.detect_weak_replication(primary, ("DB-104", "DB-108"))
+            if self.entry.failover and not primary.in_group
+            else ()
+        )
 
     def other_risks(self) -> Sequence[str]:
         view = self.view()
         primaries = self._primaries(view)
         replicas = [one for one in view.members if one.channels and one not in primaries]
-        early = [found for one in primaries if self.entry.failover for found in rules.of_wait_point(one)]
-        return [*early, *(found for one in replicas for found in rules.of_replica(one))]
+        early = [found for one in primaries if self.entry.failover for found in rules.detect_late_wait_point(one)]
+        return [*early, *(found for one in replicas for found in rules.detect_writable_replica(one))]
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
         super().await_caught_up(world, leader, replicas)
@@ -111,7 +129,7 @@ def _gaps(replica: Member, primary: Member) -> Iterator[str]:
         yield f"{replica.name} is {own['behind']} s behind"
 
 
-class Galera(InPods):
+class Galera(InPods, ExplainsDowntime, GuardsOutage, NeedsBootstrap, ReportsOtherRisks):
     """Every member of the primary component takes writes."""
 
     def demand_shape(self, view: View) -> None:
@@ -164,13 +182,14 @@ class Galera(InPods):
         return wrong or ([f"{_SPLIT}: {', '.join(small)}"] if small else [])
 
     def copy_risks(self, view: View) -> Iterable[str]:
-        return rules.together(found for one in view.members for found in rules.of_quorum(one, "DB-108, DB-104"))
+        findings: list[Finding] = []
+        for member in view.members:
+            findings += rules.detect_ignored_quorum(member)
+        return rules.merge_members(findings)
 
     def other_risks(self) -> Sequence[str]:
         view = self.view()
-        if len(view.pods) == 2 and {one["wsrep_cluster_size"] for one in view.members} == {"2"}:
-            return [rules.NO_QUORUM.found("one of two members is no majority, so it stops without the other", "DB-111")]
-        return ()
+        return rules.detect_two_members(len(view.pods), view.members)
 
     def why_down(self) -> Sequence[str]:
         return self.other_risks()

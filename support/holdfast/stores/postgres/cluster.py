@@ -156,7 +156,7 @@ class Postgres(
             primary = self.leading_pod() if pods[1:] else pods[0]
             counts = not self.entry.failover and (self.is_watched or self._on_no_volume(primary))
             lost = self.not_persistent([primary]) if counts else []
-            return self._losses(primary, [], [rules.NO_VOLUME.found(one, "PG-111") for one in lost], replicated=False)
+            return self._losses(primary, [], [rules.NO_VOLUME.found(one) for one in lost], replicated=False)
         view = self.view(deadline)
         while not view.knows_replication and len(view.behind) < 2 and not deadline.over:  # a failover may be ending
             SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_S))
@@ -168,7 +168,7 @@ class Postgres(
         by_setting = view.settings and not is_synchronous(view.settings) and not gaps_in(view, self.entry.least - 1)
         if getattr(self.entry.failover, "name", "") == auto_failover.NAME:
             by_setting = False  # it clears the setting while a standby catches up, and then restores it
-        behind = [rules.ASYNCHRONOUS.found(one, "PG-104", passing=not by_setting) for one in asynchrony_in(view)]
+        behind = [rules.ASYNCHRONOUS.found(one, passing=not by_setting) for one in asynchrony_in(view)]
         return self._losses(view.leader.pod, replicas, behind)
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:

@@ -14,8 +14,7 @@ from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.outside import NO_LOGIN, stores_outside
 from holdfast.discovery.proxies import Proxy, by_store, proxies_in
 from holdfast.discovery.ways import Mentions, follows_a_label, listed, services_for_writes, with_ways
-from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk, merged, nearest, port_of
-from holdfast.findings import rules as general
+from holdfast.discovery.workload import DeclaredWorkload, Found, merged, nearest, port_of
 from holdfast.findings.finding import Finding
 from holdfast.findings.guesses import MANIFESTS, as_guess
 from holdfast.kube import Json
@@ -23,24 +22,7 @@ from holdfast.stores.postgres import auto_failover, changes, host_lists, rules
 from holdfast.stores.postgres.manager import MANAGERS
 
 _PORT = 5432
-ENDANGERED = PromisesAtRisk(
-    spare="PG-103, PG-108", readiness="PG-102", budget="PG-102", machines="PG-108", volume="PG-109"
-)
-_ALONE = PromisesAtRisk(spare="", readiness="PG-111", budget="", machines="", volume="PG-109, PG-111")
-TAKEOVER_S = 30.0  # seconds that PG-103 promises
-ASYNCHRONOUS = rules.ASYNCHRONOUS.found(
-    "replicas are asynchronous: confirmed writes can be lost in a failover", "PG-104"
-)
-EARLY_COMMIT = rules.EARLY_COMMIT.found(
-    "writes are confirmed before a second member has them on disk (synchronous_commit, fsync)", "PG-104"
-)
-PAUSED = general.PAUSED.found("automatic failover is paused: no member takes over", "PG-102, PG-103, PG-106")
 UNPUBLISHED = "no publication of its database may take in new tables"
-_NO_FAILOVER = general.NO_FAILOVER.found(
-    "nothing fails it over: writes stop until its primary is back", "PG-102, PG-103"
-)
-_SETTING = r"(fsync|synchronous[_-]commit)[ \t=]+['\"]?(\w+)"
-_OFF = ("off", "false", "no", "0")
 
 
 def server_of(one: DeclaredWorkload) -> Json | None:
@@ -119,15 +101,19 @@ def _by_sql(one: DeclaredWorkload, server: Json, *, fixed: bool) -> Found:
     entry |= {"service": alone[0]} if alone and entry.get("service") not in alone else {}
     if manager:
         risks = [
-            *one.risks(server, ENDANGERED),
-            *_unsafe_at_start(one, server, "PG-104"),
-            *([] if _seems_synchronous(manager, text) else [as_guess(ASYNCHRONOUS)]),
+            *one.risks(server, rules.WITH_FAILOVER),
+            *rules.detect_unsafe_manifests(one, server, ("PG-104",)),
+            *([] if _seems_synchronous(manager, text) else [as_guess(rules.ASYNCHRONOUS_FINDING)]),
         ]
-        risks += [] if one.services_for("leading") or alone else [to_replicas(entry)]
+        risks += [] if one.services_for("leading") or alone else [rules.writes_reach_replicas(entry)]
         unseen = [f"how soon {manager} fails it over", "whether a replica is synchronous"]
         return described(one, server, f"which {manager} fails over", entry | {"failover_by": manager}, risks, unseen)
-    no_failover = as_guess(_NO_FAILOVER, unless=one.size == 1 or fixed)
-    risks = [*one.risks(server, _ALONE), *_unsafe_at_start(one, server, "PG-111"), no_failover]
+    no_failover = as_guess(rules.NO_FAILOVER_FINDING, unless=one.size == 1 or fixed)
+    risks = [
+        *one.risks(server, rules.WITHOUT_FAILOVER),
+        *rules.detect_unsafe_manifests(one, server, ("PG-111",)),
+        no_failover,
+    ]
     if one.size == 1:
         return described(one, server, "without failover", entry, risks)
     if fixed:
@@ -145,21 +131,12 @@ def _seems_synchronous(manager: str, manifest_text: str) -> bool:
     return bool(pattern("postgres.synchronous").search(manifest_text))
 
 
-def _unsafe_at_start(one: DeclaredWorkload, server: Json, endangered: str) -> Iterator[Finding]:
-    """By the lines of its files, and by its arguments, which override them."""
-    sources = one.sources(server)
-    said = [
-        *re.findall(rf"(?mi)^\s*{_SETTING}", sources.files()),
-        *re.findall(rf"(?:-c\s*|--){_SETTING}", sources.command),
-    ]
-    for name, value in {name.lower().replace("-", "_"): value.lower() for name, value in said}.items():
-        if value in _OFF:
-            yield rules.UNSAFE_AT_START.found(f"it starts with {name} {value}: a crash loses writes", endangered)
+def _writes_reach_replicas(database: Found) -> bool:
+    return any(finding.rule is rules.WRITES_REACH_REPLICAS for finding in database.findings)
 
 
-def to_replicas(entry: Mapping[str, Any]) -> Finding:
-    seen = f"the address for writes ({entry.get('service', 'there is none')}) leads to replicas, too"
-    return rules.WRITES_REACH_REPLICAS.found(seen, "PG-101").of(service=str(entry.get("service", "")).partition(":")[0])
+def _without_service_finding(database: Found) -> list[Finding]:
+    return [finding for finding in database.findings if finding.rule is not rules.WRITES_REACH_REPLICAS]
 
 
 def _with_ways(found: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Found:
@@ -168,11 +145,11 @@ def _with_ways(found: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Fo
     managed = not MANAGERS.keys().isdisjoint(found.entry)
     own = services_for_writes(found.covers[0], port, fails_over=managed, poolers="postgres.poolers")
     # A manager may fill in a Service that has no selector.
-    direct = listed(found.entry.get("service")) if managed and to_replicas(found.entry) not in found.risks else []
+    direct = listed(found.entry.get("service")) if managed and not _writes_reach_replicas(found) else []
     found = replace(found, covers=[*found.covers, *dict.fromkeys(one.workload for one in proxies)])
     found = _through(found, writing) if writing else found
     ways = [*(one.address(port) for one in writing), *(one.partition(",")[0] for one in direct), *own]
-    if not ways and to_replicas(found.entry) in found.risks:
+    if not ways and _writes_reach_replicas(found):
         return _with_host_list(found, mentions)
     return with_ways(found, ways, next(iter(listed(found.entry.get("service"))), ""), mentions)
 
@@ -193,7 +170,7 @@ def _with_host_list(found: Found, mentions: Mentions) -> Found:
         found,
         entry={**found.entry, "writes_to": host_list},
         ways=[host_list],
-        risks=[risk for risk in found.risks if risk != to_replicas(found.entry)],
+        risks=_without_service_finding(found),
         comments={**found.comments, "writes_to": host_lists.DRAFT_COMMENT},
     )
 
@@ -201,15 +178,15 @@ def _with_host_list(found: Found, mentions: Mentions) -> Found:
 def _through(found: Found, proxies: Sequence[Proxy]) -> Found:
     """The first of them becomes the first `service`."""
     proxy, direct, distinct = proxies[0], found.entry.get("service"), {one.workload: one for one in proxies}.values()
-    risks = (risk for one in distinct for risk in one.risks("PG-102, PG-108"))
+    risks = (risk for one in distinct for risk in one.risks(rules.PROXY_PROMISES))
     found = _with_account_for(found, proxy)
     way = proxy.address(found.entry.get("port", _PORT))
-    keeps = direct and to_replicas(found.entry) not in found.risks
+    keeps = direct and not _writes_reach_replicas(found)
     return replace(
         found,
         what="; ".join([found.what, *(one.told for one in distinct)]),
         entry={**found.entry, "service": [way, direct] if keeps else way},
-        risks=[*(risk for risk in found.risks if risk != to_replicas(found.entry)), *risks],
+        risks=[*_without_service_finding(found), *risks],
         comments={**found.comments, "service": f"{proxy.program} must let the account pass"},
         shut_out=[*found.shut_out, *(told for one in proxies for told in one.workload.shut_out(one.target))],
     )
@@ -250,7 +227,7 @@ def described(
     found = Found("postgres", one.name, f"{what}, {above}", entry, risks, unseen, {"account": account}, [one], closed)
     if not server:
         return found
-    return replace(found, changes=changes.of_parameters(one, server), data=changes.data_of(one, server))
+    return replace(found, changes=rules.fixes_for(one, server), data=changes.data_of(one, server))
 
 
 def read_service(one: DeclaredWorkload, others: Sequence[Json] = (), port: int = _PORT) -> dict[str, str]:
@@ -258,12 +235,6 @@ def read_service(one: DeclaredWorkload, others: Sequence[Json] = (), port: int =
     services = (*one.services_for("copying"), *others)
     found = [its for its in services if any(its_port["port"] == port for its_port in its["spec"].get("ports", []))]
     return {"followers": found[0]["metadata"]["name"]} if found else {}
-
-
-def confirms_early(server: Mapping[str, Any]) -> bool:
-    """Whether a commit returns before a second member has it on disk, despite synchronous replication."""
-    said = {name: str(value).lower() for name, value in (server.get("parameters") or {}).items()}
-    return said.get("synchronous_commit") in (*_OFF, "local", "remote_write") or said.get("fsync") in _OFF
 
 
 def entry_of(one: DeclaredWorkload, server: Json, services: Sequence[Json]) -> dict[str, Any]:

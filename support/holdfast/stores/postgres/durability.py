@@ -1,25 +1,22 @@
-"""The settings by which a PostgreSQL confirms a write that a crash or a failover can lose."""
+"""Reads the settings by which a PostgreSQL confirms a write that a crash or a failover can lose."""
 
 from __future__ import annotations
 
 import contextlib
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import dataclass, field
 from typing import Protocol
 
 from holdfast.base.waiting import AccessDenied
 from holdfast.clients.sql import QuestionFailed, Row, SqlClient
 from holdfast.failover.access import access_denied
-from holdfast.findings.finding import Finding
+from holdfast.findings.finding import Finding, PromiseIds
 from holdfast.profiles.model import Account
 from holdfast.stores.postgres import authentication, rules
+from holdfast.stores.postgres.rules import Setting
 
 _ASK_S = 3.0  # seconds; catalogues answer in milliseconds
-_SHOWN = 3  # unlogged tables of one database
 _COMMIT = "synchronous_commit"
-_ON = ("on", "true", "yes", "1", "t", "y", "remote_apply")
-_ON_OWN_DISK = (*_ON, "local", "remote_write")  # enough where no replica takes over
 # Every setting that is in force for some role that may log in to some database; one of a higher rank overrides it.
 # The server's value is NULL where this session has one of its own, which hides it.
 # Two are a provider's own business: RDS gives its role `local`, and Neon has WAL on its safekeepers instead of fsync.
@@ -82,23 +79,6 @@ class Server(Protocol):
     def ip(self) -> str: ...
 
 
-@dataclass(frozen=True, slots=True)
-class Setting:
-    """One setting with its scope."""
-
-    name: str
-    value: str | None  # None: a setting of the suite's own account or database hides it
-    scope: str
-    holder: str = field(default="", compare=False)  # what ALTER takes to change it; empty: it is the server's
-
-    def risk(self, *, replicated: bool = True) -> str:
-        """What it costs; empty when nothing, or when it is hidden."""
-        if self.value is None or self.value in (_ON if replicated else _ON_OWN_DISK):
-            return ""
-        safe = "a second member has it" if replicated and self.name == _COMMIT else "it is"
-        return f"a write is confirmed before {safe} on disk: {self.name} is {self.value} for {self.scope}"
-
-
 def risks_of(
     sql_in: Callable[[str], SqlClient],
     leader: Server,
@@ -108,34 +88,43 @@ def risks_of(
     replicated: bool,
     promise: str = "",
 ) -> tuple[list[Finding], bool]:
-    """The risks of settings and tables, and whether a setting is hidden. `sql_in`: by database, empty for the usual.
+    """Return the findings of the servers' settings and tables, and whether a setting is hidden.
 
-    `declared`: what the manifests say of its files. That counts where the account may not read them.
+    `sql_in` returns the client for a database, or for the usual one if the name is empty. `declared` has the findings
+    about configuration files in the manifests, which count if the account may not read the files.
     """
-    sql, settings, in_files = sql_in(""), list[Setting](), list[Finding]()
-    databases, promise = databases_of(sql, leader.ip), promise or ("PG-104" if replicated else "PG-111")
+    default_promise = "PG-104" if replicated else "PG-111"
+    promises = (promise or default_promise,)
+    sql = sql_in("")
+    databases = databases_of(sql, leader.ip)
+    settings: list[Setting] = []
+    after_restart: list[Finding] = []
     for pod in (leader, *replicas):
         server = "the server" if pod is leader else f"the server {pod.name}, a replica"
-        for one in read_settings(sql, pod.ip, server):
-            settings.append(revealed(one, sql, pod.ip, map(sql_in, databases)) if one.value is None else one)
-        try:
-            may = sql.value(pod.ip, _MAY_READ_FILES, within=_ASK_S)
-            rows = sql.ask(pod.ip, _IN_FILES, within=_ASK_S) if may else []
-        except QuestionFailed:
-            may, rows = False, []
-        in_files += () if may else declared
-        risks = (Setting(row["name"], row["value"], server).risk(replicated=replicated) for row in rows)
-        in_files += [rules.UNSAFE_AT_START.found(f"after a restart {risk}", promise) for risk in risks if risk]
-    live = [
-        rules.EARLY_COMMIT.found(risk, promise).of(
-            pod=leader.name, sql=one.holder and f"ALTER {one.holder} SET {_COMMIT} = on"
-        )
-        for one in settings
-        if (risk := one.risk(replicated=replicated))
-    ]
-    tables = [rules.UNLOGGED.found(seen, promise) for seen in unlogged(sql_in, leader.ip, databases)]
+        for setting in read_settings(sql, pod.ip, server):
+            is_hidden = setting.value is None
+            settings.append(revealed(setting, sql, pod.ip, map(sql_in, databases)) if is_hidden else setting)
+        in_files = _read_file_settings(sql, pod.ip, server)
+        if in_files is None:
+            after_restart.extend(declared)
+        else:
+            after_restart.extend(rules.detect_unsafe_files(in_files, promises, replicated=replicated))
+    live = list(rules.detect_early_commits(settings, leader.name, promises, replicated=replicated))
     # Replicas repeat the settings of roles and databases.
-    return [*dict.fromkeys(live or in_files), *tables], any(one.value is None for one in settings)
+    distinct = {finding.text: finding for finding in live or after_restart}
+    findings = [*distinct.values(), *unlogged(sql_in, leader.ip, databases, promises)]
+    return findings, any(setting.value is None for setting in settings)
+
+
+def _read_file_settings(sql: SqlClient, host: str, server: str) -> list[Setting] | None:
+    """Return the settings that a restart would read, or None if the account cannot see them."""
+    try:
+        if not sql.value(host, _MAY_READ_FILES, within=_ASK_S):
+            return None
+        rows = sql.ask(host, _IN_FILES, within=_ASK_S)
+    except QuestionFailed:
+        return None
+    return [Setting(row["name"], row["value"], server) for row in rows]
 
 
 def kept_hidden(store: str, account: Account) -> AccessDenied:
@@ -185,10 +174,11 @@ def revealed(hidden: Setting, sql: SqlClient, host: str, elsewhere: Iterable[Sql
     return hidden
 
 
-def unlogged(sql_in: Callable[[str], SqlClient], host: str, databases: Sequence[str]) -> Iterator[str]:
-    """Tables that a crash empties and that no replica has. A database that pg_hba.conf closes is passed over."""
+def unlogged(
+    sql_in: Callable[[str], SqlClient], host: str, databases: Sequence[str], promises: PromiseIds = ()
+) -> Iterator[Finding]:
+    """Look for unlogged tables. A database that pg_hba.conf closes is skipped."""
     for database in databases:
         with contextlib.suppress(QuestionFailed):
-            if names := [str(row["name"]) for row in sql_in(database).ask(host, _UNLOGGED, within=_ASK_S)]:
-                shown = ", ".join(names[:_SHOWN]) + (f" and {len(names) - _SHOWN} more" if names[_SHOWN:] else "")
-                yield f"a crash empties the unlogged tables of the database {database}: {shown}"
+            rows = sql_in(database).ask(host, _UNLOGGED, within=_ASK_S)
+            yield from rules.detect_unlogged_tables(database, [str(row["name"]) for row in rows], promises)

@@ -1,33 +1,268 @@
-"""The kinds of finding of a PostgreSQL."""
+"""The findings of a PostgreSQL: each rule, the functions that detect it, and its fix.
+
+discovery.py and the managers pass in the manifests; cluster.py, durability.py and slots.py pass in what they read from
+the servers. A fix that only one failover manager has is in managers/<name>/changes.py. The findings of a restore drill
+are in restore/rules.py.
+"""
 
 from __future__ import annotations
 
-from holdfast.findings.finding import Rule, Stops
-from holdfast.findings.rules import COPY_FIRST
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any
 
-_DURABLE = "Set `fsync = on` and `synchronous_commit = on`"
+from holdfast.discovery.workload import DeclaredWorkload
+from holdfast.findings import rules as general
+from holdfast.findings.change import Change
+from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
+from holdfast.findings.rules import COPY_FIRST
+from holdfast.findings.scope import PromisesAtRisk
+from holdfast.kube import Json
+from holdfast.kube.quantities import amount
+from holdfast.stores.postgres.changes import Changes, Setter, alter_system, psql
+
+# --- The general findings, with PostgreSQL's promises ---
+
+WITH_FAILOVER = PromisesAtRisk(
+    spare=("PG-103", "PG-108"), readiness=("PG-102",), budget=("PG-102",), machines=("PG-108",), volume=("PG-109",)
+)
+WITHOUT_FAILOVER = PromisesAtRisk(spare=(), readiness=("PG-111",), budget=(), machines=(), volume=("PG-109", "PG-111"))
+PROXY_PROMISES = ("PG-102", "PG-108")
+TAKEOVER_S = 30.0  # what PG-103 promises
+NO_FAILOVER_FINDING = general.NO_FAILOVER.found(
+    "nothing fails it over: writes stop until its primary is back", ("PG-102", "PG-103")
+)
+PAUSED_FINDING = general.PAUSED.found(
+    "automatic failover is paused: no member takes over", ("PG-102", "PG-103", "PG-106")
+)
+
+
+# --- Asynchronous replicas ---
 
 ASYNCHRONOUS = Rule(
     "postgres-async-replicas",
-    "Make a replica synchronous: in the settings of its failover manager, or, if that has none for it, by "
+    summary="no replica is synchronous",
+    fix="Make a replica synchronous: in the settings of its failover manager, or, if that has none for it, by "
     "`synchronous_standby_names`. Run two replicas or more: with one, writes may stop whenever it is away.",
-    Stops.PRIMARY,
-    explains="PG-104, PG-108, PG-113",
+    promises=("PG-104",),
+    explains=("PG-104", "PG-108", "PG-113"),
+    stops=Stops.PRIMARY,
+    chart_values={
+        "bitnami-postgresql": {"replication": {"synchronousCommit": "on", "numSynchronousReplicas": 1}},
+    },
 )
-EARLY_COMMIT = Rule("postgres-early-commit", f"{_DURABLE}, for the server and every database and role.", Stops.PRIMARY)
+ASYNCHRONOUS_FINDING = ASYNCHRONOUS.found("replicas are asynchronous: confirmed writes can be lost in a failover")
+
+
+def detect_weak_replication(postgresql: Mapping[str, Any], *, synchronous: bool) -> Iterator[Finding]:
+    """Check a failover manager's settings. `postgresql` is its section that has the server's `parameters`."""
+    if not synchronous:
+        yield ASYNCHRONOUS_FINDING
+    elif confirms_early(postgresql):
+        yield EARLY_COMMIT_FINDING
+
+
+# --- Commits that are confirmed too early ---
+
+EARLY_COMMIT = Rule(
+    "postgres-early-commit",
+    summary="`fsync` is off, or `synchronous_commit` too low for the server, a database or a login role",
+    fix="Set `fsync = on` and `synchronous_commit = on`, for the server and every database and role.",
+    stops=Stops.PRIMARY,
+)
 UNSAFE_AT_START = Rule(
-    "postgres-unsafe-at-start", "Correct its configuration files: a restart reads them anew.", Stops.PRIMARY
+    "postgres-unsafe-at-start",
+    summary="its files or arguments turn `fsync` or `synchronous_commit` off, so a restart does too",
+    fix="Correct its configuration files: a restart reads them anew.",
+    stops=Stops.PRIMARY,
 )
-NO_VOLUME = Rule("postgres-not-on-volume", f"{COPY_FIRST} Put `PGDATA` on one.", Stops.PRIMARY)
+EARLY_COMMIT_FINDING = EARLY_COMMIT.found(
+    "writes are confirmed before a second member has them on disk (synchronous_commit, fsync)", ("PG-104",)
+)
+_OFF = ("off", "false", "no", "0")
+_ON = ("on", "true", "yes", "1", "t", "y", "remote_apply")
+_ONLY_ON_OWN_DISK = ("local", "remote_write")  # enough where no replica takes over
+_DURABILITY_SETTING = r"(fsync|synchronous[_-]commit)[ \t=]+['\"]?(\w+)"
+
+
+@dataclass(frozen=True, slots=True)
+class Setting:
+    """The value of `fsync` or `synchronous_commit` for a server, a database or a role."""
+
+    name: str
+    value: str | None  # None if a setting of holdfast's own account or database hides it
+    scope: str
+    holder: str = field(default="", compare=False)  # what follows ALTER to change it; empty for the server's
+
+    def risk(self, *, replicated: bool = True) -> str:
+        """Describe how the value can lose a write. Return an empty string if it is safe or hidden."""
+        if self.value is None or self.value in _ON or (self.value in _ONLY_ON_OWN_DISK and not replicated):
+            return ""
+        stored = "a second member has it" if replicated and self.name == "synchronous_commit" else "it is"
+        return f"a write is confirmed before {stored} on disk: {self.name} is {self.value} for {self.scope}"
+
+
+def detect_early_commits(
+    settings: Iterable[Setting], primary: str, promises: PromiseIds, *, replicated: bool
+) -> Iterator[Finding]:
+    """Check the settings that are in effect in the running servers."""
+    for setting in settings:
+        if risk := setting.risk(replicated=replicated):
+            statement = f"ALTER {setting.holder} SET synchronous_commit = on" if setting.holder else ""
+            yield EARLY_COMMIT.found(risk, promises).of(pod=primary, sql=statement)
+
+
+def detect_unsafe_files(settings: Iterable[Setting], promises: PromiseIds, *, replicated: bool) -> Iterator[Finding]:
+    """Check the settings that a running server reports from its configuration files."""
+    for setting in settings:
+        if risk := setting.risk(replicated=replicated):
+            yield UNSAFE_AT_START.found(f"after a restart {risk}", promises)
+
+
+def detect_unsafe_manifests(workload: DeclaredWorkload, server: Json, promises: PromiseIds) -> Iterator[Finding]:
+    """Check the files that the server mounts, and its arguments, which override them."""
+    sources = workload.sources(server)
+    in_files = re.findall(rf"(?mi)^\s*{_DURABILITY_SETTING}", sources.files())
+    in_arguments = re.findall(rf"(?:-c\s*|--){_DURABILITY_SETTING}", sources.command)
+    settings = {name.lower().replace("-", "_"): value.lower() for name, value in in_files + in_arguments}
+    for name, value in settings.items():
+        if value in _OFF:
+            yield UNSAFE_AT_START.found(f"it starts with {name} {value}: a crash loses writes", promises)
+
+
+def confirms_early(server: Mapping[str, Any]) -> bool:
+    """Return whether the `parameters` confirm a commit before a synchronous replica has it on disk."""
+    parameters = {name: str(value).lower() for name, value in (server.get("parameters") or {}).items()}
+    return parameters.get("synchronous_commit") in (*_OFF, *_ONLY_ON_OWN_DISK) or parameters.get("fsync") in _OFF
+
+
+def _wait_for_disk(workload: DeclaredWorkload, server: Json, set_parameters: Setter, finding: Finding) -> list[Change]:
+    if statement := finding.facts.get("sql"):
+        text = "Let these sessions wait for the disk, with `synchronous_commit` on. It holds for new connections."
+        return [Change(text, psql(workload, server, finding.facts["pod"], statement), recipe="session-commit")]
+    text = "Set `fsync = on` and `synchronous_commit = on`: commits then wait for the disk."
+    return [set_parameters(finding.rule, text, {"fsync": "on", "synchronous_commit": "on"})]
+
+
+# --- Data that a crash or a new pod loses ---
+
+NO_VOLUME = Rule(
+    "postgres-not-on-volume",
+    summary="without failover, `PGDATA` is on no PersistentVolumeClaim; in a website's scenario, only if it is on no "
+    "volume at all",
+    fix=f"{COPY_FIRST} Put `PGDATA` on one.",
+    promises=("PG-111",),
+    stops=Stops.PRIMARY,
+    chart_values={
+        "bitnami-postgresql": {"primary": {"persistence": {"enabled": True}}},
+    },
+)
 UNLOGGED = Rule(
     "postgres-unlogged-tables",
-    "Run `ALTER TABLE ... SET LOGGED` for each; it locks and rewrites the table.",
-    Stops.PRIMARY,
+    summary="tables that a crash empties",
+    fix="Run `ALTER TABLE ... SET LOGGED` for each; it locks and rewrites the table.",
+    stops=Stops.PRIMARY,
 )
+_LISTED_TABLES = 3
+
+
+def detect_unlogged_tables(database: str, tables: Sequence[str], promises: PromiseIds) -> Iterator[Finding]:
+    """Report the unlogged tables of one database, which no replica has."""
+    if not tables:
+        return
+    listed = ", ".join(tables[:_LISTED_TABLES])
+    if len(tables) > _LISTED_TABLES:
+        listed += f" and {len(tables) - _LISTED_TABLES} more"
+    yield UNLOGGED.found(f"a crash empties the unlogged tables of the database {database}: {listed}", promises)
+
+
+# --- The Service for writes ---
+
 WRITES_REACH_REPLICAS = Rule(
     "postgres-writes-reach-replicas",
-    "Name a Service that selects only the primary as the first `service`. "
-    "If clients list several hosts instead, put that list into `writes_to`.",
+    summary="the Service for writes selects replicas, too",
+    fix="Name a Service that selects only the primary as the first `service`. If clients list several hosts "
+    "instead, put that list into `writes_to`.",
+    promises=("PG-101",),
 )
-UNBOUNDED_SLOT = Rule("postgres-unbounded-slot", "Set `max_slot_wal_keep_size` well below the size of the volume.")
-SLOW_REPLICA_DROP = Rule("postgres-slow-replica-drop", "Set `wal_sender_timeout` to 5 s.")
+
+
+def writes_reach_replicas(entry: Mapping[str, Any]) -> Finding:
+    """Return the finding for a drafted profile entry, when no Service selects only the primary."""
+    text = f"the address for writes ({entry.get('service', 'there is none')}) leads to replicas, too"
+    service = str(entry.get("service", "")).partition(":")[0]
+    return WRITES_REACH_REPLICAS.found(text).of(service=service)
+
+
+# --- Replication slots ---
+
+UNBOUNDED_SLOT = Rule(
+    "postgres-unbounded-slot",
+    summary="a replication slot may keep WAL without limit",
+    fix="Set `max_slot_wal_keep_size` well below the size of the volume.",
+    promises=("PG-112",),
+)
+
+
+def detect_unbounded_slots(slot_count: int, wal_limit: float) -> Iterator[Finding]:
+    """Check the live `max_slot_wal_keep_size`, which is negative for no limit."""
+    if slot_count and wal_limit < 0:
+        yield UNBOUNDED_SLOT.found("a replication slot may keep WAL without limit")
+
+
+def _limit_slots(volume_size: str, set_parameters: Setter, finding: Finding) -> list[Change]:
+    if not volume_size:
+        return []
+    volume_mib = int(amount(volume_size)) // 2**20
+    limit = f"{volume_mib // 2}MB"
+    text = (
+        f"Let a slot keep {limit} of WAL at most (`max_slot_wal_keep_size`), half of the volume. "
+        "A reader that lags further must begin anew."
+    )
+    return [set_parameters(finding.rule, text, {"max_slot_wal_keep_size": limit})]
+
+
+# --- A synchronous replica that hangs ---
+
+SLOW_REPLICA_DROP = Rule(
+    "postgres-slow-replica-drop",
+    summary="commits wait 10 s or more for a silent synchronous replica",
+    fix="Set `wal_sender_timeout` to 5 s.",
+    promises=("PG-107",),
+)
+_DROPPED_WITHIN_S = 10  # what PG-107 promises
+
+
+def detect_slow_replica_drop(timeout_s: float) -> Iterator[Finding]:
+    """Check the live `wal_sender_timeout` of a primary that waits for one particular replica. 0 means no timeout."""
+    if not 0 < timeout_s < _DROPPED_WITHIN_S:
+        text = f"commits wait for a silent synchronous replica (wal_sender_timeout {timeout_s:g} s)"
+        yield SLOW_REPLICA_DROP.found(text)
+
+
+def _drop_replica_sooner(set_parameters: Setter, finding: Finding) -> list[Change]:
+    text = (
+        "Let the primary drop a silent replica after 5 s (`wal_sender_timeout`): "
+        "commits wait for a synchronous one until then."
+    )
+    return [set_parameters(finding.rule, text, {"wal_sender_timeout": "5s"})]
+
+
+# --- The fixes, by rule ---
+
+
+def fixes_for(workload: DeclaredWorkload, server: Json, setter: Setter | None = None, volume: str = "") -> Changes:
+    """Return the fixes of one database.
+
+    A failover manager that owns the server's parameters passes its `setter`. `volume` is the size of the volume, if
+    the workload's template does not give it.
+    """
+    setter = setter or partial(alter_system, workload, server)
+    volume = volume or workload.volume(server).get("volume", {}).get("size", "")
+    return {
+        EARLY_COMMIT: partial(_wait_for_disk, workload, server, setter),
+        UNBOUNDED_SLOT: partial(_limit_slots, volume, setter),
+        SLOW_REPLICA_DROP: partial(_drop_replica_sooner, setter),
+    }

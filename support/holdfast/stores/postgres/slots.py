@@ -25,7 +25,6 @@ SELECT name, setting::bigint AS value FROM pg_settings
 WHERE name IN ('max_slot_wal_keep_size', 'wal_keep_size', 'idle_replication_slot_timeout')
 """
 _BY_QUORUM = "SELECT current_setting('synchronous_standby_names') ~* '^ *any '"  # then any other replica will do
-_DROPPED_S = 10  # what PG-107 promises
 _MEGABYTE = 1024 * 1024  # the unit of both sizes
 
 
@@ -56,19 +55,17 @@ def read(database: Postgres) -> KeptWal:
 
 
 def risks(database: Postgres) -> list[Finding]:
-    """What a replica or a subscriber that stays away would cost: the volume, or the time of every commit.
+    """Check whether a replica or subscriber that stays down would fill the volume or delay every commit.
 
-    Nothing while the primary cannot be asked: other findings say why.
+    Return nothing while the primary cannot be queried: other findings say why.
     """
-    found = []
+    findings = []
     with contextlib.suppress(QuestionFailed, Unknown):
-        found += _unbounded(_of_server(database, database.leading_pod()))
-        waits = database.entry.least > 2 and bool(database.sync_follower())
-        waits = waits and not database.sql.value(database.leader_address, _BY_QUORUM)
-        if waits and not 0 < (seconds := database.seconds_of("wal_sender_timeout")) < _DROPPED_S:
-            seen = f"commits wait for a silent synchronous replica (wal_sender_timeout {seconds:g} s)"
-            found.append(rules.SLOW_REPLICA_DROP.found(seen, "PG-107"))
-    return found
+        findings += _unbounded(_of_server(database, database.leading_pod()))
+        has_synchronous_replica = database.entry.least > 2 and bool(database.sync_follower())
+        if has_synchronous_replica and not database.sql.value(database.leader_address, _BY_QUORUM):
+            findings += rules.detect_slow_replica_drop(database.seconds_of("wal_sender_timeout"))
+    return findings
 
 
 def unbounded(database: AnyPostgres) -> list[Finding]:
@@ -79,8 +76,7 @@ def unbounded(database: AnyPostgres) -> list[Finding]:
 
 
 def _unbounded(kept: KeptWal) -> list[Finding]:
-    seen = "a replication slot may keep WAL without limit"
-    return [rules.UNBOUNDED_SLOT.found(seen, "PG-112")] if kept.slots and kept.limit < 0 else []
+    return list(rules.detect_unbounded_slots(len(kept.slots), kept.limit))
 
 
 def _of_server(database: Postgres, primary: Pod) -> KeptWal:

@@ -1,4 +1,4 @@
-"""RabbitMQ in a namespace, and what its manifests risk. The queues' settings are known only to the servers."""
+"""RabbitMQ in a namespace. The queues' settings are known only to the servers."""
 
 from __future__ import annotations
 
@@ -9,16 +9,12 @@ from typing import Any
 from holdfast.plugin.discovery import (
     Data,
     DeclaredWorkload,
-    Finding,
     Found,
     Json,
     Namespace,
-    PromisesAtRisk,
-    Rule,
-    Stops,
-    as_guess,
     program_of,
 )
+from holdfast.stores.rabbitmq import rules
 
 _AMQP, _AMQPS, _HTTP, _HTTPS = 5672, 5671, 15672, 15671
 _IMAGE = re.compile(r"^rabbitmq(-server)?\s")
@@ -26,23 +22,6 @@ _OPERATORS_USER = "/etc/rabbitmq/conf.d/11-default_user.conf"  # its Secret also
 _RESTRICTED = "a user that cannot touch your queues: see RabbitMQ in stores.md"
 _ADMINISTRATOR, _TO_MAKE = f"the administrator; better make {_RESTRICTED}", f"make it as {_RESTRICTED}"
 _TO_ADD = "add `queues: [...]` for those that matter, and `persistent: true` or `false` for classic ones"
-_ENDANGERED = PromisesAtRisk(spare="QU-102", readiness="QU-102", budget="QU-106", machines="QU-102", volume="QU-103")
-
-IN_ORDER = Rule(
-    "rabbitmq-ordered-start",
-    "Set `podManagementPolicy: Parallel`. A StatefulSet takes that only when it is made: delete it with "
-    "`--cascade=orphan` first.",
-    Stops.OUTAGE,
-)
-CHANGING_NAME = Rule(
-    "rabbitmq-changing-node-name",
-    "Run it as a StatefulSet whose nodes are named after their pods. Move the messages first: a new name starts empty.",
-    Stops.PRIMARY,
-)
-NO_CLUSTER = Rule(
-    "rabbitmq-no-peer-discovery",
-    "Set `cluster_formation.peer_discovery_backend`. Move the messages first: only a server without data joins.",
-)
 
 
 def runs(one: DeclaredWorkload) -> Json | None:
@@ -78,7 +57,7 @@ def _found(one: DeclaredWorkload, server: Json) -> Found:
         one.name,
         what if reached else f"{what} to which no Service leads",
         entry | one.volume(server),
-        [*one.risks(server, _ENDANGERED), *_naming_risks(one, server), *_cluster_risks(one, server, told)],
+        list(rules.check_manifests(one, server, told)),
         unseen,
         {**dict.fromkeys(("user", "user_from"), _ADMINISTRATOR if login else _TO_MAKE), "password": _TO_ADD},
         [one],
@@ -107,33 +86,3 @@ def _login(one: DeclaredWorkload, server: Json, told: Mapping[str, str]) -> dict
         return {"user_from": place, "password": password}
     user = told.get(variable) or told.get("default_user", "")
     return {"user": user, "password": password} if user and "$" not in user else {}
-
-
-def _naming_risks(one: DeclaredWorkload, server: Json) -> Iterator[Finding]:
-    """A node keeps its data in a folder of its name, which is the host's unless a variable says otherwise."""
-    settings = one.settings(server)
-    name = settings.get("RABBITMQ_NODENAME") or settings.get("RABBITMQ_NODE_NAME", "")
-    fields = {its["name"]: its.get("valueFrom", {}).get("fieldRef", {}) for its in server.get("env", [])}
-    used = {fields.get(variable, {}).get("fieldPath") for variable in re.findall(r"\$\((\w+)\)", name)}
-    by_host = "@" not in name and not one.template.get("hostname") and "bitnami" not in server.get("image", "")
-    by_pod = one.kind == "Deployment" and (by_host or "metadata.name" in used)
-    if ("status.podIP" in used or by_pod) and one.has_lasting_volume(server):
-        after = "name" if by_pod else "address"
-        seen = f"a node is named after its pod's {after}: the next pod does not find its messages"
-        was_read = "status.podIP" in used or "metadata.name" in used
-        yield as_guess(CHANGING_NAME.found(seen, "QU-101, QU-103"), unless=was_read)
-
-
-def _cluster_risks(one: DeclaredWorkload, server: Json, told: Mapping[str, str]) -> Iterator[Finding]:
-    if one.size == 1:
-        return
-    text = one.text(server)
-    if "listeners.tcp.default" in told and not re.search("cluster_formation|cluster_nodes|join_cluster", text):
-        seen = f"nothing joins its {one.size} servers: unless that was done by hand, each is a broker of its own"
-        yield as_guess(NO_CLUSTER.found(seen, "QU-101, QU-102, QU-103"))
-    probes = [server[kind] for kind in ("startupProbe", "readinessProbe") if kind in server]
-    waits = any(not re.search(r"\bping\b", " ".join(its.get("exec", {}).get("command", []))) for its in probes)
-    in_order = one.kind == "StatefulSet" and one.body["spec"].get("podManagementPolicy") != "Parallel"
-    if in_order and waits:
-        seen = "pods start one by one: after a total outage the first may wait for the others, which wait for it"
-        yield IN_ORDER.found(seen, "QU-103")

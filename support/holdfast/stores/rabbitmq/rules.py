@@ -1,41 +1,298 @@
-"""The kinds of finding of a RabbitMQ."""
+"""The findings of a RabbitMQ: each rule, with its fix, and the functions that detect it.
+
+discovery.py passes in the manifests, and store.py what it has read from the management API.
+"""
 
 from __future__ import annotations
 
-from holdfast.plugin.store import Rule, Stops
+import re
+from collections.abc import Container, Iterator, Mapping, Sized
 
+from holdfast.plugin.discovery import (
+    DeclaredWorkload,
+    Finding,
+    Json,
+    PromisesAtRisk,
+    Rule,
+    Stops,
+    as_confirmed,
+    as_guess,
+)
+from holdfast.plugin.store import Unknown
+from holdfast.stores.rabbitmq.queues import LONGEST_WAIT_MS, Queue
+
+_AT_RISK = PromisesAtRisk(
+    spare=("QU-102",), readiness=("QU-102",), budget=("QU-106",), machines=("QU-102",), volume=("QU-103",)
+)
 _ANEW = "A queue's type and durability cannot be changed: declare a new one, move the senders, and empty the old one."
 
-NO_COPY = Rule("rabbitmq-no-copy", f"Declare the queue with `x-queue-type: quorum`. {_ANEW}", Stops.PRIMARY)
+
+def check_manifests(workload: DeclaredWorkload, server: Json, config: Mapping[str, str]) -> Iterator[Finding]:
+    """Yield the findings in the manifests. `config` has the server's variables and the lines of rabbitmq.conf."""
+    yield from workload.risks(server, _AT_RISK)
+    yield from _detect_changing_name(workload, server)
+    if workload.size > 1:
+        yield from _detect_no_peer_discovery(workload, server, config)
+        yield from _detect_ordered_start(workload, server)
+
+
+# --- A queue that stops with one server ---
+
 _GROW = "Give it three members on three servers, with the command `add_member` of `rabbitmq-queues`."
-ONE_MEMBER = Rule("rabbitmq-one-member", _GROW, Stops.PRIMARY)
-TWO_MEMBERS = Rule("rabbitmq-two-members", _GROW)
-TRANSIENT_QUEUE = Rule("rabbitmq-transient-queue", f"Declare the queue as durable. {_ANEW}", Stops.PRIMARY)
+NO_COPY = Rule(
+    "rabbitmq-no-copy",
+    summary="a classic queue in a cluster",
+    fix=f"Declare the queue with `x-queue-type: quorum`. {_ANEW}",
+    promises=("QU-101", "QU-102", "QU-104", "QU-106"),
+    stops=Stops.PRIMARY,
+)
+ONE_MEMBER = Rule(
+    "rabbitmq-one-member",
+    summary="a quorum queue with one member, in a cluster",
+    fix=_GROW,
+    promises=("QU-101", "QU-102", "QU-104", "QU-106"),
+    stops=Stops.PRIMARY,
+)
+TWO_MEMBERS = Rule(
+    "rabbitmq-two-members",
+    summary="a quorum queue has no majority without one of its two members",
+    fix=_GROW,
+    promises=("QU-102", "QU-104", "QU-106"),
+)
+
+
+def detect_too_few_copies(queue: Queue) -> Iterator[Finding]:
+    """Check whether a queue in a cluster survives the loss of one server."""
+    if queue.type == "classic" and queue.policy.get("ha-mode"):
+        text = f"the messages have no safe copy: {queue.name} is a mirrored queue, which a partition can empty"
+        yield NO_COPY.found(text, ("QU-101", "QU-103", "QU-105"))
+    elif len(queue.members) == 1:
+        rule = NO_COPY if queue.type == "classic" else ONE_MEMBER
+        yield rule.found(f"the messages have no copy: {queue.name} is a {queue.type} queue on {queue.leader} alone")
+    elif len(queue.members) == 2:
+        yield TWO_MEMBERS.found(f"{queue.name} has two members, so one alone is no majority")
+
+
+# --- Messages that a restart loses ---
+
+TRANSIENT_QUEUE = Rule(
+    "rabbitmq-transient-queue",
+    summary="a queue is not durable; also one that the profile does not name, while it holds messages",
+    fix=f"Declare the queue as durable. {_ANEW}",
+    promises=("QU-101", "QU-103"),
+    stops=Stops.PRIMARY,
+)
 TRANSIENT_MESSAGES = Rule(
     "rabbitmq-transient-messages",
-    "Publish with `delivery_mode` 2 and say `persistent: true` in the profile, or use a quorum queue.",
-    Stops.PRIMARY,
-)
-DROPS_HEAD = Rule(
-    "rabbitmq-drops-oldest",
-    "Set `overflow: reject-publish` beside the length limit, so that senders learn of a full queue.",
-    Stops.PRIMARY,
-)
-EXPIRES = Rule("rabbitmq-messages-expire", "If they must not vanish unread, set a `dead-letter-exchange` that exists.")
-VANISHES = Rule(
-    "rabbitmq-queue-expires", "Remove its `expires` or `auto_delete`, or leave it out of `queues`.", Stops.PRIMARY
+    summary="transient messages in a classic queue; also in one that the profile does not name",
+    fix="Publish with `delivery_mode` 2 and say `persistent: true` in the profile, or use a quorum queue.",
+    promises=("QU-101", "QU-103"),
+    stops=Stops.PRIMARY,
 )
 UNSEEN = Rule(
     "rabbitmq-unseen-queues",
-    "Let holdfast's user list them, without any right to them: give it permissions on that vhost that match no name.",
+    summary="queues in virtual hosts that the user may not list",
+    fix="Let holdfast's user list them, without any right to them: give it permissions on that vhost that match "
+    "no name.",
 )
+
+
+def detect_transient(queue: Queue, *, persistent: bool) -> Iterator[Finding]:
+    """Check whether a restart empties a queue. A quorum queue writes every message to disk, however it is marked."""
+    opening = f"messages are not written to disk: {queue.name}"
+    if not queue.told["durable"]:
+        yield TRANSIENT_QUEUE.found(f"{opening} is not durable")
+    elif queue.holds_transient:
+        yield TRANSIENT_MESSAGES.found(f"{opening} is a classic queue that holds transient ones")
+    elif queue.type == "classic" and not persistent:
+        yield TRANSIENT_MESSAGES.found(f"{opening} is a classic queue, and they are sent as transient")
+
+
+def detect_transient_elsewhere(queue: Queue) -> Iterator[Finding]:
+    """Check whether a fault would now lose messages of a queue that the profile does not name."""
+    opening = f'messages are not written to disk: {queue.name} in the virtual host "{queue.told["vhost"]}"'
+    if queue.holds_transient:
+        yield TRANSIENT_MESSAGES.found(f"{opening} holds transient ones")
+    elif not queue.told["durable"] and queue.told.get("message_bytes"):
+        yield TRANSIENT_QUEUE.found(f"{opening} holds some, and is not durable")
+
+
+def detect_hidden_queues(count: int) -> Iterator[Finding]:
+    """Report the queues that holdfast's user may not list."""
+    if count:
+        yield UNSEEN.found(f"{count} queues in other virtual hosts are not judged, but a fault hits them, too")
+
+
+# --- Messages that are dropped while the consumers are down ---
+
+VANISHES = Rule(
+    "rabbitmq-queue-expires",
+    summary="`auto_delete`, or `expires` under 30 minutes",
+    fix="Remove its `expires` or `auto_delete`, or leave it out of `queues`.",
+    promises=("QU-101", "QU-103"),
+    stops=Stops.PRIMARY,
+)
+DROPS_HEAD = Rule(
+    "rabbitmq-drops-oldest",
+    summary="a length limit without `reject-publish` or a dead-letter exchange",
+    fix="Set `overflow: reject-publish` beside the length limit, so that senders learn of a full queue.",
+    promises=("QU-101",),
+    stops=Stops.PRIMARY,
+)
+EXPIRES = Rule(
+    "rabbitmq-messages-expire",
+    summary="a TTL without a dead-letter exchange",
+    fix="If they must not vanish unread, set a `dead-letter-exchange` that exists.",
+    promises=("QU-103",),
+)
+
+
+def detect_dropped_messages(queue: Queue, existing_exchanges: Container[str]) -> Iterator[Finding]:
+    """Check whether a queue drops accepted messages while nobody reads it."""
+    expires_ms = queue.setting("expires")
+    if not queue.outlives_clients:
+        yield VANISHES.found(f"{queue.name} is deleted with its messages when its clients are gone")
+    elif expires_ms is not None and expires_ms < LONGEST_WAIT_MS:
+        text = f"{queue.name} is deleted with its messages after {expires_ms / 1000:g} s without a reader"
+        yield VANISHES.found(text)
+    if queue.setting("dead-letter-exchange") in existing_exchanges:
+        return
+    rejecting = ("reject-publish",) if queue.type == "quorum" else ("reject-publish", "reject-publish-dlx")
+    limits = [key for key in ("max-length", "max-length-bytes") if queue.setting(key) is not None]
+    if limits and queue.setting("overflow") not in rejecting:
+        yield DROPS_HEAD.found(f"{queue.name} drops its oldest messages beyond {limits[0]} {queue.setting(limits[0])}")
+    ttl_ms = queue.setting("message-ttl")
+    if ttl_ms is not None:
+        yield EXPIRES.found(f"{queue.name} drops messages that wait for {ttl_ms / 1000:g} s")
+
+
+# --- Partitions ---
+
 PARTITIONS = Rule(
     "rabbitmq-partition-handling",
-    "Set `cluster_partition_handling = pause_minority` in rabbitmq.conf, or enable the feature flag `khepri_db`.",
-    Stops.PARTITION,
+    summary="`ignore` or `autoheal`, without Khepri",
+    fix="Set `cluster_partition_handling = pause_minority` in rabbitmq.conf, or enable the feature flag `khepri_db`.",
+    promises=("QU-105",),
+    stops=Stops.PARTITION,
+    chart_values={
+        "bitnami-rabbitmq": {"clustering": {"partitionHandling": "pause_minority"}},
+        "cloudpirates-rabbitmq": {"config": {"extraConfiguration": "cluster_partition_handling = pause_minority\n"}},
+        "rabbitmq-operator": {
+            "spec": {"rabbitmq": {"additionalConfig": "cluster_partition_handling = pause_minority\n"}}
+        },
+    },
 )
+
+
+def detect_unsafe_partition_handling(pod: str, handling: str | None) -> list[Finding]:
+    """Check `cluster_partition_handling` of a server without Khepri. It is empty if it could not be read."""
+    if handling in ("pause_minority", "pause_if_all_down"):
+        return []
+    if not handling:
+        return [PARTITIONS.found(f"cluster_partition_handling cannot be read in {pod}")]
+    return [PARTITIONS.found(f"cluster_partition_handling is {handling}, so both sides of a partition go on")]
+
+
+# --- Alarms ---
+
 NEAR_ALARM = Rule(
     "rabbitmq-near-alarm",
-    "Empty its queues, or give it more memory or disk: during an alarm every sender is blocked.",
-    Stops.WRITES,
+    summary="less than 64 MiB until an alarm",
+    fix="Empty its queues, or give it more memory or disk: during an alarm every sender is blocked.",
+    stops=Stops.WRITES,
 )
+_MIB = 2**20
+
+
+def detect_near_alarm(node: str, resource: str, bytes_left: int, bytes_needed: int) -> Iterator[Finding]:
+    """Check how far a node is from its alarm for "memory" or "disk"."""
+    if bytes_left < bytes_needed:
+        margin = f"{node} has {max(bytes_left, 0) // _MIB} MiB until its {resource} alarm"
+        yield NEAR_ALARM.found(f"{margin}, and {bytes_needed // _MIB} are needed")
+
+
+# --- Forming the cluster ---
+
+CHANGING_NAME = Rule(
+    "rabbitmq-changing-node-name",
+    summary="a node that is named after its pod's address, or a Deployment's pod",
+    fix="Run it as a StatefulSet whose nodes are named after their pods. Move the messages first: a new name "
+    "starts empty.",
+    promises=("QU-101", "QU-103"),
+    stops=Stops.PRIMARY,
+)
+NO_CLUSTER = Rule(
+    "rabbitmq-no-peer-discovery",
+    summary="nothing joins the servers",
+    fix="Set `cluster_formation.peer_discovery_backend`. Move the messages first: only a server without data joins.",
+    promises=("QU-101", "QU-102", "QU-103"),
+    chart_values={
+        "cloudpirates-rabbitmq": {"peerDiscoveryK8sPlugin": {"enabled": True}},
+    },
+)
+IN_ORDER = Rule(
+    "rabbitmq-ordered-start",
+    summary="`podManagementPolicy: OrderedReady`",
+    fix="Set `podManagementPolicy: Parallel`. A StatefulSet takes that only when it is made: delete it with "
+    "`--cascade=orphan` first.",
+    promises=("QU-103",),
+    stops=Stops.OUTAGE,
+    chart_values={
+        "bitnami-rabbitmq": {"podManagementPolicy": "Parallel"},
+        "cloudpirates-rabbitmq": {"podManagementPolicy": "Parallel"},
+    },
+)
+
+
+def _detect_changing_name(workload: DeclaredWorkload, server: Json) -> Iterator[Finding]:
+    """Check the node's name, which names its data folder. It is the host's, unless a variable says otherwise."""
+    variables = workload.settings(server)
+    node_name = variables.get("RABBITMQ_NODENAME") or variables.get("RABBITMQ_NODE_NAME", "")
+    pod_fields = {}
+    for variable in server.get("env", []):
+        pod_fields[variable["name"]] = variable.get("valueFrom", {}).get("fieldRef", {}).get("fieldPath")
+    fields_in_name = {pod_fields.get(name) for name in re.findall(r"\$\((\w+)\)", node_name)}
+    has_fixed_host = workload.template.get("hostname") or "bitnami" in server.get("image", "")
+    uses_host_name = "@" not in node_name and not has_fixed_host
+    if workload.kind == "Deployment" and (uses_host_name or "metadata.name" in fields_in_name):
+        named_after = "name"
+    elif "status.podIP" in fields_in_name:
+        named_after = "address"
+    else:
+        return
+    if workload.has_lasting_volume(server):
+        text = f"a node is named after its pod's {named_after}: the next pod does not find its messages"
+        was_read = "status.podIP" in fields_in_name or "metadata.name" in fields_in_name
+        yield as_guess(CHANGING_NAME.found(text), unless=was_read)
+
+
+def _detect_no_peer_discovery(workload: DeclaredWorkload, server: Json, config: Mapping[str, str]) -> Iterator[Finding]:
+    config_is_visible = "listeners.tcp.default" in config
+    if config_is_visible and not re.search("cluster_formation|cluster_nodes|join_cluster", workload.text(server)):
+        text = f"nothing joins its {workload.size} servers: unless that was done by hand, each is a broker of its own"
+        yield as_guess(NO_CLUSTER.found(text))
+
+
+def _detect_ordered_start(workload: DeclaredWorkload, server: Json) -> Iterator[Finding]:
+    if workload.kind != "StatefulSet" or workload.body["spec"].get("podManagementPolicy") == "Parallel":
+        return
+    probes = [server[kind] for kind in ("startupProbe", "readinessProbe") if kind in server]
+    commands = [" ".join(probe.get("exec", {}).get("command", [])) for probe in probes]
+    if not all(re.search(r"\bping\b", command) for command in commands):  # only a ping passes without the other nodes
+        text = "pods start one by one: after a total outage the first may wait for the others, which wait for it"
+        yield IN_ORDER.found(text)
+
+
+def verify_guess(
+    guess: Finding, pods_by_node: Mapping[str, str], nodes_seen_by_pod: Mapping[str, Sized]
+) -> list[Finding]:
+    """Return the guess as a fact if the nodes confirm it, and nothing if they refute it."""
+    if guess.rule is CHANGING_NAME:
+        if not pods_by_node:
+            raise Unknown("no RabbitMQ server reported the name of its node")
+        is_true = any(pod in node for node, pod in pods_by_node.items())
+    elif guess.rule is NO_CLUSTER and nodes_seen_by_pod:
+        is_true = any(len(nodes) == 1 for nodes in nodes_seen_by_pod.values())
+    else:
+        return [guess]
+    return [as_confirmed(guess)] if is_true else []

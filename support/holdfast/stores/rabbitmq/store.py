@@ -64,9 +64,9 @@ from holdfast.plugin.store import (
     unsafe_target,
     without_complaints,
 )
-from holdfast.stores.rabbitmq import guesses, members, rules
-from holdfast.stores.rabbitmq.discovery import IN_ORDER
+from holdfast.stores.rabbitmq import members, rules
 from holdfast.stores.rabbitmq.queues import LIFE_S, MOST_PER_S, POLICY, PREFIX, Queue, policy_of, unfit
+from holdfast.stores.rabbitmq.rules import IN_ORDER
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 from holdfast.stores.rabbitmq.servers import PLAIN, Servers, Silent
 
@@ -160,14 +160,14 @@ class RabbitMq(
 
     def verify_guess(self, guess: Finding) -> Sequence[Finding]:
         pods_by_node, nodes_seen_by_pod, _ = self._servers.look()
-        return guesses.verify(guess, {node: pod.name for node, pod in pods_by_node.items()}, nodes_seen_by_pod)
+        return rules.verify_guess(guess, {node: pod.name for node, pod in pods_by_node.items()}, nodes_seen_by_pod)
 
     def other_risks(self) -> Sequence[str]:
         return [one for one in self._of_queues() if one.rule.stops is Stops.NOTHING]
 
     def why_down(self) -> Sequence[str]:
         weakest = min(self._teams(), key=lambda one: one.strength)
-        return [one.of(self.name) for one in weakest.uncopied() if self.entry.copies]
+        return [one.of(self.name) for one in rules.detect_too_few_copies(weakest) if self.entry.copies]
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
         return [one.of(self.name) for one in self._unwritten] if any(one.lost for one in verdicts) else ()
@@ -183,10 +183,7 @@ class RabbitMq(
                 return ()
         nodes = self._servers.get(pod, "nodes?columns=config_files")[0]
         handling = self._partition_handling(pod, {path for one in nodes for path in one.get("config_files", ())})
-        if handling in ("pause_minority", "pause_if_all_down"):
-            return ()
-        seen = f"is {handling}, so both sides of a partition go on" if handling else f"cannot be read in {pod.name}"
-        return [rules.PARTITIONS.found(f"cluster_partition_handling {seen}", "QU-105")]
+        return rules.detect_unsafe_partition_handling(pod.name, handling)
 
     def connection_limits(self) -> Sequence[ConnectionLimit]:
         """Return the limit of the virtual host, if it has one."""
@@ -205,9 +202,8 @@ class RabbitMq(
             for what, high, low in (("memory", "mem_limit", "mem_used"), ("disk", "disk_free", "disk_free_limit")):
                 if not (isinstance(node.get(high), int) and isinstance(node.get(low), int)):
                     attach_caveat(f"{node['name']} does not tell how far it is from its {what} alarm.")
-                elif (left := node[high] - node[low]) < _ROOM:
-                    seen = f"{node['name']} has {max(left, 0) // _MIB} MiB until its {what} alarm"
-                    found.append(rules.NEAR_ALARM.found(f"{seen}, and {_ROOM // _MIB} are needed"))
+                else:
+                    found += rules.detect_near_alarm(node["name"], what, node[high] - node[low], _ROOM)
         if not found:
             try:
                 self._servers.get(pod, "health/checks/alarms")  # needs no statistics
@@ -316,16 +312,20 @@ class RabbitMq(
         pod = servers.answering()
         exchanges = {one["name"] for one in servers.get(pod, f"exchanges/{servers.vhost}?columns=name&{PLAIN}")[0]}
         others, unseen = servers.others(pod, {one.name for one in teams})
-        found = [finding for one in teams for finding in one.uncopied() if self.entry.copies]
-        found += [each for one in teams for each in (*one.unwritten(persistent=persistent), *one.dropping(exchanges))]
-        found += [finding for one in others for finding in one.endangered()]
-        if unseen:
-            seen = f"{unseen} queues in other virtual hosts are not judged, but a fault hits them, too"
-            found.append(rules.UNSEEN.found(seen))
-        if not any(one.rule.stops is Stops.PRIMARY for one in found):  # else it is red whatever the answer
-            for one in teams:
-                self._is_persistent(one)
-        return found
+        findings: list[Finding] = []
+        if self.entry.copies:
+            for queue in teams:
+                findings += rules.detect_too_few_copies(queue)
+        for queue in teams:
+            findings += rules.detect_transient(queue, persistent=persistent)
+            findings += rules.detect_dropped_messages(queue, exchanges)
+        for queue in others:
+            findings += rules.detect_transient_elsewhere(queue)
+        findings += rules.detect_hidden_queues(unseen)
+        if not any(finding.rule.stops is Stops.PRIMARY for finding in findings):  # else it is red whatever the answer
+            for queue in teams:
+                self._is_persistent(queue)
+        return findings
 
     def _is_persistent(self, queue: Queue) -> bool:
         """Return whether its messages are persistent. Raise Unknown if that matters and the profile does not say."""
@@ -351,7 +351,10 @@ class RabbitMq(
         left = Leftover(f'the store "{self.name}"', _LEFT, name, remedy)
         servers.amqp(pod, "sign_in", {})
         self.system.left_data.removed_by("remove holdfast's queue", lambda: self._remove(name), left)
-        self._own[name], self._unwritten = {**how, "persistent": persistent}, [*like.unwritten(persistent=persistent)]
+        self._own[name], self._unwritten = (
+            {**how, "persistent": persistent},
+            [*rules.detect_transient(like, persistent=persistent)],
+        )
         try:
             servers.amqp(pod, "declare", how)
         except AccessDenied:

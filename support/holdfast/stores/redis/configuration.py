@@ -4,22 +4,18 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterator
 from typing import Any
 
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.findings.finding import Finding
-from holdfast.findings.guesses import as_guess
 from holdfast.kube import Json
-from holdfast.stores.redis import rules, start
+from holdfast.stores.redis import start
 
 _SPACE = r"""[\s"']+"""  # between a directive and its value, in a file, a command or a script
 _USUAL_SILENCE_MS = 30000
 _PLAIN_START = re.compile(r"(redis|valkey)-server( --|$)|--")
 _AFTER_START = re.compile(r"(?i)\bconfig\s+set\s+appendonly\s+\S+")  # as in a hook or a probe's script
 _STOCK = re.compile(r"(.*/)?(redis|valkey)([:@].*)?")  # images whose own command sets nothing
-CUT_OFF, CUT_OFF_S = "RD-110", 15  # the promise of a master that is cut off, and the seconds that it allows
 
 
 class Configuration:
@@ -105,25 +101,24 @@ class Configuration:
         whole = re.search(r"^\s*save\s", self._text, re.MULTILINE) or _PLAIN_START.match(self._sources.command)
         return bool(self._exact is not None or whole)
 
-    def risks(self, endangered: str) -> Iterator[Finding]:
-        was_read = bool(self.stated("appendonly", "no"))
-        if self.appends == "no" and re.search(r"""\bsave(\s+(""|'')| {2}| $)""", self._text, re.MULTILINE):
-            seen = "nothing is kept on disk: a server comes back empty, and its replicas follow it"
-            yield as_guess(rules.NO_AOF.found(seen, endangered), unless=was_read)
-        elif self.appends == "no":
-            seen = "there is no append-only file: a crash loses every write since the last snapshot"
-            yield as_guess(rules.NO_AOF.found(seen, endangered), unless=was_read)
-        policy, most = self.said(rf"maxmemory-policy{_SPACE}([\w-]+)"), self.said(rf"maxmemory{_SPACE}([^\s\"']+)")
-        for risk in eviction_risks(policy, most):
-            yield as_guess(risk, unless=(policy, most) == (self.stated("maxmemory-policy"), self.stated("maxmemory")))
+    @property
+    def is_exact(self) -> bool:
+        """Whether every directive with which the server starts can be read from the manifests."""
+        return self._exact is not None
 
-    def split_risks(self) -> Iterator[Finding]:
-        """Of a server that something fails over."""
-        unset = self._seems_whole and not re.search("min-(replicas|slaves)-to-write", self._text)
-        least = self.stated("min-replicas-to-write") or ("0" if unset else "")
-        if seen := writes_alone(least, self.stated("min-replicas-max-lag")):
-            was_read = not unset or self._exact is not None
-            yield as_guess(rules.WRITES_ALONE.found(seen, CUT_OFF), unless=was_read)
+    def leaves_default(self, directive_pattern: str) -> bool:
+        """Return whether the configuration seems to be complete, and does not mention a directive."""
+        return self._seems_whole and not re.search(directive_pattern, self._text)
+
+    @property
+    def disables_snapshots(self) -> bool:
+        """Whether `save` is set to nothing."""
+        return bool(re.search(r"""\bsave(\s+(""|'')| {2}| $)""", self._text, re.MULTILINE))
+
+    @property
+    def likely_eviction_settings(self) -> tuple[str, str]:
+        """The last `maxmemory-policy` and `maxmemory` in the manifests. A script may choose others."""
+        return self.said(rf"maxmemory-policy{_SPACE}([\w-]+)"), self.said(rf"maxmemory{_SPACE}([^\s\"']+)")
 
     @property
     def master(self) -> str:
@@ -196,19 +191,3 @@ class Configuration:
         certificate, key = map(self._sources.file, files)
         wanted = self.said(rf"tls-auth-clients{_SPACE}(yes|no)|TLS_AUTH_CLIENTS=(yes|no)") != "no"
         return {"certificate": certificate, "key": key} if certificate and key and wanted else True
-
-
-def eviction_risks(policy: str, maxmemory: str) -> list[Finding]:
-    """Return a finding if these settings let Redis evict keys."""
-    if policy.startswith(("allkeys", "volatile")) and maxmemory not in ("", "0"):
-        return [rules.EVICTS.found("values are thrown away when the memory is full", "RD-107")]
-    return []
-
-
-def writes_alone(least: str, lag: str, *, bounded: bool = True) -> str:
-    """What is wrong with these two settings, each empty if unknown. `bounded`: whether a long lag counts, too."""
-    if "0" not in (least, lag) and not (bounded and lag.isdigit() and int(lag) > CUT_OFF_S):
-        return ""
-    told = {"min-replicas-to-write": least, "min-replicas-max-lag": lag}
-    settings = ", ".join(f"{name} {value}" for name, value in told.items() if value)
-    return f"the master confirms writes without any replica ({settings})"

@@ -12,22 +12,14 @@ from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.outside import NO_LOGIN, stores_outside
 from holdfast.discovery.proxies import Proxy, by_store, proxies_in
 from holdfast.discovery.ways import Mentions, follows_a_label, listed, services_for_writes, with_ways
-from holdfast.discovery.workload import DeclaredWorkload, Found, PromisesAtRisk, merged, nearest, port_of
-from holdfast.findings import rules as general
-from holdfast.findings.finding import Finding
+from holdfast.discovery.workload import DeclaredWorkload, Found, merged, nearest, port_of
 from holdfast.findings.guesses import as_guess
 from holdfast.kube import Json
-from holdfast.stores.redis import changes, rules
+from holdfast.stores.redis import rules
 from holdfast.stores.redis.configuration import Configuration
 from holdfast.stores.redis.section import SENTINELS, SentinelSection
 
 _PORT, _CLUSTER_PORT, _SENTINEL_PORT = 6379, 16379, 26379
-_ENDANGERED = PromisesAtRisk(spare="RD-103", readiness="RD-102", budget="RD-102", machines="RD-103", volume="RD-105")
-_ALONE = PromisesAtRisk(spare="", readiness="RD-108", budget="", machines="", volume="RD-108")
-_TAKEOVER_S = 30.0  # seconds that RD-102 and RD-103 promise
-_NO_FAILOVER = general.NO_FAILOVER.found(
-    "nothing fails it over: writes stop until its master is back", "RD-102, RD-103"
-)
 
 
 def is_redis(one: DeclaredWorkload) -> bool:
@@ -99,9 +91,9 @@ def _found(one: DeclaredWorkload, server: Json, what: str, more: Mapping[str, An
     services = sorted(one.leading_to(port), key=lambda service: service not in first)
     entry = {**one.entry(server, _PORT), **one.reached(port, services), **told.login()}
     fails_over = not more.keys().isdisjoint(("sentinel", "cluster", "failover_by"))
-    lost = "RD-104, RD-105" if fails_over else "RD-108"
-    risks = [*one.risks(server, _ENDANGERED if fails_over else _ALONE), *told.risks(lost), *risks]
-    risks += told.split_risks() if fails_over and "cluster" not in more else ()
+    risks = [*rules.check_manifests(one, server, fails_over=fails_over), *risks]
+    if fails_over and "cluster" not in more:
+        risks += rules.detect_writes_alone_in_manifests(told)
     unseen = [
         *(
             []
@@ -111,11 +103,11 @@ def _found(one: DeclaredWorkload, server: Json, what: str, more: Mapping[str, An
         *([] if told.appends else ["whether it keeps an append-only file, without which a crash loses data"]),
     ]
     entry = {**entry, **one.volume(server), **more}
-    mends = {**changes.of_servers(one, server, _PORT)}
+    mends = {**rules.fixes_for_servers(one, server, _PORT)}
     if "cluster" in more:  # there it is `cluster-node-timeout` that stops a master
         del mends[rules.WRITES_ALONE]
     found = Found("redis", one.name, what, entry, risks, unseen, {}, [one], one.shut_out(port), changes=mends)
-    return replace(found, data=changes.data_of(one, server, _PORT))
+    return replace(found, data=rules.data_of(one, server, _PORT))
 
 
 def _unwatched(one: DeclaredWorkload, server: Json) -> Found:
@@ -123,12 +115,12 @@ def _unwatched(one: DeclaredWorkload, server: Json) -> Found:
     if _is_cluster(one, server):
         if told.said(hint("redis.replicas_each")) == "0":
             what = f"a Redis Cluster of {one.size} masters without replicas"
-            return _found(one, server, what, {"cluster": {"shards": one.size}}, [_NO_FAILOVER])
+            return _found(one, server, what, {"cluster": {"shards": one.size}}, [rules.NO_FAILOVER_FINDING])
         return _found(
             one, server, f"a Redis Cluster of {one.size} servers, which fails itself over", {"cluster": True}, []
         )
     if one.size == 1:
-        return _found(one, server, "a single Redis, without failover", {}, [_NO_FAILOVER])
+        return _found(one, server, "a single Redis, without failover", {}, [rules.NO_FAILOVER_FINDING])
     # A label that no template has is one that an operator moves.
     moved = [its for its in one.services_for("leading") if not its["spec"]["selector"].items() <= one.labels.items()]
     if moved or follows_a_label(one):
@@ -136,10 +128,12 @@ def _unwatched(one: DeclaredWorkload, server: Json) -> Found:
         return _found(one, server, f"{_servers(one)}, which {name} fails over", {"failover_by": name}, [])
     what = f"a Redis master with {one.size - 1} replica{'s' * (one.size > 2)} and no failover"
     if one.others:
-        return _found(one, server, what, {}, [_NO_FAILOVER])
+        return _found(one, server, what, {}, [rules.NO_FAILOVER_FINDING])
     if told.replicates and (domain := one.body["spec"].get("serviceName")):
-        return _found(one, server, what, {"writes_to": f"{one.name}-0.{domain}"}, [as_guess(_NO_FAILOVER)])
-    found = _found(one, server, f"{_servers(one)}, which no Sentinel watches", {}, [as_guess(_NO_FAILOVER)])
+        return _found(one, server, what, {"writes_to": f"{one.name}-0.{domain}"}, [as_guess(rules.NO_FAILOVER_FINDING)])
+    found = _found(
+        one, server, f"{_servers(one)}, which no Sentinel watches", {}, [as_guess(rules.NO_FAILOVER_FINDING)]
+    )
     return replace(found, unseen=[*found.unseen, "whether its servers replicate, and if so which is the master"])
 
 
@@ -151,9 +145,7 @@ def _watched(one: DeclaredWorkload, server: Json, sentinel: DeclaredWorkload, wa
     watching |= {"master": master} if master not in ("", usual["master"].default) else {}
     watching |= {"quorum": quorum} if quorum else {}
     watching |= told.login()
-    risks = list(_quorum_risks(sentinel, quorum))
-    for risk in slow_detection_risks(silent_ms / 1000):
-        risks.append(as_guess(risk, unless=bool(told.stated_down_after_ms)))
+    risks = list(rules.check_sentinel_manifests(sentinel, told))
     where = "in the same pods" if sentinel is one else f"of {sentinel.name}"
     what = f"{_servers(one)}, which {sentinel.size} Sentinel{'s' * (sentinel.size > 1)} {where} watch"
     what += f"; they miss a silent master after {silent_ms / 1000:g} s" if told.stated_down_after_ms else ""
@@ -169,16 +161,8 @@ def _watched(one: DeclaredWorkload, server: Json, sentinel: DeclaredWorkload, wa
     closed = (
         one.shut_out(port_of(server, _PORT), port) if sentinel is one else [*found.shut_out, *sentinel.shut_out(port)]
     )
-    found = replace(found, changes={**found.changes, **changes.of_sentinels(sentinel, watcher, _SENTINEL_PORT)})
+    found = replace(found, changes={**found.changes, **rules.fixes_for_sentinels(sentinel, watcher, _SENTINEL_PORT)})
     return replace(found, unseen=[*found.unseen, *unseen], comments=comments, covers=[one, sentinel], shut_out=closed)
-
-
-def slow_detection_risks(down_after_s: float) -> list[Finding]:
-    """Return a finding if the Sentinels notice a silent master too late for the promised failover."""
-    if down_after_s < _TAKEOVER_S:
-        return []
-    seen = f"a silent master is missed after {int(down_after_s)} s only (down-after-milliseconds)"
-    return [general.SLOW_FAILOVER.found(seen, "RD-102, RD-103")]
 
 
 def _with_ways(found: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Found:
@@ -192,22 +176,9 @@ def _with_ways(found: Found, proxies: Sequence[Proxy], mentions: Mentions) -> Fo
     found = replace(
         found,
         what="; ".join([found.what, *(one.told for one in distinct)]),
-        risks=[*found.risks, *(risk for one in distinct for risk in one.risks("RD-102"))],
+        risks=[*found.risks, *(risk for one in distinct for risk in one.risks(rules.PROXY_PROMISES))],
         covers=[*found.covers, *dict.fromkeys(one.workload for one in proxies)],
         shut_out=[*found.shut_out, *(told for one in writing for told in one.workload.shut_out(one.target))],
     )
     asked = [one.partition(":")[0] for one in listed(entry.get("sentinel", {}).get("service"))]
     return with_ways(found, [*(one.address(port) for one in writing), *services, last], usual, mentions, asked)
-
-
-def _quorum_risks(sentinel: DeclaredWorkload, quorum: int) -> Iterator[Finding]:
-    """Whether enough Sentinels remain to elect a master, also when one of them or a node is lost."""
-    needed = max(quorum, sentinel.size // 2 + 1)  # the quorum finds the master away, most of them choose another one
-    if needed > sentinel.size:
-        seen = f"the quorum of {quorum} cannot be reached by {sentinel.size} Sentinels"
-        yield rules.QUORUM.found(seen, "RD-102, RD-103, RD-106")
-    elif needed == sentinel.size:
-        seen = f"all {sentinel.size} Sentinels are needed: without one of them no other master is chosen"
-        yield rules.QUORUM.found(seen, "RD-106")
-    else:
-        yield from sentinel.crowded(sentinel.size - needed, "RD-106")

@@ -12,16 +12,14 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, Unknown
 from holdfast.failover.failover import Failover, demand_writes
-from holdfast.findings.finding import Finding
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table, attach_text
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.incident import Figure, Incident
 from holdfast.scenario.judging.blame import about, blamed
 from holdfast.scenario.world import World
+from holdfast.stores.redis import rules
 from holdfast.stores.redis.cluster import redis_of
-from holdfast.stores.redis.failover_causes import NO_REPLICAS, dead_members, refusals_without_replica
-from holdfast.stores.redis.rules import SEVERAL_MASTERS
 from holdfast.stores.redis.view import CacheView, SentinelView, SentinelViews, alone, sentinels_without_replicas
 from holdfast.stores.redis.writer import read_at
 from holdfast.verdicts.attempts import Attempt
@@ -55,13 +53,13 @@ class MasterFailover(Failover):
     def blame(self, limit: float) -> list[str]:
         """Add the dead members that the Sentinels remembered before the fault."""
         redis = redis_of(self.system)
-        remembered = about(redis.name, dead_members(self.before, redis.entry))
+        remembered = about(redis.name, rules.detect_dead_members(self.before, redis.entry))
         return [*Failover.blame(self, limit), *blamed(self.world, remembered)]
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         """Add a second master, or else the writes that were refused because the master had no replica."""
-        causes = [] if seen.bounds.recovered else _several_masters(redis_of(self.system).view())
-        causes = causes or refusals_without_replica(self.traffic.attempts(seen.probe), self.fault)
+        causes = [] if seen.bounds.recovered else rules.detect_several_masters(redis_of(self.system).view())
+        causes = causes or rules.detect_refusals_without_replica(self.traffic.attempts(seen.probe), self.fault)
         return [*Failover.explain(self, seen, limit), *blamed(self.world, about(self.store.name, causes))]
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
@@ -116,15 +114,6 @@ class MasterFailover(Failover):
         allowed = f"{len(verdict.lost)} writes of the last {_UNSYNCED_S:g} s are lost, as appendfsync {policy} allows"
         attach_text("Loss that the settings allow", f"{verdict.place}: {allowed}")
         return replace(verdict, lost=[])
-
-
-def _several_masters(view: CacheView) -> list[Finding]:
-    """Report a failover by Sentinels that has left more than one master."""
-    masters = [server for server in view.servers if server.role == "master"]
-    if not view.watchers or len(masters) <= 1:
-        return []
-    chosen = view.master.pod.name if view.master else "none of them"
-    return [SEVERAL_MASTERS.found(f"the fault has left {len(masters)} masters, and most Sentinels name {chosen}")]
 
 
 def _that_switched(incident: Incident) -> list[str]:
@@ -224,10 +213,10 @@ def refuses_uncopied() -> ComplaintMatcher[RefusedWrites]:
 
 
 def _doubts(seen: RefusedWrites) -> list[str]:
-    refused = [one for one in seen.tried if one.outcome == "fail" and NO_REPLICAS in one.error]
+    refused = [one for one in seen.tried if one.outcome == "fail" and rules.NO_REPLICAS in one.error]
     if len(refused) < _NEEDED:
         raise Unknown(f"only {len(refused)} writes were refused for want of a replica: {seen}")
-    others = [one for one in seen.tried if one.outcome != "fail" or NO_REPLICAS not in one.error]
+    others = [one for one in seen.tried if one.outcome != "fail" or rules.NO_REPLICAS not in one.error]
     if others:
         raise Unknown(f"{len(others)} writes ended otherwise: {others[0].outcome} {others[0].error}")
     return []

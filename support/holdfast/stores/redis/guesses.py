@@ -6,7 +6,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.findings import rules as general
 from holdfast.findings.finding import Finding
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.stores.redis import configuration, discovery, rules
+from holdfast.stores.redis import rules
 from holdfast.stores.redis.cluster import Redis
 
 
@@ -14,12 +14,12 @@ def verify(redis: Redis, guess: Finding) -> list[Finding]:
     """Return the findings of the live setting that was guessed, or the guess if that setting cannot be read."""
     try:
         if guess.rule is general.SLOW_FAILOVER and redis.entry.sentinel:
-            return discovery.slow_detection_risks(redis.sentinels.down_after())
+            return rules.detect_slow_failover(redis.sentinels.down_after())
         if guess.rule is rules.EVICTS:
             master = redis.leading_pod()
             policy, limit = redis.setting(master, "maxmemory-policy"), redis.setting(master, "maxmemory")
             if policy is not None and limit is not None:
-                return configuration.eviction_risks(policy, limit)
+                return rules.detect_eviction(policy, limit)
     except (ObserverError, RespError, Unknown):
         return [guess]
     return [guess]

@@ -43,26 +43,28 @@ class Memory:
 
 
 def too_little(redis: Redis) -> list[Finding]:
-    """The servers on which the writers' keys would evict others, or fill `maxmemory` or the container's limit."""
-    found, bodies = [], {body["metadata"]["name"]: body for body in redis.system.parts.bodies(redis.name)}
-    for pod in (pod for pod in redis.holders() if pod.ready and pod.name in bodies):
-        facts = _facts(redis, pod)
-        memory = of_facts(pod.name, facts)
-        own = (one for one in bodies[pod.name]["spec"]["containers"] if one["name"] == redis.entry.container)
-        limit = sum(int(amount(one.get("resources", {}).get("limits", {}).get("memory", 0))) for one in own)
-        resident = int(facts.get("used_memory_rss", 0))
-        if scarce := too_little_for_writers(memory):
-            found += scarce
-        elif 0 < limit < resident + RESERVE + _FOR_WRITERS:
-            seen = f"{pod.name} takes {resident / _MEGABYTE:.1f} MB of its limit of {limit / _MEGABYTE:.1f} MB"
-            found.append(rules.MEMORY_LOW.found(seen, "RD-107"))
-    return found
+    """Report the servers on which the writers' keys would evict others, or fill `maxmemory` or the container."""
+    bodies = {body["metadata"]["name"]: body for body in redis.system.parts.bodies(redis.name)}
+    findings = []
+    for pod in redis.holders():
+        if not pod.ready or pod.name not in bodies:
+            continue
+        info = _facts(redis, pod)
+        if full_maxmemory := too_little_for_writers(of_facts(pod.name, info)):
+            findings += full_maxmemory
+            continue
+        for container in bodies[pod.name]["spec"]["containers"]:
+            if container["name"] == redis.entry.container:
+                limit = int(amount(container.get("resources", {}).get("limits", {}).get("memory", 0)))
+                used = int(info.get("used_memory_rss", 0))
+                findings += rules.detect_full_container(pod.name, used=used, limit=limit, needed=RESERVE + _FOR_WRITERS)
+    return findings
 
 
 def too_little_for_writers(memory: Memory) -> list[Finding]:
-    """By `maxmemory` alone."""
-    seen = f"{memory}, so new keys would {'fill it' if memory.policy == _KEEPS_ALL else 'evict others'}"
-    return [rules.MEMORY_LOW.found(seen, "RD-107")] if 0 < memory.most < memory.used + RESERVE + _FOR_WRITERS else []
+    """Report a server whose `maxmemory` leaves too little room for the writers."""
+    needed = RESERVE + _FOR_WRITERS
+    return rules.detect_full_maxmemory(str(memory), memory.policy, used=memory.used, limit=memory.most, needed=needed)
 
 
 def unwritten(memory: Memory) -> Memory:

@@ -105,13 +105,9 @@ class OutsideRedis(OutsideStore, Answering, ReportsConnectionLimits):
         facts = self._of_primary()
         if any(key.removeprefix("slave").isdigit() and _is_in_sync(text) for key, text in facts.items()):
             return []
-        if facts.get("aof_enabled") == "1":
-            seen = f"{self.address} has no replica, and cannot write its append-only file"
-            well = facts.get("aof_last_write_status", "ok") == "ok"
-            return [] if well else [rules.NO_SECOND_COPY.found(seen, _PROMISE, passing=True)]
-        self._of_primary("connected_slaves", "aof_enabled")
-        seen = f"{self.address} has neither a replica in sync nor an append-only file: its data goes with the server"
-        return [rules.NO_SECOND_COPY.found(seen, _PROMISE, passing=True)]
+        if facts.get("aof_enabled") != "1":
+            self._of_primary("connected_slaves", "aof_enabled")  # raises if the provider hides these fields
+        return list(rules.detect_no_second_copy(str(self.address), facts, (_PROMISE,)))
 
     def memory(self) -> memory.Memory:
         """Raises Unknown where INFO hides it."""

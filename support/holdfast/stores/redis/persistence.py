@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 
 from holdfast.base.waiting import Unknown
 from holdfast.discovery.workload import workloads
+from holdfast.failover.base import main_data_folder
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import outlives_pod
@@ -16,7 +17,7 @@ from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.redis import rules, start
 from holdfast.stores.redis.answering import facts_of
 from holdfast.stores.redis.cluster import Redis
-from holdfast.stores.redis.configuration import CUT_OFF, CUT_OFF_S, Configuration, writes_alone
+from holdfast.stores.redis.configuration import Configuration
 
 _CHANGED = re.compile(r"cmdstat_config(\|set|\|resetstat)?")  # before Redis 7, any CONFIG
 
@@ -26,16 +27,14 @@ def restart_risks(redis: Redis) -> list[Finding]:
     if not (pods := redis.ready_pods()):
         raise Unknown(f"no server of {redis.name} is ready to tell its settings")
     fixed = redis.entry.copies and not (redis.entry.failover or redis.entry.cluster)  # no replica is ever promoted
-    found = []
+    findings: list[Finding] = []
     for pod in [redis.leading_pod()] if fixed else pods:
         try:
-            facts = facts_of("\n".join(redis.ask_server(pod, ["INFO"], ["INFO", "commandstats"])))
-            told = _configuration(redis, pod)
-            found += [*_of_file(redis, pod, facts, told), *_of_memory(redis, pod, facts, told)]
+            findings.extend(_check_server(redis, pod))
         except (ObserverError, RespError) as error:
             redis.access.judge([pod], {pod.name: redis.why_silent(pod.name, pod.ip, error)})
             raise
-    return found
+    return findings
 
 
 def split_risks(redis: Redis) -> list[Finding]:
@@ -44,48 +43,32 @@ def split_risks(redis: Redis) -> list[Finding]:
         return []
     master = redis.leading_pod()
     # A limit of the profile's own may allow any time, but not for ever.
-    bounded = CUT_OFF not in redis.system.profile.limits
+    bounded = rules.CUT_OFF not in redis.system.profile.limits
     if redis.entry.cluster:  # where a master stops by itself when it has missed the others for so many milliseconds
         timeout = int(redis.setting(master, "cluster-node-timeout") or 0)
-        if timeout <= CUT_OFF_S * 1000 or not bounded:
+        if timeout <= rules.CUT_OFF_S * 1000 or not bounded:
             return []
     least, lag = (redis.setting(master, name) for name in ("min-replicas-to-write", "min-replicas-max-lag"))
     if least is None or lag is None:  # without CONFIG: INFO has this field only when both are set
         guarded = "min_slaves_good_slaves" in facts_of(redis.ask_server(master, ["INFO", "replication"])[0])
-        seen = "" if guarded else writes_alone("0", "")
+        least = "" if guarded else "0"
+        lag = ""
+    return rules.detect_writes_alone(least, lag, _configuration(redis, master), bounded=bounded)
+
+
+def _check_server(redis: Redis, pod: Pod) -> Iterator[Finding]:
+    info = facts_of("\n".join(redis.ask_server(pod, ["INFO"], ["INFO", "commandstats"])))
+    at_start = _configuration(redis, pod)
+    promises = redis.lost_promises
+    if info.get("aof_enabled") == "1":
+        off_at_start = _starts_without_file(redis, pod, info, at_start)
+        body = redis.system.cluster.get("pods", pod.name, redis.system.namespace)
+        on_volume = outlives_pod(body, redis.entry.container, main_data_folder(redis, pod))
+        yield from rules.detect_unreliable_aof(pod.name, info, promises, off_at_start=off_at_start, on_volume=on_volume)
     else:
-        seen = writes_alone(least, lag, bounded=bounded)
-    told = _configuration(redis, master)
-    if not seen and told and told.stated("min-replicas-to-write", "0") == "0":
-        seen = f"after a restart {writes_alone('0', '')}"
-    return [rules.WRITES_ALONE.found(seen, CUT_OFF)] if seen else []
-
-
-def _of_file(redis: Redis, pod: Pod, facts: Mapping[str, str], told: Configuration | None) -> Iterator[Finding]:
-    if facts.get("aof_enabled") != "1":
-        yield rules.NO_AOF.found(f"{pod.name} {_without_file(redis.setting(pod, 'save'))}", redis.lost_promises)
-        return
-    if _starts_without_file(redis, pod, facts, told):
-        seen = (
-            f"{pod.name} has an append-only file now, but starts without it (appendonly no): "
-            "a restart loads the last snapshot, and loses every write since"
-        )
-        yield rules.AOF_OFF_AT_START.found(seen, redis.lost_promises)
-    body = redis.system.cluster.get("pods", pod.name, redis.system.namespace)
-    if not outlives_pod(body, redis.entry.container, redis.data_folder(pod)):
-        seen = f"{pod.name} has its append-only file on no persistent volume: a new pod comes back empty"
-        yield rules.AOF_NOT_ON_VOLUME.found(seen, redis.lost_promises)
-    if facts.get("aof_last_write_status", "ok") != "ok":
-        seen = f"{pod.name} cannot write its append-only file"
-        yield rules.AOF_UNWRITABLE.found(seen, redis.lost_promises, passing=True)
-
-
-def _without_file(save: str | None) -> str:
-    if save is None:
-        return "has no append-only file (appendonly no): a crash loses every write since its last snapshot, if any"
-    if save:
-        return f"has snapshots only (save {save}, appendonly no): a crash loses every write since the last one"
-    return "keeps nothing on disk, neither an append-only file nor snapshots"
+        yield rules.running_without_aof(pod.name, redis.setting(pod, "save"), promises)
+    if at_start:
+        yield from rules.detect_eviction_at_start(pod.name, info, at_start, promises)
 
 
 def _starts_without_file(redis: Redis, pod: Pod, facts: Mapping[str, str], told: Configuration | None) -> bool:
@@ -104,15 +87,6 @@ def _starts_without_file(redis: Redis, pod: Pod, facts: Mapping[str, str], told:
     lines = start.in_lines([f"include {file}"], lambda path: _read(redis, pod, path))
     # A script in the image may add arguments: then only a file that says "no" counts.
     return lines is not None and lines.get("appendonly", "no" if told and told.shows_arguments else "") == "no"
-
-
-def _of_memory(redis: Redis, pod: Pod, facts: Mapping[str, str], told: Configuration | None) -> Iterator[Finding]:
-    most, used = start.size_of(told.stated("maxmemory") if told else ""), int(facts.get("used_memory", 0))
-    policy = told.stated("maxmemory-policy") if told else ""
-    changed = (str(most), policy) != (facts.get("maxmemory"), facts.get("maxmemory_policy"))
-    if most and most < used and changed and policy.startswith(("allkeys", "volatile")):
-        seen = f"{pod.name} holds {used} bytes, but starts with maxmemory {most} and {policy}: a restart evicts keys"
-        yield rules.EVICTS_AT_START.found(seen, redis.lost_promises)
 
 
 def _configuration(redis: Redis, pod: Pod) -> Configuration | None:

@@ -1,58 +1,455 @@
-"""The kinds of finding of a Redis."""
+"""The findings of a Redis: each rule, the functions that detect it, and its fix.
+
+discovery.py passes in the manifests; persistence.py, memory.py and failover.py pass in what they read from the servers.
+changes.py builds the commands that the fixes need.
+"""
 
 from __future__ import annotations
 
-from holdfast.findings.finding import Rule, Stops
-from holdfast.findings.rules import COPY_FIRST, IF_BLAMED
+from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
+
+from holdfast.discovery.workload import Data, DeclaredWorkload
+from holdfast.findings import rules as general
+from holdfast.findings.change import Change
+from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
+from holdfast.findings.guesses import as_guess
+from holdfast.findings.keepers import change_in_words, chart_with_values
+from holdfast.findings.rules import COPY_FIRST
+from holdfast.findings.scope import PromisesAtRisk
+from holdfast.findings.workload import new_claim_warning
+from holdfast.kube import Json
+from holdfast.stores.redis import start
+from holdfast.stores.redis.changes import Changes, Servers
+from holdfast.stores.redis.configuration import Configuration
+from holdfast.stores.redis.section import RedisSection
+from holdfast.stores.redis.view import CacheView
+from holdfast.verdicts.attempts import Attempt
+
+Info = Mapping[str, str]  # a server's reply to INFO
+
+# --- The general findings, with Redis's promises ---
+
+_WITH_FAILOVER = PromisesAtRisk(
+    spare=("RD-103",), readiness=("RD-102",), budget=("RD-102",), machines=("RD-103",), volume=("RD-105",)
+)
+_WITHOUT_FAILOVER = PromisesAtRisk(spare=(), readiness=("RD-108",), budget=(), machines=(), volume=("RD-108",))
+PROXY_PROMISES = ("RD-102",)
+NO_FAILOVER_FINDING = general.NO_FAILOVER.found(
+    "nothing fails it over: writes stop until its master is back", ("RD-102", "RD-103")
+)
+
+
+def check_manifests(workload: DeclaredWorkload, server: Json, *, fails_over: bool) -> Iterator[Finding]:
+    """Yield the findings that the manifests of any Redis can have."""
+    configuration = Configuration(workload, server)
+    yield from workload.risks(server, _WITH_FAILOVER if fails_over else _WITHOUT_FAILOVER)
+    yield from _detect_no_aof_in_manifests(configuration, ("RD-104", "RD-105") if fails_over else ("RD-108",))
+    yield from _detect_eviction_in_manifests(configuration)
+
+
+# --- The append-only file ---
 
 _IN_FILE = "`appendonly yes` in the file or the arguments with which the server starts"
-
-# A server that starts with `appendonly yes` and has no such file disregards its snapshot.
+# A server that starts with `appendonly yes` and has no such file ignores its snapshot.
 NO_AOF = Rule(
     "redis-no-aof",
-    "First run `CONFIG SET appendonly yes` on every server, and wait until INFO shows `aof_rewrite_in_progress:0`: "
+    summary="`appendonly no`",
+    fix="First run `CONFIG SET appendonly yes` on every server, and wait until INFO shows `aof_rewrite_in_progress:0`: "
     f"else it restarts empty. Only then set {_IN_FILE}.",
-    Stops.PRIMARY,
+    stops=Stops.PRIMARY,
+    chart_values={
+        "bitnami-redis": {"commonConfiguration": "appendonly yes\n"},
+        "valkey": {"valkeyConfig": "appendonly yes\n"},
+        "redis-ha": {"redis": {"config": {"appendonly": "yes"}}},
+    },
 )
-AOF_OFF_AT_START = Rule("redis-aof-off-at-start", f"Set {_IN_FILE}, too.", Stops.PRIMARY)
-AOF_NOT_ON_VOLUME = Rule("redis-aof-not-on-volume", f"{COPY_FIRST} Put its `dir` on one.", Stops.PRIMARY)
-AOF_UNWRITABLE = Rule("redis-aof-unwritable", "Free space on its volume, and read its log.", Stops.PRIMARY)
-EVICTS_AT_START = Rule(
-    "redis-evicts-at-start", "Raise `maxmemory` in the file or the arguments with which it starts.", Stops.PRIMARY
+AOF_OFF_AT_START = Rule(
+    "redis-aof-off-at-start",
+    summary="it appends now, but starts without its append-only file",
+    fix=f"Set {_IN_FILE}, too.",
+    stops=Stops.PRIMARY,
 )
+AOF_NOT_ON_VOLUME = Rule(
+    "redis-aof-not-on-volume",
+    summary="its `dir` goes with the pod",
+    fix=f"{COPY_FIRST} Put its `dir` on one.",
+    stops=Stops.PRIMARY,
+    chart_values={
+        "bitnami-redis-master": {"master": {"persistence": {"enabled": True}}},
+        "bitnami-redis": {"replica": {"persistence": {"enabled": True}}},
+        # A rolling update would run two servers on one volume.
+        "valkey": {"dataStorage": {"enabled": True, "requestedSize": "5Gi"}, "deploymentStrategy": "Recreate"},
+    },
+)
+AOF_UNWRITABLE = Rule(
+    "redis-aof-unwritable",
+    summary="its last write to the append-only file has failed",
+    fix="Free space on its volume, and read its log.",
+    stops=Stops.PRIMARY,
+)
+_AOF_IS_WRITTEN = "aof_enabled:1|aof_rewrite_in_progress:0|aof_rewrite_scheduled:0|aof_last_bgrewrite_status:ok"
+
+
+def _detect_no_aof_in_manifests(configuration: Configuration, promises: PromiseIds) -> Iterator[Finding]:
+    if configuration.appends != "no":
+        return
+    if configuration.disables_snapshots:
+        text = "nothing is kept on disk: a server comes back empty, and its replicas follow it"
+    else:
+        text = "there is no append-only file: a crash loses every write since the last snapshot"
+    was_read = bool(configuration.stated("appendonly", "no"))
+    yield as_guess(NO_AOF.found(text, promises), unless=was_read)
+
+
+def running_without_aof(pod: str, save: str | None, promises: PromiseIds) -> Finding:
+    """Return the finding for a server that does not append. `save` is that setting, or None if it is unreadable."""
+    if save is None:
+        text = "has no append-only file (appendonly no): a crash loses every write since its last snapshot, if any"
+    elif save:
+        text = f"has snapshots only (save {save}, appendonly no): a crash loses every write since the last one"
+    else:
+        text = "keeps nothing on disk, neither an append-only file nor snapshots"
+    return NO_AOF.found(f"{pod} {text}", promises)
+
+
+def detect_unreliable_aof(
+    pod: str, info: Info, promises: PromiseIds, *, off_at_start: bool, on_volume: bool
+) -> Iterator[Finding]:
+    """Check whether the append-only file of a running server would bring its data back."""
+    if off_at_start:
+        text = (
+            f"{pod} has an append-only file now, but starts without it (appendonly no): "
+            "a restart loads the last snapshot, and loses every write since"
+        )
+        yield AOF_OFF_AT_START.found(text, promises)
+    if not on_volume:
+        text = f"{pod} has its append-only file on no persistent volume: a new pod comes back empty"
+        yield AOF_NOT_ON_VOLUME.found(text, promises)
+    if info.get("aof_last_write_status", "ok") != "ok":
+        yield AOF_UNWRITABLE.found(f"{pod} cannot write its append-only file", promises, passing=True)
+
+
+def _enable_aof(servers: Servers, _finding: Finding) -> list[Change]:
+    if not servers.on_volume:
+        return _enable_aof_on_new_volume(servers.workload)
+    text = (
+        "Turn `appendonly` on in every running server, and wait until the file is written: "
+        "a server that is restarted with that setting and without the file comes back empty."
+    )
+    wait = f'until [ "$(cli INFO persistence | grep -cE "{_AOF_IS_WRITTEN}")" = 4 ]; do sleep 1; done'
+    script = f"cli CONFIG SET appendonly yes | grep OK && {wait}"
+    return servers.set(NO_AOF, text, script, {"appendonly": "yes"}, restart=True)
+
+
+def _enable_aof_on_new_volume(workload: DeclaredWorkload) -> list[Change]:
+    enable = "Set `appendonly yes`."
+    add_volume = general.ON_VOLUME + new_claim_warning(workload)
+    if chart_with_values(workload, NO_AOF) and chart_with_values(workload, AOF_NOT_ON_VOLUME):
+        return [change_in_words(workload, NO_AOF, enable), change_in_words(workload, AOF_NOT_ON_VOLUME, add_volume)]
+    # Values for only one of the two would empty the store for nothing, so use a rule that has no values.
+    return [change_in_words(workload, general.OTHER, f"{enable} {add_volume}")]
+
+
+# --- Eviction and memory ---
+
 EVICTS = Rule(
     "redis-evicts",
-    "If its keys are more than a cache, set `maxmemory-policy noeviction`: when full, it then refuses writes.",
+    summary="a `maxmemory-policy` that evicts",
+    fix="If its keys are more than a cache, set `maxmemory-policy noeviction`: when full, it then refuses writes.",
+    promises=("RD-107",),
 )
-MEMORY_LOW = Rule("redis-memory-low", "Raise `maxmemory` and the container's memory limit.", Stops.WRITES)
+EVICTS_AT_START = Rule(
+    "redis-evicts-at-start",
+    summary="it holds more than the `maxmemory` with which it starts",
+    fix="Raise `maxmemory` in the file or the arguments with which it starts.",
+    stops=Stops.PRIMARY,
+)
+MEMORY_LOW = Rule(
+    "redis-memory-low",
+    summary="too little room in its memory",
+    fix="Raise `maxmemory` and the container's memory limit.",
+    promises=("RD-107",),
+    stops=Stops.WRITES,
+)
+_EVICTING_POLICIES = ("allkeys", "volatile")
+_MEGABYTE = 1_000_000
+
+
+def detect_eviction(policy: str, maxmemory: str) -> list[Finding]:
+    """Return a finding if these settings let Redis evict keys."""
+    if policy.startswith(_EVICTING_POLICIES) and maxmemory not in ("", "0"):
+        return [EVICTS.found("values are thrown away when the memory is full")]
+    return []
+
+
+def _detect_eviction_in_manifests(configuration: Configuration) -> Iterator[Finding]:
+    policy, maxmemory = configuration.likely_eviction_settings
+    was_read = policy == configuration.stated("maxmemory-policy") and maxmemory == configuration.stated("maxmemory")
+    for finding in detect_eviction(policy, maxmemory):
+        yield as_guess(finding, unless=was_read)
+
+
+def detect_eviction_at_start(pod: str, info: Info, at_start: Configuration, promises: PromiseIds) -> Iterator[Finding]:
+    """Compare the memory that a running server uses with the limit that a restart would bring back."""
+    limit = start.size_of(at_start.stated("maxmemory"))
+    policy = at_start.stated("maxmemory-policy")
+    used = int(info.get("used_memory", 0))
+    changed_since_start = str(limit) != info.get("maxmemory") or policy != info.get("maxmemory_policy")
+    if limit and limit < used and changed_since_start and policy.startswith(_EVICTING_POLICIES):
+        text = f"{pod} holds {used} bytes, but starts with maxmemory {limit} and {policy}: a restart evicts keys"
+        yield EVICTS_AT_START.found(text, promises)
+
+
+def detect_full_maxmemory(description: str, policy: str, *, used: int, limit: int, needed: int) -> list[Finding]:
+    """Return a finding if `maxmemory` leaves fewer bytes free than are needed. A limit of 0 means none."""
+    if 0 < limit < used + needed:
+        effect = "fill it" if policy == "noeviction" else "evict others"
+        return [MEMORY_LOW.found(f"{description}, so new keys would {effect}")]
+    return []
+
+
+def detect_full_container(pod: str, *, used: int, limit: int, needed: int) -> list[Finding]:
+    """Return a finding if the container's limit leaves fewer bytes free than are needed. A limit of 0 means none."""
+    if 0 < limit < used + needed:
+        return [MEMORY_LOW.found(f"{pod} takes {used / _MEGABYTE:.1f} MB of its limit of {limit / _MEGABYTE:.1f} MB")]
+    return []
+
+
+# --- A master without a replica ---
+
+CUT_OFF = "RD-110"  # the promise about a master that is cut off
+CUT_OFF_S = 15  # how long that lets it confirm writes
+NO_REPLICAS = "NOREPLICAS"  # the error when min-replicas-to-write is not met
 WRITES_ALONE = Rule(
     "redis-writes-without-replica",
-    "Set `min-replicas-to-write 1` and `min-replicas-max-lag 10`. This costs availability: without a replica, "
-    "a master refuses writes (NOREPLICAS), so every failover lasts until a replica follows the new master.",
-    Stops.PARTITION,
-)
-NO_SECOND_COPY = Rule(
-    "redis-no-second-copy",
-    "At its provider, choose a plan with a replica and automatic failover, or with an append-only file.",
-    Stops.PRIMARY,
-)
-QUORUM = Rule("redis-sentinel-quorum", "Run three Sentinels or more, with a quorum below their number.")
-DEAD_MEMBERS = Rule(
-    "redis-sentinel-dead-members",
-    "While all servers are healthy, reset one Sentinel at a time, and wait until it knows the others and the replicas "
-    "again. To prevent it, let servers and Sentinels announce stable host names instead of pod addresses.",
-    explains=IF_BLAMED,
-)
-SEVERAL_MASTERS = Rule(
-    "redis-several-masters",
-    "If this lasts, a person must choose one master, normally the one that the Sentinels name, and make the others "
-    "its replicas with REPLICAOF. That erases their data, so first save what only they have. Look for the cause in "
-    "the logs of the Sentinels and of any operator, which may have interfered with the failover.",
-    explains=IF_BLAMED,
+    summary="a master that is cut off would confirm writes for more than 15 s",
+    fix="Set `min-replicas-to-write 1` and `min-replicas-max-lag 10`. This costs availability: without a replica,"
+    " a master refuses writes (NOREPLICAS), so every failover lasts until a replica follows the new master.",
+    promises=(CUT_OFF,),
+    stops=Stops.PARTITION,
+    chart_values={
+        "bitnami-redis": {
+            "master": {"configuration": "min-replicas-to-write 1\nmin-replicas-max-lag 10\n"},
+            "replica": {"configuration": "min-replicas-to-write 1\nmin-replicas-max-lag 10\n"},
+        },
+        "valkey": {"replica": {"minReplicasToWrite": 1, "minReplicasMaxLag": 10}},
+        "redis-ha": {"redis": {"config": {"min-replicas-to-write": 1, "min-replicas-max-lag": 10}}},
+        "spotahome-operator": {
+            "spec": {"redis": {"customConfig": ["min-replicas-to-write 1", "min-replicas-max-lag 10"]}}
+        },
+    },
 )
 WAITS_FOR_REPLICA = Rule(
     "redis-waits-for-replica",
-    "Find out in the replicas' logs why none followed the master sooner, or agree on a longer time under `limits`. "
-    "Without `min-replicas-to-write`, a master that is cut off would confirm writes that are then lost.",
-    explains=IF_BLAMED,
+    summary="`min-replicas-to-write` refused writes during a failover",
+    fix="Find out in the replicas' logs why none followed the master sooner, or agree on a longer time under "
+    "`limits`. Without `min-replicas-to-write`, a master that is cut off would confirm writes that are then "
+    "lost.",
+    explains=(),
 )
+
+
+def writes_alone(least: str, lag: str, *, bounded: bool = True) -> str:
+    """Describe what is wrong with `min-replicas-to-write` and `min-replicas-max-lag`, or return an empty string.
+
+    An empty value is unknown. If `bounded`, a lag beyond the promised time is wrong too.
+    """
+    is_disabled = "0" in (least, lag)
+    is_too_slow = bounded and lag.isdigit() and int(lag) > CUT_OFF_S
+    if not is_disabled and not is_too_slow:
+        return ""
+    settings = {"min-replicas-to-write": least, "min-replicas-max-lag": lag}
+    known = ", ".join(f"{name} {value}" for name, value in settings.items() if value)
+    return f"the master confirms writes without any replica ({known})"
+
+
+def detect_writes_alone(least: str, lag: str, at_start: Configuration | None, *, bounded: bool) -> list[Finding]:
+    """Check a running master as `writes_alone` does, and then the configuration with which it starts."""
+    if text := writes_alone(least, lag, bounded=bounded):
+        return [WRITES_ALONE.found(text)]
+    if at_start and at_start.stated("min-replicas-to-write", "0") == "0":
+        return [WRITES_ALONE.found(f"after a restart {writes_alone('0', '')}")]
+    return []
+
+
+def detect_writes_alone_in_manifests(configuration: Configuration) -> Iterator[Finding]:
+    """Check the manifests of a server that something fails over."""
+    has_default = configuration.leaves_default("min-(replicas|slaves)-to-write")
+    min_replicas = configuration.stated("min-replicas-to-write") or ("0" if has_default else "")
+    if text := writes_alone(min_replicas, configuration.stated("min-replicas-max-lag")):
+        was_read = not has_default or configuration.is_exact
+        yield as_guess(WRITES_ALONE.found(text), unless=was_read)
+
+
+def detect_refusals_without_replica(attempts: Sequence[Attempt], since: float) -> list[Finding]:
+    """Report the writes that a master refused after `since` because of min-replicas-to-write."""
+    refused = [attempt for attempt in attempts if attempt.start >= since and NO_REPLICAS in attempt.error]
+    if not refused:
+        return []
+    first = min(attempt.start for attempt in refused) - since
+    last = max(attempt.end for attempt in refused) - since
+    message = (
+        f"min-replicas-to-write made a master without a replica refuse {len(refused)} of the writes ({NO_REPLICAS}), "
+        f"from {first:.1f} to {last:.1f} s after the fault"
+    )
+    return [WAITS_FOR_REPLICA.found(message)]
+
+
+def _require_replica(servers: Servers, _finding: Finding) -> list[Change]:
+    if servers.workload.size < 3:  # after a failover, the only other server would be down
+        return [Change(f"Run three servers or more first. {WRITES_ALONE.fix}")]
+    settings = {"min-replicas-to-write": "1"}
+    if servers.configuration.stated("min-replicas-max-lag") not in ("", "10"):
+        settings["min-replicas-max-lag"] = "10"
+    script = "cli CONFIG SET min-replicas-to-write 1 | grep OK && cli CONFIG SET min-replicas-max-lag 10 | grep OK"
+    survives_restart = servers.configuration.appends == "yes" and servers.on_volume
+    return servers.set(WRITES_ALONE, WRITES_ALONE.fix, script, settings, restart=survives_restart)
+
+
+# --- Sentinels ---
+
+QUORUM = Rule(
+    "redis-sentinel-quorum",
+    summary="the quorum needs all Sentinels, or more",
+    fix="Run three Sentinels or more, with a quorum below their number.",
+)
+DEAD_MEMBERS = Rule(
+    "redis-sentinel-dead-members",
+    summary="Sentinels remember peers or replicas that no longer exist",
+    fix="While all servers are healthy, reset one Sentinel at a time, and wait until it knows the others and the "
+    "replicas again. To prevent it, let servers and Sentinels announce stable host names instead of pod "
+    "addresses.",
+    promises=("RD-102", "RD-103"),
+    explains=(),
+)
+SEVERAL_MASTERS = Rule(
+    "redis-several-masters",
+    summary="a failover has left more than one master",
+    fix="If this lasts, a person must choose one master, normally the one that the Sentinels name, and make the "
+    "others its replicas with REPLICAOF. That erases their data, so first save what only they have. Look for "
+    "the cause in the logs of the Sentinels and of any operator, which may have interfered with the failover.",
+    explains=(),
+)
+_TAKEOVER_S = 30.0  # what RD-102 and RD-103 promise
+_DOWN_AFTER_MS = 5000
+
+
+def check_sentinel_manifests(sentinels: DeclaredWorkload, configuration: Configuration) -> Iterator[Finding]:
+    """Yield the findings in the manifests of the Sentinels."""
+    yield from _detect_weak_quorum(sentinels, configuration.quorum)
+    for finding in detect_slow_failover(configuration.silent_ms / 1000):
+        yield as_guess(finding, unless=bool(configuration.stated_down_after_ms))
+
+
+def _detect_weak_quorum(sentinels: DeclaredWorkload, quorum: int) -> Iterator[Finding]:
+    """Check that enough Sentinels remain to elect a master when one of them or a node is lost."""
+    needed = max(quorum, sentinels.size // 2 + 1)  # the quorum declares the master down, and a majority elects another
+    if needed > sentinels.size:
+        text = f"the quorum of {quorum} cannot be reached by {sentinels.size} Sentinels"
+        yield QUORUM.found(text, ("RD-102", "RD-103", "RD-106"))
+    elif needed == sentinels.size:
+        text = f"all {sentinels.size} Sentinels are needed: without one of them no other master is chosen"
+        yield QUORUM.found(text, ("RD-106",))
+    else:
+        yield from general.detect_crowded_node(sentinels, sentinels.size - needed, ("RD-106",))
+
+
+def detect_dead_members(view: CacheView, entry: RedisSection) -> list[Finding]:
+    """Report the Sentinels that remember peers or replicas which no longer exist.
+
+    A member that is only down for the moment is not reported, because the profile still counts it.
+    """
+    if entry.sentinel is None:
+        return []
+    connected = len(view.master.followers) if view.master else 0
+    replicas = max(entry.least - 1, len(view.servers) - 1, connected)
+    with_dead_peers, with_dead_replicas = [], []
+    for sentinel in view.watchers:
+        sentinels = max(entry.sentinel.least, len(view.watchers), sentinel.usable_sentinels)
+        if sentinel.others + 1 > sentinels:
+            with_dead_peers.append(f"{sentinel.pod.name} counts {sentinel.others + 1} instead of {sentinels}")
+        # Dead replicas hold up the living ones only if they can take every slot of parallel-syncs.
+        if sentinel.followers - replicas >= sentinel.parallel_syncs:
+            with_dead_replicas.append(f"{sentinel.pod.name} counts {sentinel.followers} instead of {replicas}")
+    problems = []
+    if with_dead_peers:
+        problems.append(
+            f"dead Sentinels, which count towards the majority for a failover ({', '.join(with_dead_peers)})"
+        )
+    if with_dead_replicas:
+        problems.append(f"dead replicas, for which a failover may wait ({', '.join(with_dead_replicas)})")
+    return [DEAD_MEMBERS.found(f"the Sentinels remember {problem}") for problem in problems]
+
+
+def detect_several_masters(view: CacheView) -> list[Finding]:
+    """Report a failover by Sentinels that has left more than one master."""
+    masters = [server for server in view.servers if server.role == "master"]
+    if not view.watchers or len(masters) <= 1:
+        return []
+    chosen = view.master.pod.name if view.master else "none of them"
+    return [SEVERAL_MASTERS.found(f"the fault has left {len(masters)} masters, and most Sentinels name {chosen}")]
+
+
+def detect_slow_failover(down_after_s: float) -> list[Finding]:
+    """Return a finding if the Sentinels notice a silent master too late for the promised failover."""
+    if down_after_s < _TAKEOVER_S:
+        return []
+    text = f"a silent master is missed after {int(down_after_s)} s only (down-after-milliseconds)"
+    return [general.SLOW_FAILOVER.found(text, ("RD-102", "RD-103"))]
+
+
+def _lower_down_after(sentinels: Servers, finding: Finding) -> list[Change]:
+    if 0 < sentinels.configuration.silent_ms <= _DOWN_AFTER_MS:
+        return []
+    text = f"Let every Sentinel give up on a silent master after 5 s (`down-after-milliseconds {_DOWN_AFTER_MS}`)."
+    master = sentinels.configuration.master
+    if not master:
+        return [change_in_words(sentinels.workload, finding.rule, text)]
+    script = f"cli SENTINEL SET {master} down-after-milliseconds {_DOWN_AFTER_MS} | grep OK"
+    settings = {f"down-after-milliseconds {master}": str(_DOWN_AFTER_MS)}
+    return sentinels.set(finding.rule, text, script, settings, restart=False)
+
+
+# --- A Redis outside the cluster ---
+
+NO_SECOND_COPY = Rule(
+    "redis-no-second-copy",
+    summary="outside the cluster: neither a replica in sync nor a working append-only file",
+    fix="At its provider, choose a plan with a replica and automatic failover, or with an append-only file.",
+    stops=Stops.PRIMARY,
+)
+
+
+def detect_no_second_copy(address: str, info: Info, promises: PromiseIds) -> list[Finding]:
+    """Check a server that has no replica in sync."""
+    if info.get("aof_enabled") != "1":
+        text = f"{address} has neither a replica in sync nor an append-only file: its data goes with the server"
+    elif info.get("aof_last_write_status", "ok") != "ok":
+        text = f"{address} has no replica, and cannot write its append-only file"
+    else:
+        return []
+    return [NO_SECOND_COPY.found(text, promises, passing=True)]
+
+
+# --- The fixes, by rule ---
+
+
+def fixes_for_servers(workload: DeclaredWorkload, server: Json, port: int) -> Changes:
+    """Return the fixes that change the servers."""
+    servers = Servers(workload, server, port)
+    return {
+        NO_AOF: partial(_enable_aof, servers),
+        AOF_OFF_AT_START: partial(_enable_aof, servers),
+        WRITES_ALONE: partial(_require_replica, servers),
+    }
+
+
+def fixes_for_sentinels(workload: DeclaredWorkload, container: Json, port: int) -> Changes:
+    """Return the fixes that change the Sentinels."""
+    return {general.SLOW_FAILOVER: partial(_lower_down_after, Servers(workload, container, port, sentinel=True))}
+
+
+def data_of(workload: DeclaredWorkload, server: Json, port: int) -> Data:
+    """Return how the data is saved and restored around the fixes that bring a new volume."""
+    return Servers(workload, server, port).data(need_volume=(NO_AOF, AOF_OFF_AT_START))

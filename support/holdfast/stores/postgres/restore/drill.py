@@ -145,7 +145,7 @@ class Drill:
         """The writing ends just after a late segment has arrived, at the best moment. The worst is a cycle later."""
         if lag and self.cycle.seconds <= self.restore.rpo_s:
             seen = f"WAL takes at least {span(lag)} to reach the archive, and {self.cycle.setting}"
-            self.cycle = Cycle(self.cycle.seconds + lag, rules.LATE.found(seen, rules.PROMISE))
+            self.cycle = Cycle(self.cycle.seconds + lag, rules.LATE.found(seen))
 
     def _sample(self) -> None:
         self.samples.append(writing.sample(self.database, self.world.traffic.ledger, of_wal=bool(self.segment_size)))

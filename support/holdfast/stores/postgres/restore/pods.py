@@ -86,7 +86,7 @@ def logs_of(cluster: Cluster, pods: Sequence[Json]) -> str:
 
 def causes_in(log: str) -> list[Finding]:
     """Those that PostgreSQL itself names."""
-    return [rule.found(seen, rules.PROMISE) for pattern, rule, seen in _KNOWN if re.search(pattern, log)]
+    return [rule.found(seen) for pattern, rule, seen in _KNOWN if re.search(pattern, log)]
 
 
 def _hindrances(pod: Json, events: Sequence[Json]) -> Iterator[str]:

@@ -19,7 +19,7 @@ def cycle_of(system: Installation, name: str) -> Cycle:
     """The longest gap in the schedule, and the time that the latest backup took: it has the data of its start."""
     cronjob = _cronjob(system, name)
     if cronjob["spec"].get("suspend"):
-        return Cycle(math.inf, rules.RARE_BACKUP.found(f"the CronJob {name} is suspended", rules.PROMISE))
+        return Cycle(math.inf, rules.RARE_BACKUP.found(f"the CronJob {name} is suspended"))
     schedule, zone = _schedule(cronjob)
     gap = cron.longest_gap(schedule, zone, system.cluster.now())
     job = _latest(_jobs(system, name))
@@ -27,7 +27,7 @@ def cycle_of(system: Installation, name: str) -> Cycle:
     pause = "never runs" if gap == math.inf else f"pauses for up to {span(gap)}"
     seen = f'the CronJob {name} ("{schedule}") {pause}' + (f", and a backup takes {span(took)}" if job else "")
     one_at_a_time = cronjob["spec"].get("concurrencyPolicy") == "Forbid"
-    return Cycle((max(gap, took) if one_at_a_time else gap) + took, rules.RARE_BACKUP.found(seen, rules.PROMISE))
+    return Cycle((max(gap, took) if one_at_a_time else gap) + took, rules.RARE_BACKUP.found(seen))
 
 
 def pin_of(system: Installation, name: str, *, exact: bool = True) -> Pin:
@@ -37,12 +37,12 @@ def pin_of(system: Installation, name: str, *, exact: bool = True) -> Pin:
     finished = job["status"]["completionTime"] if job else status.get("lastSuccessfulTime")
     if not finished:
         seen = f"the CronJob {name} has never succeeded"
-        return Pin("no backup", missing=[rules.NO_BACKUP.found(seen, rules.PROMISE)])
+        return Pin("no backup", missing=[rules.NO_BACKUP.found(seen)])
     # Its Job may have been removed: then it began when it was last due.
     ended = datetime.fromisoformat(finished)
     taken = _moment(job, "startTime") if job else cron.due_before(*_schedule(cronjob), ended)
     later = (one for one in jobs if _has(one, "Failed") and _moment(one, "startTime") > taken)
-    behind = [rules.NO_BACKUP.found(f"the Job {one['metadata']['name']} has failed", rules.PROMISE) for one in later]
+    behind = [rules.NO_BACKUP.found(f"the Job {one['metadata']['name']} has failed") for one in later]
     told = f"the backup that {name} began at {taken:%Y-%m-%d %H:%M:%S} UTC"
     return Pin(told, taken=taken, exact=exact, facts={"finished": finished}, behind=behind[-1:])
 

@@ -25,10 +25,10 @@ def cycle_of(database: AnyPostgres) -> Cycle:
     """By `archive_timeout`. Raises QuestionFailed."""
     state = database.own_sql.ask(database.leader_address, _TIMEOUT)[0]
     if state["mode"] == "off":
-        return Cycle(math.inf, rules.NOT_ARCHIVED.found("archive_mode is off", rules.PROMISE))
+        return Cycle(math.inf, rules.NOT_ARCHIVED.found("archive_mode is off"))
     seconds = float(state["seconds"])
     seen = f"archive_timeout is {seconds:g} s" if seconds else "archive_timeout is off, so WAL waits for a full segment"
-    return Cycle(seconds or math.inf, rules.RARE_WAL.found(seen, rules.PROMISE))
+    return Cycle(seconds or math.inf, rules.RARE_WAL.found(seen))
 
 
 def pin_of(database: AnyPostgres, *, exact: bool = True) -> Pin:
@@ -38,9 +38,9 @@ def pin_of(database: AnyPostgres, *, exact: bool = True) -> Pin:
     """
     state = database.own_sql.ask(database.leader_address, _ARCHIVER)[0]
     if state["mode"] == "off":
-        return Pin("no WAL archive", missing=[rules.NOT_ARCHIVED.found("archive_mode is off", rules.PROMISE)])
+        return Pin("no WAL archive", missing=[rules.NOT_ARCHIVED.found("archive_mode is off")])
     failing = f"archive_command fails for {state['failing']}"
-    behind = [rules.NOT_ARCHIVED.found(failing, rules.PROMISE)] if state["failing"] else []
+    behind = [rules.NOT_ARCHIVED.found(failing)] if state["failing"] else []
     found = _SEGMENT.match(str(state["wal"]))
     told = f"the WAL up to {found[0]}" if found else "no WAL that the server knows to be archived"
     return Pin(told, found[0] if found else "", exact=exact, behind=behind)

@@ -1,17 +1,18 @@
-"""What mends the findings of a PostgreSQL under CloudNativePG: its Cluster object."""
+"""The fixes for a PostgreSQL under CloudNativePG: its Cluster object."""
 
 from __future__ import annotations
 
-from holdfast.discovery.changes import in_profile
-from holdfast.discovery.keepers import at_source
 from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.findings import rules as general
+from holdfast.findings.change import Change
 from holdfast.findings.commands import patch
-from holdfast.findings.finding import Change, Finding, Rule
+from holdfast.findings.finding import Finding, Rule
+from holdfast.findings.fixer import in_profile
+from holdfast.findings.keepers import change_at_source
 from holdfast.findings.values import setting_names
 from holdfast.kube import Json
 from holdfast.stores.postgres import rules
-from holdfast.stores.postgres.changes import Changes, of_parameters
+from holdfast.stores.postgres.changes import Changes
 
 _PROBE = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold": 3}
 
@@ -22,7 +23,7 @@ def of_cluster(one: DeclaredWorkload, server: Json, body: Json) -> Changes:
     def patched(rule: Rule, text: str, spec: Json) -> Change:
         command = patch(one.around.name, f"clusters.postgresql.cnpg.io/{one.name}", {"spec": spec}, "merge")
         text += f" In the Cluster {one.name}, that is {setting_names({'spec': spec})}."
-        kept = at_source(one, rule, text, {"spec": spec}, body, recipe=rule.code)
+        kept = change_at_source(one, rule, text, {"spec": spec}, body, recipe=rule.code)
         return kept or Change(text, command, recipe=rule.code)
 
     def synchronous(finding: Finding) -> list[Change]:
@@ -41,7 +42,7 @@ def of_cluster(one: DeclaredWorkload, server: Json, body: Json) -> Changes:
 
     volume = (body["spec"].get("walStorage") or body["spec"].get("storage") or {}).get("size", "")
     return {
-        **of_parameters(
+        **rules.fixes_for(
             one,
             server,
             # The operator refuses `fsync`, which it keeps on.

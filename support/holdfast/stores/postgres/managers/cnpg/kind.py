@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload, Found
-from holdfast.findings import rules
+from holdfast.findings import rules as general
+from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import Name
 from holdfast.profiles.workload import Operated
 from holdfast.scenario.platform.installation import Clients
-from holdfast.stores.postgres import discovery
+from holdfast.stores.postgres import discovery, rules
 from holdfast.stores.postgres.manager import ManagerKind
 from holdfast.stores.postgres.managers.cnpg.changes import of_cluster
 from holdfast.stores.postgres.managers.cnpg.manager import CloudNativePG, settings_of, timing_of
@@ -64,7 +66,7 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
     if one.pods:
         template["spec"] = one.pods[0]["spec"]
         server = next(part for part in one.template["containers"] if part["name"] == "postgres")
-        risks += one.risks(server, discovery.ENDANGERED)
+        risks += one.risks(server, rules.WITH_FAILOVER)
     first: Json = next(iter((spec.get("bootstrap") or {}).values()), {})  # initdb, recovery or pg_basebackup
     secret, database = first.get("secret", {}).get("name") or f"{name}-app", first.get("database", "app")
     user = first.get("owner", database)
@@ -81,20 +83,24 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
         **discovery.read_service(one),
         "account": {"secret": f"{secret}/password", "user": user, "database": database},
     }
-    live = settings_of(body, one.pods)
-    if one.size > 1 and not live[MODE]:
-        risks.append(discovery.ASYNCHRONOUS)
-    elif one.size > 1 and discovery.confirms_early(spec.get("postgresql") or {}):
-        risks.append(discovery.EARLY_COMMIT)
-    timing = timing_of(live, Clients())
-    if timing.paused:
-        risks.append(discovery.PAUSED)
-    elif cause := timing.restart().cause(discovery.TAKEOVER_S):
-        risks.append(rules.SLOW_FAILOVER.found(cause, "PG-102, PG-103"))
-    elif cause := timing.takeover().cause(discovery.TAKEOVER_S):
-        risks.append(rules.SLOW_FAILOVER.found(cause, "PG-103"))
+    risks += _check_cluster(one, body)
     found = discovery.described(one, server, "which CloudNativePG fails over", entry, risks, account=account)
     return replace(found, changes=of_cluster(one, server or {"name": "postgres"}, body))
+
+
+def _check_cluster(workload: DeclaredWorkload, cluster: Json) -> Iterator[Finding]:
+    """Yield the findings in the settings of a Cluster object."""
+    settings = settings_of(cluster, workload.pods)
+    if workload.size > 1:
+        postgresql = cluster["spec"].get("postgresql") or {}
+        yield from rules.detect_weak_replication(postgresql, synchronous=bool(settings[MODE]))
+    timing = timing_of(settings, Clients())
+    if timing.paused:
+        yield rules.PAUSED_FINDING
+    elif cause := timing.restart().cause(rules.TAKEOVER_S):
+        yield general.SLOW_FAILOVER.found(cause, ("PG-102", "PG-103"))
+    elif cause := timing.takeover().cause(rules.TAKEOVER_S):
+        yield general.SLOW_FAILOVER.found(cause, ("PG-103",))
 
 
 def _is_published(around: Namespace, cluster: str, database: str, initdb: Json) -> bool:

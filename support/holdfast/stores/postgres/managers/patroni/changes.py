@@ -1,18 +1,19 @@
-"""What mends the findings of a PostgreSQL under Patroni: its dynamic configuration, which needs no restart."""
+"""The fixes for a PostgreSQL under Patroni: its dynamic configuration, which needs no restart."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Mapping
 
-from holdfast.discovery.keepers import at_source
 from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.findings import rules as general
+from holdfast.findings.change import Change
 from holdfast.findings.commands import kubectl, patch
-from holdfast.findings.finding import Change, Finding, Rule
+from holdfast.findings.finding import Finding, Rule
+from holdfast.findings.keepers import change_at_source
 from holdfast.kube import Json
 from holdfast.stores.postgres import rules
-from holdfast.stores.postgres.changes import Changes, of_parameters
+from holdfast.stores.postgres.changes import Changes
 
 _SYNCHRONOUS = "Set Patroni's `synchronous_mode`: a commit then waits for one replica, as long as there is one."
 _QUICK = "Set Patroni's `ttl` to 20 and `loop_wait` to 2. A primary then steps down when its DCS is silent for 8 s."
@@ -52,10 +53,10 @@ def of_patroni(one: DeclaredWorkload, server: Json, scope: str, role: Mapping[st
         name, spec = body["metadata"]["name"], {"spec": {"selector": {role["role_label"]: role["leader"]}}}
         text = f"Let the Service {name} select only the primary. Reads through it then go there, too."
         command = patch(one.around.name, f"service/{name}", spec)
-        kept = at_source(one, finding.rule, text, spec, body, recipe=finding.rule.code)
+        kept = change_at_source(one, finding.rule, text, spec, body, recipe=finding.rule.code)
         return [kept or Change(text, command, recipe=finding.rule.code)]
 
-    usual = of_parameters(one, server, parameters)
+    usual = rules.fixes_for(one, server, parameters)
     return {
         **usual,
         # It names another synchronous replica only in its next loop.

@@ -11,8 +11,9 @@ from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import Account
 from holdfast.faults.copies import check_place
 from holdfast.faults.copies.refusals import refuse
+from holdfast.findings.change import Change
 from holdfast.findings.commands import patch
-from holdfast.findings.finding import Change, Finding
+from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.kube.lookups import find, stored_text
 from holdfast.report.redaction import REDACTOR
@@ -65,7 +66,7 @@ class Recovery:
     def pin(self) -> Pin:
         """Without an object store the operator discards each segment, and the server counts it as archived."""
         if archive_of(self._cluster, self._live()) is None:
-            seen = rules.NOT_ARCHIVED.found(f"the Cluster {self._name} archives to no object store", rules.PROMISE)
+            seen = rules.NOT_ARCHIVED.found(f"the Cluster {self._name} archives to no object store")
             return Pin("no WAL archive", missing=[seen.changed_by([_ARCHIVE_IT])])
         return wal.pin_of(self._database, exact=False)
 
@@ -91,12 +92,12 @@ class Recovery:
         """Raises Unknown when the copy could not get at the archive."""
         if "no target backup found" in log:
             seen = f"the archive of the Cluster {self._name} has no finished base backup"
-            return [rules.NO_BACKUP.found(seen, rules.PROMISE).changed_by([_BACK_UP])]
+            return [rules.NO_BACKUP.found(seen).changed_by([_BACK_UP])]
         for pattern, trouble in _OURS.items():
             if re.search(pattern, log):
                 raise Unknown(trouble)
         if "presence of first needed WAL" in log:
-            return [rules.WAL_GAP.found("the archive lacks the first WAL segment of the newest backup", rules.PROMISE)]
+            return [rules.WAL_GAP.found("the archive lacks the first WAL segment of the newest backup")]
         return []
 
     def _account(self) -> Account | None:

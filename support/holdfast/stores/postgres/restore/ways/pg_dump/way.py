@@ -80,7 +80,7 @@ class Dump:
         found = dict.fromkeys(re.findall(rf"{courier.MARK} (\w+): (.*)", log))
         for text in (text for kind, text in found if kind not in _RULES):
             raise Unknown(f"the dump of {self._section.cronjob} could not be tried: {text}")
-        return [_RULES[kind].found(text, rules.PROMISE) for kind, text in found]
+        return [_RULES[kind].found(text) for kind, text in found]
 
     def _dumps(self, job: Json) -> tuple[str, Json]:
         """The claim, and how the CronJob mounts it."""

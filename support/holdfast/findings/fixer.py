@@ -1,0 +1,109 @@
+"""Builds the change that fixes a finding, with the names of one installation."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from holdfast.findings.change import Change
+from holdfast.findings.commands import all_of, kubectl, patch
+from holdfast.findings.finding import Finding
+from holdfast.findings.keepers import change_at_source, change_in_words
+from holdfast.findings.values import as_yaml
+from holdfast.findings.workload import WorkloadView, kubectl_target, manual_rollout_warning, wait_for_rollout
+from holdfast.kube import Json
+from holdfast.kube.rollouts import gap_in_rollout
+
+
+@dataclass(frozen=True, slots=True)
+class Fixer:
+    """What a fix receives: the finding, its workload, and methods that build a `Change`.
+
+    For plain manifests, the change has a kubectl command. If Helm, Argo CD, Flux or an operator manages the object,
+    it has values or YAML instead. The methods share these arguments:
+
+    text: The change in one or two sentences.
+    recipe: The name under which tried.yaml records the change. Until it does, only words are printed.
+    helm_values: The values that make the change in a chart from `helm create`, if that has any for it.
+    """
+
+    finding: Finding
+    workload: WorkloadView
+    container: Json
+    is_application: bool  # false for a store and its proxies
+    health_page: Json | None = None  # from the profile, in the form of a probe's `httpGet`
+
+    @property
+    def title(self) -> str:
+        """The workload in words, such as "the Deployment web"."""
+        return f"the {self.workload.kind} {self.workload.name}"
+
+    @property
+    def has_volume(self) -> bool:
+        """Whether any container of the workload mounts a persistent volume."""
+        return any(self.workload.has_lasting_volume(container) for container in self.workload.containers)
+
+    @property
+    def rollout_warning(self) -> str:
+        """The sentence to append to a change of the pod template, unless its rollout is uneventful."""
+        if gap := gap_in_rollout(self.workload.body):
+            return f" Choose the time for it: its rollout stops every pod first ({gap})."
+        return manual_rollout_warning(self.workload)
+
+    def in_words(self, text: str) -> Change:
+        """Describe a change for which no command is safe."""
+        return change_in_words(self.workload, self.finding.rule, text)
+
+    def patch_container(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
+        """Set fields of the container."""
+        container = {"name": self.container["name"], **fields}
+        return self.patch_pod(text, {"containers": [container]}, recipe=recipe, helm_values=helm_values)
+
+    def patch_pod(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
+        """Set fields in the `spec` of the pod template, and wait for the rollout."""
+        manifest = {"spec": {"template": {"spec": fields}}}
+        text += self.rollout_warning
+        if gap_in_rollout(self.workload.body):
+            to_paste = as_yaml(manifest)  # a command would cause an outage
+        else:
+            to_paste = all_of(self._patch_command(manifest), wait_for_rollout(self.workload))
+        return self.command(text, to_paste, manifest, recipe=recipe, helm_values=helm_values)
+
+    def patch_workload(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
+        """Set fields in the workload's `spec` that start no rollout."""
+        manifest = {"spec": fields}
+        return self.command(text, self._patch_command(manifest), manifest, recipe=recipe, helm_values=helm_values)
+
+    def scale(self, text: str, replicas: int, *, recipe: str) -> Change:
+        """Scale the workload, and wait for its pods."""
+        scale = kubectl(self.workload.around.name, "scale", kubectl_target(self.workload), f"--replicas={replicas}")
+        command = all_of(scale, wait_for_rollout(self.workload))
+        manifest = {"spec": {"replicas": replicas}}
+        return self.command(text, command, manifest, recipe=recipe, helm_values={"replicaCount": replicas})
+
+    def command(
+        self,
+        text: str,
+        command: str,
+        manifest: Json,
+        *,
+        recipe: str,
+        body: Json | None = None,
+        helm_values: Json | None = None,
+    ) -> Change:
+        """Offer any command. `manifest` is what it sets in the workload, or in the related object `body`."""
+        at_source = change_at_source(
+            self.workload, self.finding.rule, text, manifest, body, recipe=recipe, helm_values=helm_values
+        )
+        return at_source or Change(text, command, recipe=recipe)
+
+    def _patch_command(self, manifest: Json) -> str:
+        return patch(self.workload.around.name, kubectl_target(self.workload), manifest)
+
+
+def in_profile(title: str, line: str) -> Change:
+    """Return the edit of the profile that must follow a change of the number of replicas."""
+    text = (
+        f"Then put this into the profile's entry for {title}, unless that has `at_least`. "
+        "Else the next run is refused: an entry without it means 1."
+    )
+    return Change(text, line, recipe="profile-entry")

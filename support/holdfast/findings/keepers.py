@@ -1,0 +1,198 @@
+"""Says where a change belongs if an object has a keeper: Helm, Argo CD, Flux or an operator.
+
+A keeper would undo a patch, so the change must go into the source from which it makes the object.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+
+import yaml
+
+from holdfast.findings.change import Change
+from holdfast.findings.commands import patch
+from holdfast.findings.finding import Rule
+from holdfast.findings.values import as_yaml, setting_names
+from holdfast.findings.workload import WorkloadView
+from holdfast.kube import Json
+
+HELM_CREATE = "chart from helm create"  # the kind of installation in tried.yaml
+IF_AS_CREATED = "if the chart is as `helm create` makes it"
+_GITOPS_MARKERS = {
+    "argocd.argoproj.io/tracking-id": "Argo CD",
+    "argocd.argoproj.io/instance": "Argo CD",
+    "kustomize.toolkit.fluxcd.io/name": "Flux",
+}
+_BUILT_IN_WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet")
+
+
+@dataclass(frozen=True, slots=True)
+class Keeper:
+    """The source of an object, with a title such as "the Helm release web"."""
+
+    title: str
+    is_chart: bool = False
+
+    @property
+    def settings(self) -> str:
+        """The place where its settings are edited, in words."""
+        return f"the values of {self.title}" if self.is_chart else self.title
+
+
+@dataclass(frozen=True, slots=True)
+class KnownChart:
+    """A published chart or an operator. charts.yaml explains the fields."""
+
+    name: str
+    chart: str = ""
+    owner: str = ""
+    component: str = ""
+    sign: str = ""
+
+    def has_made(self, workload: WorkloadView) -> bool:
+        """Return whether the workload comes from this chart or operator."""
+        if self.chart and self.chart != chart_name(workload.body):
+            return False
+        if self.owner and self.owner != workload.owner.partition("/")[0]:
+            return False
+        if self.component and self.component != workload.labels.get("app.kubernetes.io/component"):
+            return False
+        for container in workload.containers:
+            if re.search(self.sign, f"{container.get('image')} {workload.text(container)}"):
+                return True
+        return False
+
+
+@cache
+def known_charts() -> Mapping[str, KnownChart]:
+    """Return the entries of charts.yaml by their ids."""
+    entries = yaml.safe_load(Path(__file__).with_name("charts.yaml").read_text(encoding="utf-8"))
+    return {chart_id: KnownChart(**entry) for chart_id, entry in entries.items()}
+
+
+def change_at_source(
+    workload: WorkloadView,
+    rule: Rule,
+    text: str,
+    manifest: Json | None = None,
+    body: Json | None = None,
+    *,
+    recipe: str = "",
+    helm_values: Json | None = None,
+) -> Change | None:
+    """Return the change in the terms of the object's keeper, or None if it has no keeper.
+
+    The object is the workload, unless `body` is a related one such as its Service. `manifest` is the part of it that
+    must change, and `helm_values` makes that change in a chart from `helm create`. `recipe` is its name in tried.yaml.
+    """
+    keeper = find_keeper(body or workload.body)
+    if keeper is None and not body and workload.kind not in _BUILT_IN_WORKLOADS:
+        keeper = Keeper(f"the {workload.kind} {workload.name}")
+    if keeper is None:
+        return None
+    if chart_id := chart_with_values(workload, rule):
+        return _in_known_chart(workload, rule, text, keeper, chart_id)
+    if helm_values and is_from_helm_create(workload, body):
+        into = f"Add this to {keeper.settings}, {IF_AS_CREATED}, and upgrade:"
+        in_words = f"{text} In {keeper.settings}, look at {setting_names(helm_values)}."
+        return Change(
+            f"{text} {into}", as_yaml(helm_values), into, recipe=recipe, installation=HELM_CREATE, in_words=in_words
+        )
+
+    place = _describe_place(keeper)
+    if not manifest:
+        return Change(f"{text} {place}")
+    title = f"{body.get('kind', 'object')} {body['metadata']['name']}" if body else f"{workload.kind} {workload.name}"
+    into = f"{place} The {title} must come out with this:"
+    in_words = f"{text} {place}" if recipe else ""
+    return Change(f"{text} {into}", as_yaml(manifest), into, recipe=recipe, in_words=in_words)
+
+
+def change_in_words(workload: WorkloadView, rule: Rule, text: str) -> Change:
+    """Return a change without a command. It names the workload's keeper, and has the rule's values for its chart."""
+    return change_at_source(workload, rule, text) or Change(text)
+
+
+def find_keeper(body: Json) -> Keeper | None:
+    """Return the keeper that an object's metadata names, or None."""
+    metadata = body["metadata"]
+    if owners := metadata.get("ownerReferences"):
+        return Keeper(f"the {owners[0]['kind']} {owners[0]['name']}")
+    markers = {**(metadata.get("labels") or {}), **(metadata.get("annotations") or {})}
+    if release := markers.get("meta.helm.sh/release-name"):
+        return Keeper(f"the Helm release {release}", is_chart=True)
+    chart = chart_name(body)
+    for marker, tool in _GITOPS_MARKERS.items():
+        if marker in markers:
+            source = "chart" if chart else "source"
+            return Keeper(f"the {source} that {tool} applies", is_chart=bool(chart))
+    return Keeper(f"the chart {chart}", is_chart=True) if chart else None
+
+
+def chart_name(body: Json) -> str:
+    """Return the name of the chart in an object's labels, without its version, or an empty string."""
+    labels = body["metadata"].get("labels") or {}
+    return re.sub(r"-v?\d+\.\d.*", "", labels.get("helm.sh/chart") or labels.get("chart", ""))
+
+
+def chart_with_values(workload: WorkloadView, rule: Rule) -> str | None:
+    """Return the id of the workload's chart or operator, if the rule has values for it."""
+    for chart_id, chart in known_charts().items():
+        if chart_id in rule.chart_values and chart.has_made(workload):
+            return chart_id
+    return None
+
+
+def is_from_helm_create(workload: WorkloadView, body: Json | None = None) -> bool:
+    """Return whether the workload, or its related object `body`, seems to come from a chart made by `helm create`."""
+    keeper = find_keeper(body or workload.body)
+    if keeper is None or not keeper.is_chart or workload.kind != "Deployment":
+        return False
+    # `helm create` names the only container after the chart.
+    return [container["name"] for container in workload.containers] == [chart_name(workload.body)]
+
+
+def _describe_place(keeper: Keeper) -> str:
+    reason = "a patch would be undone, or conflict with the next upgrade"
+    if not keeper.is_chart:
+        return f"The change belongs in {keeper.title}: {reason}."
+    return (
+        f"The change belongs in the templates or values of {keeper.title}: {reason}. "
+        "To find the value for it, read the output of `helm show values` for this chart."
+    )
+
+
+def _in_known_chart(workload: WorkloadView, rule: Rule, text: str, keeper: Keeper, chart_id: str) -> Change:
+    values = rule.chart_values[chart_id]
+    installation = f"{known_charts()[chart_id].name}, {workload.kind}"
+    into = f"Add this to {keeper.settings}, keep what a text or list has there, and upgrade:"
+    return Change(
+        f"{text} {into}",
+        as_yaml(values),
+        into,
+        before=_switch_to_recreate(workload, installation) if "Recreate" in values.values() else (),
+        recipe=rule.code,
+        installation=installation,
+        in_words=f"{text} In {keeper.settings}, look at {setting_names(values)}.",
+    )
+
+
+def _switch_to_recreate(workload: WorkloadView, installation: str) -> tuple[Change, ...]:
+    """Return the patch that must precede values which set the strategy `Recreate`.
+
+    Server-side apply keeps the default `rollingUpdate`, which nobody owns and which `Recreate` forbids.
+    """
+    strategy = workload.body["spec"].get("strategy", {}).get("type")
+    if workload.kind != "Deployment" or strategy == "Recreate":
+        return ()
+    text = (
+        f"Before the upgrade, switch {workload.name} to `Recreate`, or Helm's server-side apply fails. "
+        "No pod is replaced:"
+    )
+    manifest = {"spec": {"strategy": {"type": "Recreate", "rollingUpdate": None}}}
+    command = patch(workload.around.name, f"deployment/{workload.name}", manifest)
+    return (Change(text, command, recipe="recreate-strategy", installation=installation),)

@@ -1,0 +1,126 @@
+"""Orders and merges the fixes of several findings, and prints them."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+
+from holdfast.findings.change import Change
+from holdfast.findings.commands import holdfast_test
+from holdfast.findings.finding import Finding, stopped_by
+from holdfast.findings.tried import printable
+from holdfast.findings.values import merge_yaml
+
+
+def listing(
+    by_subject: Mapping[str, Sequence[Finding]], *, data_loss: bool = False, running: Container[str] = ()
+) -> Iterator[str]:
+    """Yield the lines that list every finding with what it stops, and then the fixes.
+
+    `data_loss` is whether the profile allows the loss of data. `running` is passed to `fixes`.
+    """
+    all_findings: list[Finding] = []
+    for subject, findings in by_subject.items():
+        all_findings.extend(findings)
+        stopped = stopped_by(findings, data_loss=data_loss)
+        for stop in stopped:
+            for finding in findings:
+                if finding.rule.stops is stop:
+                    yield f"  {subject}: {finding.line}"
+            yield f"    So {stop.value}."
+        for finding in findings:
+            if finding.rule.stops not in stopped:
+                yield f"  {subject}: {finding.line}"
+    paragraphs = fixes(all_findings, running)
+    if paragraphs:
+        yield "What to change:"
+    for paragraph in paragraphs:
+        for line in paragraph.splitlines():
+            yield f"  {line}"
+
+
+def fixes(findings: Iterable[Finding], running: Container[str] | None = None) -> list[str]:
+    """Return a paragraph for each change. A finding's last change ends with the command that proves the fix.
+
+    `running` has the promises whose scenarios are not skipped here. If it is given, a proof names no others.
+    """
+    steps = in_order(findings)
+    last_change: dict[int, Change] = {}  # by identity, since findings with the same text are equal
+    for change, fixed_findings in steps:
+        for finding in fixed_findings:
+            last_change[id(finding)] = change
+
+    paragraphs = []
+    for change, fixed_findings in steps:
+        tags: list[str] = []
+        for finding in fixed_findings:
+            promise = _promise_to_prove(finding, running)
+            if promise and last_change[id(finding)] is change and f"@{promise}" not in tags:
+                tags.append(f"@{promise}")
+        lines = [change.text]
+        lines.extend(f"    {line}" for line in change.copy.splitlines())
+        if tags:
+            command = holdfast_test("--tags", " or ".join(tags))
+            lines.append(f"To prove it: `{command}`.")
+        separator = "\n" if change.copy else " "
+        paragraphs.append(separator.join(lines))
+    return paragraphs
+
+
+def in_order(findings: Iterable[Finding]) -> list[tuple[Change, list[Finding]]]:
+    """Return each change once, with the findings that it fixes, in an order that is safe to follow.
+
+    The text of each change begins with the codes of those findings.
+    """
+    steps: dict[Change, list[Finding]] = {}
+    for group in _group_by_destination(findings):
+        for change, finding in group:
+            for preparation in change.before:
+                steps.setdefault(preparation, []).append(finding)
+        merged = _merge([change for change, _ in group])
+        steps.setdefault(merged, []).extend(finding for _, finding in group)
+        for change, finding in group:
+            for follow_up in change.after:
+                # A shared follow-up, such as a restore, moves behind the last change that needs it.
+                earlier_findings = steps.pop(follow_up, [])
+                steps[follow_up] = [*earlier_findings, finding]
+
+    labelled = []
+    for step, fixed_findings in steps.items():
+        codes = " ".join(dict.fromkeys(f"[{finding.code}]" for finding in fixed_findings))
+        labelled.append((Change(f"{codes} {step.text}", step.copy), fixed_findings))
+    return labelled
+
+
+def _group_by_destination(findings: Iterable[Finding]) -> list[list[tuple[Change, Finding]]]:
+    """Group equal changes, and the pieces of YAML that belong in the same place."""
+    groups: dict[str | Change, list[tuple[Change, Finding]]] = {}
+    for finding in findings:
+        for change in printable(finding.changes):
+            if change.into:
+                # The group moves to its last piece, so that whatever any piece needs first is done by then.
+                earlier_pieces = groups.pop(change.into, [])
+                groups[change.into] = [*earlier_pieces, (change, finding)]
+            else:
+                groups.setdefault(change, []).append((change, finding))
+    return list(groups.values())
+
+
+def _merge(group: Sequence[Change]) -> Change:
+    """Merge the changes for one place into one change with one block of YAML."""
+    changes = list(dict.fromkeys(group))
+    if len(changes) == 1:
+        return Change(changes[0].text, changes[0].copy)
+    destination = changes[0].into
+    texts = dict.fromkeys(change.text.removesuffix(destination).strip() for change in changes)
+    return Change(" ".join([*texts, destination]), merge_yaml(change.copy for change in changes))
+
+
+def _promise_to_prove(finding: Finding, running: Container[str] | None) -> str | None:
+    """Choose the promise whose scenario shows that the finding is fixed."""
+    # A general rule explains promises of several catalogues, such as WB and PG. Only the subject's own apply.
+    catalogues = {promise[:2] for promise in finding.promises}
+    explained = [promise for promise in finding.explains if promise[:2] in catalogues]
+    for promise in (*explained, *finding.promises):
+        if running is None or promise in running:
+            return promise
+    return None

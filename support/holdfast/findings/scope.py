@@ -1,0 +1,71 @@
+"""Registers the functions that detect and fix findings."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+
+from holdfast.findings.change import Change
+from holdfast.findings.finding import Finding, PromiseIds, Rule
+from holdfast.findings.fixer import Fixer
+from holdfast.findings.workload import WorkloadView
+from holdfast.kube import Json
+
+
+@dataclass(frozen=True, slots=True)
+class PromisesAtRisk:
+    """The promises of one kind of workload that the general findings put at risk.
+
+    Except for `readiness`, an empty field means that its findings do not apply.
+    """
+
+    spare: PromiseIds  # single-replica
+    readiness: PromiseIds  # no-readiness-probe
+    budget: PromiseIds  # no-disruption-budget, budget-blocks-drain and budget-allows-all
+    machines: PromiseIds  # pods-on-one-node
+    volume: PromiseIds = ()  # data-not-on-volume
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    """What a detection receives: a workload, and the container in it that serves requests."""
+
+    workload: WorkloadView
+    container: Json
+    at_risk: PromisesAtRisk
+
+
+Detection = Callable[[Subject], Iterator[Finding]]
+Fix = Callable[[Fixer], Change]
+
+
+class Scope:
+    """The detections and fixes that apply to one group of workloads."""
+
+    def __init__(self) -> None:
+        self._detections: list[Detection] = []
+        self._fixes: dict[Rule, Fix] = {}
+
+    def detects(self, detection: Detection) -> Detection:
+        """Register the decorated function as a detection."""
+        self._detections.append(detection)
+        return detection
+
+    def fixes(self, *rules: Rule) -> Callable[[Fix], Fix]:
+        """Register the decorated function as the fix of these rules."""
+
+        def register(fix: Fix) -> Fix:
+            for rule in rules:
+                self._fixes[rule] = fix
+            return fix
+
+        return register
+
+    def findings(self, subject: Subject) -> Iterator[Finding]:
+        """Run the detections in the order in which they were registered."""
+        for detection in self._detections:
+            yield from detection(subject)
+
+    def fix_of(self, rule: Rule) -> Fix | None:
+        """Return the fix that is registered for a rule, or None."""
+        return self._fixes.get(rule)

@@ -1,0 +1,128 @@
+"""What a rule can read of a workload, and the commands and warnings that follow from it.
+
+`DeclaredWorkload` and `Namespace` in `holdfast.discovery` implement the two protocols.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Protocol
+
+from holdfast.findings.commands import kubectl
+from holdfast.kube import Json
+from holdfast.kube.snapshot import Index
+
+
+class NamespaceView(Protocol):
+    """The objects of one namespace. A `kind` is a plural in lower case, such as "services"."""
+
+    @property
+    def name(self) -> str: ...
+
+    def all(self, kind: str) -> Sequence[Json]:
+        """Return the objects of a kind, or nothing if they could not be read."""
+
+    def is_read(self, kind: str) -> bool:
+        """Return whether the objects of a kind could be read."""
+
+    def index(self, kind: str) -> Index:
+        """Return the objects of a kind, for look-up by name or by selector."""
+
+    def selecting(self, kind: str, labels: Sequence[Mapping[str, str]]) -> list[Json]:
+        """Return the "services" or "poddisruptionbudgets" that select any of these sets of labels."""
+
+
+class WorkloadView(Protocol):
+    """A Deployment, a StatefulSet, a DaemonSet, or what an operator runs in their place."""
+
+    @property
+    def name(self) -> str: ...
+
+    @property
+    def kind(self) -> str: ...
+
+    @property
+    def around(self) -> NamespaceView:
+        """The workload's namespace."""
+
+    @property
+    def body(self) -> Json:
+        """The whole object, as the API server returns it."""
+
+    @property
+    def template(self) -> Json:
+        """The `spec` of the pod template."""
+
+    @property
+    def labels(self) -> Mapping[str, str]:
+        """The labels of the pod template."""
+
+    @property
+    def containers(self) -> Sequence[Json]:
+        """The containers of the pod template, except a service mesh's."""
+
+    @property
+    def size(self) -> int:
+        """The desired number of replicas."""
+
+    @property
+    def pods(self) -> Sequence[Json]:
+        """The pods, except finished and terminating ones."""
+
+    @property
+    def others(self) -> Sequence[WorkloadView]:
+        """Further workloads that count as part of this one, such as a canary. `size` and `pods` include them."""
+
+    @property
+    def owner(self) -> str:
+        """The custom resource that owns the workload, as "<Kind>/<name>", or an empty string."""
+
+    @property
+    def is_stateful(self) -> bool:
+        """Whether each pod gets a volume of its own."""
+
+    def separately(self) -> Sequence[WorkloadView]:
+        """Return this workload and each of the `others`, each with only its own pods."""
+
+    def strangers(self, service: Json) -> list[str]:
+        """Return the names of the running pods outside any workload that the Service selects."""
+
+    def has_lasting_volume(self, container: Json) -> bool:
+        """Return whether the container mounts anything that outlives its pod."""
+
+    def text(self, container: Json) -> str:
+        """Return the container's image, files, variables and command as one text."""
+
+
+def kubectl_target(workload: WorkloadView) -> str:
+    """Name the workload as kubectl takes it, such as "deployment/web"."""
+    return f"{workload.kind.lower()}/{workload.name}"
+
+
+def wait_for_rollout(workload: WorkloadView) -> str:
+    """Return the command that waits for new pods, or an empty string if the old ones must be deleted by hand."""
+    if manual_rollout_warning(workload):
+        return ""
+    return kubectl(workload.around.name, "rollout", "status", kubectl_target(workload))
+
+
+def manual_rollout_warning(workload: WorkloadView) -> str:
+    """Return the sentence to append to a change of the pod template, if that change would replace no pods."""
+    strategy = workload.body["spec"].get("updateStrategy") or {}
+    rolling_update = strategy.get("rollingUpdate") or {}
+    if strategy.get("type") == "OnDelete" or rolling_update.get("partition"):
+        return " Its `updateStrategy` keeps the old pods: then delete them one by one, a primary last."
+    return ""
+
+
+def new_claim_warning(workload: WorkloadView) -> str:
+    """Return the sentences to append to advice that gives a StatefulSet a volume; empty for other workloads."""
+    if workload.kind != "StatefulSet":
+        return ""
+    warning = " The `volumeClaimTemplates` of a StatefulSet cannot be changed"
+    if workload.body["metadata"].get("ownerReferences"):
+        return f"{warning}: see its operator's manual for how {workload.name} is created again."
+    return (
+        f"{warning}: delete {workload.name} with `--cascade=orphan` just before you apply or upgrade it. "
+        "Afterwards delete its old pods one by one, or the rollout never starts."
+    )

@@ -1,0 +1,247 @@
+"""The findings of a Kafka: each rule, the functions that detect it, and its fix.
+
+discovery.py passes in the manifests, and store.py the `Settings` that it has read from a broker.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from holdfast.plugin.discovery import Change, Finding, PromisesAtRisk, Rule, Stops, as_guess
+from holdfast.stores.kafka.settings import DEFAULT_FACTOR, MIN_ISR, OFFSETS, OFFSETS_FACTOR, UNCLEAN, Settings, Topic
+
+AT_RISK = PromisesAtRisk(
+    spare=("QU-102",), readiness=("QU-102",), budget=("QU-106",), machines=("QU-102",), volume=("QU-103",)
+)
+_SAFE_SIZE = 3  # brokers or controllers
+_LISTED_TOPICS = 5
+_REASSIGN = "Give each partition three replicas on three brokers, with kafka-reassign-partitions.sh"
+_WHERE = "(with Strimzi: in `spec.config` of the KafkaTopic)"
+
+
+def _report_topics(rule: Rule, text: str, topics: Sequence[Topic], fix_config: str = "") -> Iterator[Finding]:
+    """Yield one finding for all these topics, if there are any. `fix_config` is the setting that fixes a topic."""
+    if not topics:
+        return
+    names = [topic.name for topic in topics[:_LISTED_TOPICS]]
+    text += f" {', '.join(names)}"
+    if len(topics) > len(names):
+        text += f" and {len(topics) - len(names)} more"
+    finding = rule.found(text)
+    if fix_config:
+        alter = f"kafka-configs.sh --bootstrap-server <broker> --alter --add-config {fix_config} --topic"
+        commands = "\n".join(f"{alter} {name}" for name in names)
+        in_words = f"{rule.fix} Change that in the configuration of each topic, with kafka-configs.sh."
+        change = Change(rule.fix, commands, recipe=rule.code, installation="kafka", in_words=in_words)
+        finding = finding.changed_by([change])
+    yield finding
+
+
+# --- Confirmed messages that are lost with a broker ---
+
+ONE_REPLICA = Rule(
+    "kafka-one-replica",
+    summary="among several brokers, a partition has one replica",
+    fix=f"{_REASSIGN}, then set `{MIN_ISR}=2`. For new topics, set `default.replication.factor=3` on the brokers.",
+    promises=("QU-101", "QU-102", "QU-103", "QU-104", "QU-106"),
+    stops=Stops.PRIMARY,
+)
+UNFLUSHED = Rule(
+    "kafka-unflushed",
+    summary="a single broker without `flush.messages=1`",
+    fix=f"Run three brokers, or set `flush.messages=1` {_WHERE}, which is slower.",
+    promises=("QU-101", "QU-103"),
+    stops=Stops.PRIMARY,
+)
+LEADER_ALONE = Rule(
+    "kafka-min-insync-replicas",
+    summary="`min.insync.replicas=1`",
+    fix=f"With three replicas, set `{MIN_ISR}=2` {_WHERE}.",
+    promises=("QU-101", "QU-103"),
+    stops=Stops.PRIMARY,
+)
+WEAK_ACKS = Rule(
+    "kafka-acks",
+    summary="`acks` is 0 or 1",
+    fix="Set `acks=all` in the producers, and then `acks: all` in the profile.",
+    promises=("QU-101", "QU-103", "QU-105"),
+    stops=Stops.PRIMARY,
+)
+UNCLEAN_ELECTION = Rule(
+    "kafka-unclean-election",
+    summary="`unclean.leader.election.enable=true`",
+    fix=f"Set `{UNCLEAN}=false` {_WHERE}.",
+    promises=("QU-101", "QU-103", "QU-105"),
+    stops=Stops.PRIMARY,
+)
+
+
+def detect_message_loss(settings: Settings) -> Iterator[Finding]:
+    """Check whether confirmed messages survive the loss of a broker."""
+    yield from detect_single_replicas(settings)
+
+    if settings.alone:
+        unflushed = [topic for topic in settings.topics if topic.configs["flush.messages"] != "1"]
+        text = "the only broker confirms messages that a power cut would lose: flush.messages is not 1 for"
+        yield from _report_topics(UNFLUSHED, text, unflushed, "flush.messages=1")
+
+    leader_only = [topic for topic in settings.topics if topic.min_isr == 1 and topic.spare > 0]
+    text = f"a leader may confirm messages that no other replica has: {MIN_ISR} is 1 for"
+    yield from _report_topics(LEADER_ALONE, text, leader_only, f"{MIN_ISR}=2")
+
+    if settings.acks == "0":
+        yield WEAK_ACKS.found("with acks=0 a producer waits for no broker")
+    elif settings.acks == "1" and not settings.alone:
+        yield WEAK_ACKS.found("with acks=1 a producer is answered before any other replica has the message")
+
+    unclean = [topic for topic in settings.topics if topic.unclean and len(topic.replicas) > 1]
+    text = f"a replica that is behind may take over: {UNCLEAN} is true for"
+    yield from _report_topics(UNCLEAN_ELECTION, text, unclean, f"{UNCLEAN}=false")
+
+
+def detect_single_replicas(settings: Settings) -> Iterator[Finding]:
+    """Report the topics with one replica, if there are several brokers."""
+    if not settings.alone:
+        topics = [topic for topic in settings.topics if len(topic.replicas) == 1]
+        yield from _report_topics(ONE_REPLICA, "the messages have no copy: there is one replica of", topics)
+
+
+# --- Producers that wait while one member is down ---
+
+NO_SPARE = Rule(
+    "kafka-no-spare-replica",
+    summary="`min.insync.replicas` equals the replicas",
+    fix=f"{_REASSIGN}, and set `{MIN_ISR}=2` {_WHERE}.",
+    promises=("QU-102", "QU-106"),
+)
+QUORUM = Rule(
+    "kafka-controller-quorum",
+    summary="fewer than three controllers",
+    fix="Run three controllers, on three nodes.",
+    promises=("QU-102", "QU-106"),
+)
+
+
+def detect_blocked_producers(settings: Settings) -> Iterator[Finding]:
+    """Check whether messages are accepted while one broker or controller is down."""
+    if settings.acks == "all":
+        topics = [topic for topic in settings.topics if not topic.spare and topic.min_isr > 1]
+        text = f"no message is accepted while one replica is away: {MIN_ISR} is the number of replicas for"
+        yield from _report_topics(NO_SPARE, text, topics)
+    if not settings.alone:
+        yield from detect_small_quorum(len(settings.voters))
+
+
+def detect_small_quorum(controllers: int) -> Iterator[Finding]:
+    """Check the number of controllers, which is 0 if it is unknown."""
+    if 0 < controllers < _SAFE_SIZE:
+        yield QUORUM.found(f"no leader is elected while one controller is away: the quorum has only {controllers}")
+
+
+# --- Consumers that wait while one broker is down ---
+
+INTERNAL_REPLICA = Rule(
+    "kafka-offsets-replicas",
+    summary="the offsets or transaction topic has one replica",
+    fix=f"{_REASSIGN}. `{OFFSETS_FACTOR}=3` and `transaction.state.log.replication.factor=3` count only for a topic "
+    "that does not exist yet.",
+    promises=("QU-104",),
+)
+
+
+def detect_blocked_consumers(settings: Settings) -> Iterator[Finding]:
+    """Check the replicas of Kafka's internal topics."""
+    if settings.alone:
+        return
+    for topic, replicas in settings.internal.items():
+        if replicas == 1:
+            affected = "consumer groups" if topic == OFFSETS else "transactions"
+            yield INTERNAL_REPLICA.found(f"{affected} stop with one broker: there is one replica of {topic}")
+    offsets_may_exist = OFFSETS in settings.internal or OFFSETS in settings.hidden
+    if not offsets_may_exist and settings.broker.get(OFFSETS_FACTOR) == "1":
+        yield INTERNAL_REPLICA.found(f"consumer groups will stop with one broker: {OFFSETS_FACTOR} is 1")
+
+
+# --- The defaults for new topics ---
+
+WEAK_DEFAULTS = Rule(
+    "kafka-topic-defaults",
+    summary="the brokers' defaults for new topics are unsafe, in their configuration file or as a dynamic setting",
+    fix=f"Set `default.replication.factor=3`, `{MIN_ISR}=2` and `{UNCLEAN}=false` in the brokers' "
+    "configuration. "
+    f"From Kafka 4.1 on, a cluster-wide dynamic `{MIN_ISR}` overrides that file, so also change it with "
+    "kafka-configs.sh, as the default of the entity type `brokers`. Existing topics inherit that value but keep their "
+    "replicas, so give them three replicas first.",
+    promises=("QU-101", "QU-103"),
+    chart_values={
+        "bitnami-kafka": {
+            "overrideConfiguration": {"default.replication.factor": 3, "unclean.leader.election.enable": False}
+        },
+        "cloudpirates-kafka": {
+            "kafkaConfig": {"defaultReplicationFactor": 3, "extraConfig": ["unclean.leader.election.enable=false"]}
+        },
+        "strimzi": {
+            "spec": {
+                "kafka": {
+                    "config": {
+                        "default.replication.factor": 3,
+                        "min.insync.replicas": 2,
+                        "unclean.leader.election.enable": False,
+                    }
+                }
+            }
+        },
+    },
+)
+_UNSAFE_DEFAULTS = {DEFAULT_FACTOR: "1", MIN_ISR: "1", UNCLEAN: "true"}
+
+
+def detect_weak_defaults(broker_config: Mapping[str, str], brokers: int) -> Iterator[Finding]:
+    """Check the defaults that are in effect, which may differ from the configuration file."""
+    if brokers < _SAFE_SIZE:  # then no defaults are both safe and available
+        return
+    unsafe = [f"{key} is {value}" for key, value in _UNSAFE_DEFAULTS.items() if broker_config.get(key) == value]
+    if unsafe:
+        risk = "a topic without settings of its own can lose accepted messages with one broker"
+        yield WEAK_DEFAULTS.found(f"{risk}: {', '.join(unsafe)}")
+
+
+def detect_weak_defaults_in_manifests(broker_config: Mapping[str, str], brokers: int) -> Iterator[Finding]:
+    """Check the defaults in the manifests. Kafka's built-in ones count only if the configuration is visible there."""
+    if "listeners" not in broker_config:
+        return
+    was_read = DEFAULT_FACTOR in broker_config and MIN_ISR in broker_config
+    for finding in detect_weak_defaults({DEFAULT_FACTOR: "1", MIN_ISR: "1", **broker_config}, brokers):
+        yield as_guess(finding, unless=was_read)
+
+
+# --- What holdfast's account may not read ---
+
+UNSEEN = Rule(
+    "kafka-not-visible",
+    summary="the account is not shown the offsets topic, the controllers or the brokers' settings",
+    fix=f"Allow the account Describe and DescribeConfigs on the cluster, and Describe on {OFFSETS}.",
+)
+
+
+def detect_hidden_settings(settings: Settings) -> Iterator[Finding]:
+    """Report what could not be checked."""
+    hidden = []
+    if OFFSETS in settings.hidden:
+        hidden.append(f"the replicas of {OFFSETS}")
+    if not settings.broker:
+        hidden.append("the folders in which the brokers keep their data")
+    if not settings.voters:
+        hidden.append("the number of controllers")
+    if hidden:
+        yield UNSEEN.found(f"not checked, since the account is not shown them: {'; '.join(hidden)}")
+
+
+# --- Strimzi's fix for data-not-on-volume ---
+
+_NEW_POOL = "Add a KafkaNodePool whose `storage` is a `persistent-claim`, move the partitions, and remove the old pool."
+
+
+def move_to_new_node_pool(_finding: Finding) -> Sequence[Change]:
+    """Describe how to move Strimzi's brokers onto persistent volumes."""
+    return [Change(_NEW_POOL)]
