@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
 
-from holdfast.base.matchers import Final
+from holdfast.base.explanation import Explanation, Suggestion
+from holdfast.base.plain_text import as_explanation
 from holdfast.base.waiting import Deadline
 from holdfast.checks.web.customers import Customers
 from holdfast.discovery import namespace
@@ -16,24 +17,24 @@ from holdfast.discovery.declared import declared_in, entries_in
 from holdfast.discovery.discover import described
 from holdfast.discovery.workload import workloads
 from holdfast.failover.base import BaseStore
-from holdfast.failover.led import LedStore
+from holdfast.failover.led import LedStore, takeover_budget
 from holdfast.findings import rules
 from holdfast.findings.commands import kubectl
 from holdfast.findings.finding import Finding
-from holdfast.report.advice import Item
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.guards.safety import LOOK_S
-from holdfast.scenario.injection.injector import Injector
+from holdfast.scenario.injection.injector import find_injector
+from holdfast.scenario.judging.blame import is_cited
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 
-_TIMED = (rules.SLOW_READINESS_PROBE, rules.SLOW_PROXY)  # they go by the shipped limits
-_WITH_TWO = (rules.NO_PRE_STOP, rules.NO_READINESS_PROBE)  # a second replica would uncover them
-_LOGS = 2  # workloads whose logs are named
+_MAX_LOGS = 2
 
 
 @dataclass(frozen=True)
 class Assessment:
-    """Of what one scenario speaks of, while none of its faults lasts. Its members raise when they cannot ask."""
+    """The findings of one scenario's subject, read while no fault lasts. Its members raise if a query fails."""
 
     world: World
 
@@ -47,72 +48,122 @@ class Assessment:
 
     @property
     def _stores(self) -> dict[str, BaseStore]:
-        return {one.name: one for one in self._system.workloads if isinstance(one, BaseStore)}
+        return {workload.name: workload for workload in self._system.workloads if isinstance(workload, BaseStore)}
 
     @cached_property
     def findings(self) -> list[Finding]:
-        """Those that last: what passes by itself may be the fault's doing, and so may the nodes of a website's pods."""
+        """The lasting findings. The fault may have caused the others, and may have moved a website's pods."""
         system = self._system
+        findings: list[Finding] = []
         if system.is_website:
             declared = declared_in(self._around, system.profile)
-            found = [one for name in (system.subject, *system.profile.site.workloads) for one in declared.get(name, ())]
-            found = [one for one in found if one.rule is not rules.ONE_NODE]
+            for name in (system.subject, *system.profile.site.workloads):
+                findings.extend(finding for finding in declared.get(name, ()) if finding.rule is not rules.ONE_NODE)
         else:
-            found = [one for store in self._stores.values() for one in store.findings(Deadline(LOOK_S))]
-        return [one for one in found if isinstance(one, Final)]
+            for store in self._stores.values():
+                findings.extend(store.findings(Deadline(LOOK_S)))
+        return [finding for finding in findings if finding.is_lasting]
 
-    def bearing_on(self, promises: Collection[str], message: str, blamed: Sequence[Finding]) -> list[Finding]:
-        """What the check has blamed or quoted, what explains one of these promises, and what is scaled too low."""
-        agreed = not self._system.profile.limits.keys().isdisjoint(promises)
+    def bearing_on(
+        self, promises: Collection[str], message: Explanation | str, blamed: Sequence[Finding]
+    ) -> list[Finding]:
+        """Return the findings whose fixes a red step offers.
 
-        def bears(one: Finding) -> bool:
-            return one in message or not ((agreed and one.rule in _TIMED) or {*one.explains}.isdisjoint(promises))
-
-        found = [*self._scaled_down(), *map(self._mended, blamed), *filter(bears, self.findings)]
-        alone = self._system.is_website and any(one.rule is rules.SINGLE_REPLICA for one in found)
-        return [*found, *(one for one in self.findings if alone and one.rule in _WITH_TWO)]
+        These are workloads that are scaled too low, the findings that the check has blamed or that its failure cites,
+        and those that explain one of the step's promises.
+        """
+        explanation = as_explanation(message)
+        relevant = list(self._scaled_down())
+        relevant.extend(self._with_fix(finding) for finding in blamed)
+        for finding in self.findings:
+            if is_cited(finding, explanation) or self._explains(finding, promises):
+                relevant.append(finding)
+        if self._system.is_website and any(finding.rule is rules.SINGLE_REPLICA for finding in relevant):
+            relevant.extend(finding for finding in self.findings if finding.rule.hidden_by_single_replica)
+        return relevant
 
     def settings(self) -> str:
-        """What changes when a finding is mended, also in a running server, where no manifest shows it."""
-        codes = sorted({one.rule.code for one in self.findings} - {rules.ONE_NODE.code, rules.OUTDATED_PODS.code})
-        stores = () if self._system.is_website else self._stores.values()
-        return " ".join([*codes, *(str(one.takeover()) for one in stores if isinstance(one, LedStore))])
+        """Return a text that changes when a finding is fixed, even if only in a running server."""
+        codes = {finding.code for finding in self.findings}
+        parts = sorted(codes - {rules.ONE_NODE.code, rules.OUTDATED_PODS.code})
+        if not self._system.is_website:
+            for store in self._stores.values():
+                if isinstance(store, LedStore):
+                    parts.append(str(takeover_budget(store)))
+        return " ".join(parts)
+
+    def _explains(self, finding: Finding, promises: Collection[str]) -> bool:
+        has_own_limit = any(promise in self._system.profile.limits for promise in promises)
+        if has_own_limit and finding.rule.assumes_default_limits:
+            return False
+        return any(promise in finding.explains for promise in promises)
 
     def _scaled_down(self) -> Iterator[Finding]:
         for state in self._system.parts.states():
             if state.exists and state.desired < state.wanted:
-                seen = f"{state.title} is set to {state.desired} replicas"
-                yield self._mended(rules.INCOMPLETE.found(seen).of(state.word, replicas=str(state.wanted)))
+                finding = rules.INCOMPLETE.found(f"{state.title} is set to {state.desired} replicas")
+                yield self._with_fix(finding.of(state.word, replicas=str(state.wanted)))
 
-    def _mended(self, finding: Finding) -> Finding:
-        """One that is about an entry of the profile."""
-        name = self._system.profile.entry(finding.about).name
+    def _with_fix(self, finding: Finding) -> Finding:
+        """Add this installation's fix to a finding whose `about` names an entry of the profile."""
+        of_workload = finding.of(self._system.profile.entry(finding.about).name)
         if store := self._stores.get(finding.about):
-            return store.mended([finding.of(name)])[0]
-        found = entries_in(self._around, self._system.profile, described(self._around, workloads(self._around)))
-        return mended(found.get(finding.about), [finding.of(name)])[0]
+            return store.mended([of_workload])[0]
+        entries = entries_in(self._around, self._system.profile, described(self._around, workloads(self._around)))
+        return mended(entries.get(finding.about), [of_workload])[0]
 
 
-def logs_to_read(world: World, since: datetime) -> list[Item]:
-    """Those of pods in trouble; else of what the fault has hit, or of what the scenario speaks of."""
-    system, injector = world.installation, world.things.find(Injector)
-    hit, found = injector.restarts.explained if injector else set(), list[tuple[int, Item]]()
-    spoken = system.profile.site.workloads if system.is_website else system.profile.entries if system.subject else ()
-    if customers := world.things.find(Customers):  # an action may be of any website
-        spoken = [name for one in customers.systems.values() for name in one.profile.site.workloads] or spoken
+def logs_to_read(world: World, since: datetime) -> list[Suggestion]:
+    """Suggest logs: first of unhealthy pods, then of what the fault has hit, then of the scenario's subject."""
+    system = world.installation
+    injector = find_injector(world)
+    hit_pods = injector.restarts.explained if injector else set()
+    subjects = _tested_entries(world)
+    of_unhealthy, of_hit, of_subjects, of_others = [], [], [], []
     for name, entry in system.profile.entries.items():
-        pods, container = system.parts.pods(name), ["-c", entry.container] if entry.container else []
-        if sick := next((pod for pod in pods if pod.trouble and not pod.leaving), None):
-            words = ("logs", sick.name, *container, "--previous") if sick.restarts else ("describe", "pod", sick.name)
-            found.append((0, Item(f"the pod {sick.name}: {sick.trouble}", kubectl(system.namespace, *words))))
-        elif (struck := any(pod.startswith(f"{entry.name}-") for pod in hit)) or name in spoken or not hit:
-            since_then = ("--prefix", "--timestamps", "--tail=-1", f"--since-time={since:%Y-%m-%dT%H:%M:%SZ}")
-            command = kubectl(system.namespace, "logs", "-l", entry.selector, *container, *since_then)
-            place = 1 if struck else 2 if name in spoken else 3
-            shares_pods = sum(other.name == entry.name for other in system.profile.entries.values()) > 1
-            source = f"{entry.name} (container {entry.container})" if shares_pods and container else entry.name
-            found.append((place, Item(f"the logs of {source} from {since:%H:%M:%S} UTC on", command)))
-    by_text: dict[str, Item] = {}
-    for _, item in sorted(found, key=lambda ranked: ranked[0]):
-        by_text.setdefault(item.text, item)
-    return list(by_text.values())[:_LOGS]
+        unhealthy = [pod for pod in system.parts.pods(name) if pod.trouble and not pod.leaving]
+        if unhealthy:
+            of_unhealthy.append(_inspect_pod(system, entry, unhealthy[0]))
+        elif any(pod.startswith(f"{entry.name}-") for pod in hit_pods):
+            of_hit.append(_read_logs(system, entry, since))
+        elif name in subjects:
+            of_subjects.append(_read_logs(system, entry, since))
+        elif not hit_pods:
+            of_others.append(_read_logs(system, entry, since))
+    by_text: dict[str, Suggestion] = {}
+    for suggestion in (*of_unhealthy, *of_hit, *of_subjects, *of_others):
+        by_text.setdefault(suggestion.text, suggestion)
+    return list(by_text.values())[:_MAX_LOGS]
+
+
+def _tested_entries(world: World) -> Collection[str]:
+    names: list[str] = []
+    if customers := world.things.find(Customers):  # their actions may go to any website
+        for website in customers.systems.values():
+            names.extend(website.profile.site.workloads)
+    if names:
+        return names
+    system = world.installation
+    if system.is_website:
+        return system.profile.site.workloads
+    return system.profile.entries if system.subject else ()
+
+
+def _inspect_pod(system: Installation, entry: WorkloadSection, pod: Pod) -> Suggestion:
+    if pod.restarts:
+        command = kubectl(system.namespace, "logs", pod.name, *_container_flag(entry), "--previous")
+    else:
+        command = kubectl(system.namespace, "describe", "pod", pod.name)
+    return Suggestion(f"the pod {pod.name}: {pod.trouble}", command)
+
+
+def _read_logs(system: Installation, entry: WorkloadSection, since: datetime) -> Suggestion:
+    options = ("--prefix", "--timestamps", "--tail=-1", f"--since-time={since:%Y-%m-%dT%H:%M:%SZ}")
+    command = kubectl(system.namespace, "logs", "-l", entry.selector, *_container_flag(entry), *options)
+    shares_pods = sum(other.name == entry.name for other in system.profile.entries.values()) > 1
+    source = f"{entry.name} (container {entry.container})" if shares_pods and entry.container else entry.name
+    return Suggestion(f"the logs of {source} from {since:%H:%M:%S} UTC on", command)
+
+
+def _container_flag(entry: WorkloadSection) -> list[str]:
+    return ["-c", entry.container] if entry.container else []

@@ -8,25 +8,26 @@ from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
+from holdfast.base.errors import explanation_of
+from holdfast.base.explanation import Advice
 from holdfast.base.interrupts import is_stopping
 from holdfast.base.paths import is_own
 from holdfast.checks.advice import Assessment, logs_to_read
 from holdfast.findings.commands import holdfast_test
 from holdfast.findings.finding import Finding
-from holdfast.report.advice import Advice
 from holdfast.report.attach import attach_text
 from holdfast.report.attempts import settings_before
 from holdfast.report.labels import bare_name_of, promise_of
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.tags import promise_ids
-from holdfast.scenario.judging.blame import Blamed, changes_of
+from holdfast.scenario.judging.blame import changes_of, is_cited
 from holdfast.scenario.world import World
 
 
 def note_blame(world: World, step: Any) -> None:
-    """Leaves with a step that has ended what its check has blamed."""
-    step.blamed = (world.things.find(Blamed) or Blamed()).findings
-    world.things.put(Blamed())
+    """Move the findings that a check has blamed to the step that has just ended."""
+    step.blamed = world.blamed_findings
+    world.blamed_findings = []
 
 
 def heed_fix(world: World, scenario: Any) -> None:
@@ -50,27 +51,40 @@ def advising_after(world: World, scenario: Any) -> Iterator[None]:
 
 
 def _advise(world: World, scenario: Any, since: datetime) -> None:
-    """`scenario.advice`: by the promise of each red step, and under "" for all of them."""
-    red = [step for step in scenario.all_steps if step.status.has_failed()]
-    prove, assessment = _proof(scenario, red), Assessment(world)
+    """Set `scenario.advice`, which has advice for the promise of each red step, and under "" for the whole scenario."""
+    red_steps = [step for step in scenario.all_steps if step.status.has_failed()]
+    prove = _proof(scenario, red_steps)
     scenario.advice = {"": Advice(prove=prove)}
     if is_stopping():
         return
+    assessment = Assessment(world)
     with _quietly():
-        scenario.advice[""] = whole = Advice((), prove, tuple(logs_to_read(world, since)))
-        found: dict[str, list[Finding]] = {}
-        for step in red:
-            message, blamed = str(step.exception), getattr(step, "blamed", ())
-            own = [promise_of(step)] if promise_of(step) else promise_ids(world.tags or ())
-            if not isinstance(step.exception, AssertionError):  # not judged: only what is said to be in the way
-                own, blamed = [], [one for one in blamed if one in message]
-                if not blamed:
-                    continue
-            for key in dict.fromkeys((promise_of(step), "")):
-                found.setdefault(key, []).extend(assessment.bearing_on(own, message, blamed))
-                scenario.advice[key] = Advice(changes_of(found[key]), prove, whole.look_at)
+        logs = tuple(logs_to_read(world, since))
+        scenario.advice[""] = Advice(prove=prove, look_at=logs)
+        findings_by_promise: dict[str, list[Finding]] = {}
+        for step in red_steps:
+            findings = _findings_for(step, assessment)
+            if findings is None:
+                continue
+            for promise in dict.fromkeys((promise_of(step), "")):
+                findings_by_promise.setdefault(promise, []).extend(findings)
+                scenario.advice[promise] = Advice(changes_of(findings_by_promise[promise]), prove, logs)
         if scenario.advice[""].changes:
             scenario.settings = assessment.settings()
+
+
+def _findings_for(step: Any, assessment: Assessment) -> list[Finding] | None:
+    """Return the findings whose fixes a red step offers, or None if the step gets no advice of its own."""
+    if step.exception is None:  # such as an undefined step
+        return None
+    explanation = explanation_of(step.exception)
+    blamed = getattr(step, "blamed", ())
+    if isinstance(step.exception, AssertionError):
+        promises = [promise_of(step)] if promise_of(step) else promise_ids(assessment.world.tags or ())
+        return assessment.bearing_on(promises, explanation, blamed)
+    # An inconclusive step has broken no promise, so only the findings count that its error names as obstacles.
+    obstacles = [finding for finding in blamed if is_cited(finding, explanation)]
+    return assessment.bearing_on((), explanation, obstacles) if obstacles else None
 
 
 def _proof(scenario: Any, red: list[Any]) -> str:

@@ -7,10 +7,10 @@ from collections.abc import Collection, Sequence
 from datetime import datetime
 
 from holdfast.base.english import the
+from holdfast.base.explanation import complaint_text
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.checks.workloads.rollout import look_at, released_parts
-from holdfast.discovery.lifecycle import early_exit
 from holdfast.findings import rules
 from holdfast.kube import ApiError, Json
 from holdfast.kube.clock import refined
@@ -37,8 +37,11 @@ def causes_of_errors(world: World, errors: Collection[str], failed_at: Sequence[
     """
     incident = world.find_incident(Incident)
     known = incident.causes if incident and errors else ()  # what was checked before the fault, as for a drain
-    found = (one for one in _found_now(world, errors, failed_at) if not any(one in told for told in known))
-    return blamed(world, [*known, *found])
+    causes = list(known)
+    for cause in _found_now(world, errors, failed_at):
+        if not any(complaint_text(cause) in complaint_text(earlier) for earlier in known):
+            causes.append(cause)
+    return blamed(world, causes)
 
 
 def _found_now(world: World, errors: Collection[str], failed_at: Sequence[float]) -> list[str]:
@@ -94,7 +97,7 @@ def _early_exit(system: Installation, part: str) -> list[str]:
     """The setting that lets pods exit before every proxy has dropped their endpoints."""
     pod, name = _pod_spec(system, part), system.profile.entry(part).container
     own = [one for one in pod["containers"] if one["name"] == name] or own_containers(pod)[:1]
-    seen = early_exit({**pod, "containers": own})  # a sidecar's hook delays only the sidecar
+    seen = rules.early_exit({**pod, "containers": own})  # a sidecar's hook delays only the sidecar
     return [rules.NO_PRE_STOP.found(f"{the(part)} has {seen}").of(part)] if seen else []
 
 

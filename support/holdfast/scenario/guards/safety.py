@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.english import the
-from holdfast.base.errors import unsafe_target
-from holdfast.base.matchers import Final
+from holdfast.base.errors import Refusal, unsafe_target
+from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
 from holdfast.faults.base import Fault, reach_of
 from holdfast.faults.node_agent.effects import PodsCutOff
@@ -19,163 +19,203 @@ from holdfast.profiles.stores import StoreSection
 from holdfast.scenario.guards.outage_recovery import require_recovery
 from holdfast.scenario.guards.pod_data.effects import EVICTING, FREEZING, GENTLE, REPLACING, SILENCING, may_restart
 from holdfast.scenario.guards.pod_data.guard import erased_from_application, restart_erases_store
-from holdfast.scenario.judging.blame import with_changes
+from holdfast.scenario.judging.blame import changes_of
 from holdfast.scenario.platform.installation import Installation
+from holdfast.scenario.platform.store_abilities import GuardsEviction
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Parts, Pod, Workload
 from holdfast.scenario.world import World
 
 LOOK_S = 10.0  # seconds to query all members
-_NEXT_LOOK_S = 0.5
-_CONSENT = (
+_POLL_INTERVAL_S = 0.5
+_OPT_IN = (
     'Make the change below. Or, where the data is for tests only, say so in the profile: allow: {data_loss: "..."}'
 )
-_FORETOLD = {
-    Stops.FAULTS: "The {} would not come back by itself",
-    Stops.PRIMARY: "Confirmed data could be lost with {1} of the {0}",
-    Stops.PARTITION: "Confirmed data would be lost if {1} of the {0} were cut off from the others",
-    Stops.OUTAGE: "The {} would lose its data if all of it were stopped",
+_PREDICTIONS = {
+    Stops.FAULTS: "The {store} would not come back by itself",
+    Stops.PRIMARY: "Confirmed data could be lost with {member} of the {store}",
+    Stops.PARTITION: "Confirmed data would be lost if {member} of the {store} were cut off from the others",
+    Stops.OUTAGE: "The {store} would lose its data if all of it were stopped",
 }
 
 
 @dataclass(slots=True)
 class Cleared:
-    """For what each store was assessed in this scenario. After a fault it may rightly be unable to tell."""
+    """The checks that stores have passed in this scenario. After a fault, a store may be unable to answer again."""
 
-    stops: set[tuple[str, Stops]] = field(default_factory=set)  # by the name of the store's workload
+    stops: set[tuple[str, Stops]] = field(default_factory=set)  # with the name of the store's workload
+
+
+def _cleared(world: World) -> Cleared:
+    if world.things.find(Cleared) is None:
+        world.things.put(Cleared())
+    return world.things.get(Cleared)
 
 
 def stopping(world: World, store: Workload, stop: Stops) -> list[Finding]:
-    """The store's findings that stop this, under this profile. Those that may pass are given a moment to."""
-    cleared = world.things.find(Cleared) or Cleared()
-    world.things.put(cleared)
+    """Return the store's findings that stop this under the profile. Wait briefly for those that may end."""
     if stop is not Stops.FAULTS and world.installation.profile.allow.data_loss:
         return []
     deadline = Deadline(world.suite.limits.at_rest)
-    while found := store.findings(Deadline(LOOK_S), stop):
-        if deadline.over or any(isinstance(one, Final) for one in found):
-            return found
-        SYSTEM_CLOCK.sleep(deadline.left(at_most=_NEXT_LOOK_S))  # a manager may be naming a synchronous replica
-    cleared.stops.add((store.entry.name, stop))
+    while findings := store.findings(Deadline(LOOK_S), stop):
+        if deadline.over or any(finding.is_lasting for finding in findings):
+            return findings
+        SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_INTERVAL_S))  # a manager may be naming a synchronous replica
+    _cleared(world).stops.add((store.entry.name, stop))
     return []
 
 
 def refusal(world: World, store: Workload, found: Sequence[Finding], spared: str) -> Exception:
-    """Broken where the scenario's own promise is the one that this fault alone would break; else a Refusal.
+    """Return the error for a fault that findings stop. `spared` is what was not done, such as "nothing was stopped".
 
-    `spared`: what was left undone, such as "nothing was stopped".
+    It is a Refusal, unless the findings predict that this very fault breaks the scenario's promise. Then it is Broken.
     """
-    stop, seen = found[0].rule.stops, "; ".join(found)
-    consent = "" if stop is Stops.FAULTS else _CONSENT
-    leaderless = isinstance(store.entry, StoreSection) and not store.entry.has_leader
-    foretold = _FORETOLD[stop].format(store.name, "a member" if leaderless else "the leader")
-    own = any(promise in (world.tags or ()) for one in found for promise in one.promises)
-    if own and stop in (Stops.PARTITION, Stops.OUTAGE):
-        return Broken(with_changes(f"{foretold}, so {spared}.\nSeen:      {seen}\nRemedy:    {consent}", found))
-    return unsafe_target(f"{foretold}: {seen}.", with_changes(f"{spared.capitalize()}. {consent}".strip(), found))
+    stop = found[0].rule.stops
+    is_leaderless = isinstance(store.entry, StoreSection) and not store.entry.has_leader
+    prediction = _PREDICTIONS[stop].format(store=store.name, member="a member" if is_leaderless else "the leader")
+    tags = set(world.tags or ())
+    breaks_own_promise = any(tags.intersection(finding.promises) for finding in found)
+    if breaks_own_promise and stop in (Stops.PARTITION, Stops.OUTAGE):
+        advice = Advice(changes_of(found))
+        return Broken(Explanation(f"{prediction}, so {spared}.", observations=found, remedies=[_OPT_IN], advice=advice))
+    remedy = f"{spared.capitalize()}."
+    if stop is not Stops.FAULTS:
+        remedy += f" {_OPT_IN}"
+    return _unsafe(prediction, found, remedy)
+
+
+def _unsafe(reason: str, findings: Sequence[Finding], remedy: str) -> Refusal:
+    evidence = "; ".join(finding.text for finding in findings)
+    explanation = Explanation(f"{reason}: {evidence}.", findings=findings, advice=Advice(changes_of(findings)))
+    return unsafe_target(explanation, remedy)
 
 
 def demand_room(store: Workload) -> None:
-    """Raises Refusal when holdfast's writes would evict or fill anything, unless the loss of data is allowed."""
-    if not store.system.profile.allow.data_loss and (found := store.findings(Deadline(LOOK_S), Stops.WRITES)):
-        raise unsafe_target(
-            f"{the(store.name, 'The')} has too little room for holdfast's test data: {'; '.join(found)}.",
-            with_changes(f"Nothing was written. {_CONSENT}", found),
-        )
+    """Raise Refusal if holdfast's writes would evict or fill anything, unless the profile allows the loss of data."""
+    if store.system.profile.allow.data_loss:
+        return
+    if findings := store.findings(Deadline(LOOK_S), Stops.WRITES):
+        reason = f"{the(store.name, 'The')} has too little room for holdfast's test data"
+        raise _unsafe(reason, findings, f"Nothing was written. {_OPT_IN}")
 
 
 def demand_room_behind(site: Installation) -> None:
-    """The same for the stores that a website uses. One that cannot be asked does not hold up its journeys."""
+    """Check the room in the stores that a website uses. One that cannot be queried does not hold up its journeys."""
     for name in site.profile.site.uses:
         with contextlib.suppress(ApiError, ObserverError, RespError, Unknown):
             demand_room(site.the(Workload, name))
 
 
 def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], spared: str) -> None:
-    """Raises as `refusal` says when a finding speaks against what this fault does to any store or application.
+    """Raise, as `refusal` describes, if a finding stops what this fault does to any store or application.
 
-    The fault need not be aimed at that store: a website's node may carry its primary.
+    The fault need not be aimed at that store: a website's node may also run the store's primary.
     """
-    reach, profile = reach_of(fault), world.suite.profile
-    named = {name for _, name in reach.pods} if reach.pods or reach.machines else {pod.name for pod in hit}
-    nodes = reach.machines if getattr(fault, "everybody", False) or not reach.pods else ()
-    for name in profile.workloads:
-        if found := erased_from_application(world, fault, name, named, nodes):
-            raise unsafe_target(
-                f'This fault could erase the data of "{name}": {"; ".join(found)}.',
-                with_changes(f"{spared.capitalize()}. {_CONSENT}", found),
-            )
+    reach = reach_of(fault)
+    pod_names = {pod.name for pod in hit}
+    if reach.pods or reach.machines:
+        pod_names = {name for _, name in reach.pods}
+    hits_whole_nodes = getattr(fault, "everybody", False) or not reach.pods
+    nodes = reach.machines if hits_whole_nodes else ()
+    for name in world.suite.profile.workloads:
+        if findings := erased_from_application(world, fault, name, pod_names, nodes):
+            raise _unsafe(f'This fault could erase the data of "{name}"', findings, f"{spared.capitalize()}. {_OPT_IN}")
     if fault.kind not in GENTLE:
-        _protect_stores(world, fault, named, nodes, spared)
+        _protect_stores(world, fault, pod_names, nodes, spared)
 
 
-def _protect_stores(world: World, fault: Fault, named: Collection[str], nodes: Collection[str], spared: str) -> None:
-    """Raise if a finding of a store stops a fault on the named pods and on these nodes."""
+def _protect_stores(
+    world: World, fault: Fault, pod_names: Collection[str], nodes: Collection[str], spared: str
+) -> None:
+    """Raise if a finding of a store stops a fault on these pods and nodes."""
     profile = world.suite.profile
     parts = Parts(world.installation.cluster, profile)
 
-    def among(pods: Iterable[Pod]) -> list[Pod]:
-        return [pod for pod in pods if pod.name in named or pod.node in nodes]
+    def hit_among(pods: Iterable[Pod]) -> list[Pod]:
+        return [pod for pod in pods if pod.name in pod_names or pod.node in nodes]
 
     for name, entry in profile.stores.items():
-        pods = [] if _hits_sidecar(fault, entry.container) else parts.ready_pods(name)
-        keepers = (word for word, one in entry.companions(name).items() if getattr(one, "keeps_data", False))
-        struck, vital = among(pods), among(pod for word in keepers for pod in parts.ready_pods(word))
-        if not (struck or vital):
+        members = [] if _hits_sidecar(fault, entry.container) else parts.ready_pods(name)
+        hit_members = hit_among(members)
+        hit_companions = hit_among(_companions_with_data(parts, name, entry))
+        if not hit_members and not hit_companions:
             continue
-        store, cleared = _store(world, name), (world.things.find(Cleared) or Cleared()).stops
-        everybody = 0 < len(struck) == len(pods)
+        store = _store(world, name)
+        hits_all = 0 < len(hit_members) == len(members)
         if isinstance(store, StoreWorkload):
-            require_recovery(store, fault.kind, struck)
-        for stop in _exposure(fault, parts, name, entry, store, everybody=everybody):
-            found = [] if (entry.name, stop) in cleared else stopping(world, store, stop)
-            if found and (stop is Stops.FAULTS or everybody or vital or store.has_primary_among(struck)):
-                raise refusal(world, store, found, spared)
-        graceful = fault.kind in EVICTING and not getattr(fault, "by_force", False)
-        if graceful and isinstance(store, StoreWorkload):
-            store.demand_evictable(struck)
+            require_recovery(store, fault.kind, hit_members)
+        for stop in _relevant_stops(fault, parts, name, entry, store, hits_all=hits_all):
+            if (entry.name, stop) in _cleared(world).stops:
+                continue
+            findings = stopping(world, store, stop)
+            applies_to_any_member = stop is Stops.FAULTS or hits_all or hit_companions
+            if findings and (applies_to_any_member or store.has_primary_among(hit_members)):
+                raise refusal(world, store, findings, spared)
+        evicts_gracefully = fault.kind in EVICTING and not getattr(fault, "by_force", False)
+        if evicts_gracefully and isinstance(store, GuardsEviction):
+            store.demand_evictable(hit_members)
 
 
-def _hits_sidecar(fault: Fault, server: str) -> bool:
-    """Whether it ends or stops only processes of another container, such as a Sentinel beside the server."""
+def _companions_with_data(parts: Parts, name: str, entry: StoreSection) -> Iterator[Pod]:
+    """Yield the ready pods beside a store's members that hold data too, such as Kafka's controllers."""
+    for companion_name, companion in entry.companions(name).items():
+        if getattr(companion, "keeps_data", False):
+            yield from parts.ready_pods(companion_name)
+
+
+def _companion_addresses(parts: Parts, name: str, entry: StoreSection) -> Iterator[str]:
+    for companion_name in entry.companions(name):
+        for pod in parts.ready_pods(companion_name):
+            yield pod.ip
+
+
+def _hits_sidecar(fault: Fault, server_container: str) -> bool:
+    """Return whether the fault kills or freezes only processes of another container, such as a Sentinel."""
     places = getattr(fault, "places", None) or [getattr(fault, "place", fault)]
-    containers = {getattr(one, "container", "") for one in places}
-    return fault.kind in (*FREEZING, "processes-killed") and containers.isdisjoint(("", server))
+    containers = {getattr(place, "container", "") for place in places}
+    return fault.kind in (*FREEZING, "processes-killed") and containers.isdisjoint(("", server_container))
 
 
-def _exposure(
-    fault: Fault, parts: Parts, name: str, entry: StoreSection, store: Workload, *, everybody: bool
+def _relevant_stops(
+    fault: Fault, parts: Parts, name: str, entry: StoreSection, store: Workload, *, hits_all: bool
 ) -> Iterator[Stops]:
-    """The findings that matter if the fault hits the primary."""
+    """Yield the kinds of finding that matter if the fault hits the primary."""
     if entry.failover:
-        yield from (Stops.FAULTS, Stops.PRIMARY)
-        watchers = (pod.ip for one in entry.companions(name) for pod in parts.ready_pods(one))
-        if not everybody and _splits(fault, watchers):
-            yield Stops.PARTITION
+        yield Stops.FAULTS
+        yield Stops.PRIMARY
+        if not hits_all:
+            if _is_partition(fault, _companion_addresses(parts, name, entry)):
+                yield Stops.PARTITION
+            return  # the other members have a copy of the data
     elif fault.kind not in SILENCING or any(may_restart(fault, pod, entry.container) for pod in parts.bodies(name)):
         yield Stops.PRIMARY
-    if entry.failover and not everybody:  # the other members have a copy
-        return
     if fault.kind in REPLACING or any(restart_erases_store(fault, store, pod) for pod in parts.bodies(name)):
         yield Stops.OUTAGE
 
 
-def _splits(fault: Fault, watchers: Iterable[str]) -> bool:
-    """Whether what it hits keeps some clients, and loses everybody else or those who would replace it."""
+def _is_partition(fault: Fault, companion_addresses: Iterable[str]) -> bool:
+    """Return whether the target keeps some clients, but loses everybody else or those who would replace it."""
     if not isinstance(fault, PodsCutOff):
         return fault.kind == "machine-cut-off"
-    dropping = [rule for rule in fault.rules if rule["share"] == 1]
-    if any(rule.keys() == {"way", "share"} for rule in dropping):
-        return any(not rule["share"] and _matches_some(rule.values()) for rule in fault.rules)
-    return not {one for rule in dropping for one in rule.get("addresses", ())}.isdisjoint(watchers)
+    drop_rules = [rule for rule in fault.rules if rule["share"] == 1]
+    drops_everything = any(rule.keys() == {"way", "share"} for rule in drop_rules)
+    if drops_everything:
+        return any(_exempts_some_traffic(rule) for rule in fault.rules)
+    dropped_addresses: set[str] = set()
+    for rule in drop_rules:
+        dropped_addresses.update(rule.get("addresses", ()))
+    return not dropped_addresses.isdisjoint(companion_addresses)
 
 
-def _matches_some(values: Collection[object]) -> bool:
-    return any(isinstance(one, list) and one for one in values)
+def _exempts_some_traffic(rule: Mapping[str, object]) -> bool:
+    has_matches = any(isinstance(value, list) and value for value in rule.values())
+    return has_matches and not rule["share"]
 
 
 def _store(world: World, name: str) -> Workload:
-    """The scenario's own view of it, unless the scenario is about another store."""
+    """Return the scenario's own object for a store, or a new one if the scenario is about something else."""
     entry = world.suite.profile.stores[name]
-    own = (one for one in world.installation.workloads if one.entry == entry)
-    return next(own, None) or Installation(World(world.suite, world.scenario, name)).store(entry.noun)
+    for workload in world.installation.workloads:
+        if workload.entry == entry:
+            return workload
+    return Installation(World(world.suite, world.scenario, name)).store(entry.noun)

@@ -1,39 +1,55 @@
-"""Findings that a check has seen to be the cause of what it complains of, and their changes as lines of a message."""
+"""Connects findings with a failing step: which ones a check blames or cites, and their fixes as advice."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
 
-from holdfast.findings.finding import Finding, in_order
-from holdfast.report.advice import Advice, Item
+from holdfast.base.explanation import Advice, Explanation, Suggestion
+from holdfast.findings.finding import Finding
+from holdfast.findings.printing import in_order
 from holdfast.scenario.world import World
 
 
-@dataclass(slots=True)
-class Blamed:
-    """Those of one step. They count only if it turns red."""
-
-    findings: list[Finding] = field(default_factory=list)
-
-
 def blamed(world: World, causes: Sequence[str]) -> list[str]:
-    """The same causes. Those that are findings, each of a workload, are noted for the step that runs."""
-    if found := [one for one in causes if isinstance(one, Finding)]:
-        world.things.put(Blamed([*(world.things.find(Blamed) or Blamed()).findings, *found]))
-    return [*causes]
+    """Record the findings among the causes, so that their fixes are offered if the step fails. Return the causes.
+
+    Each finding must name its workload: see `about`.
+    """
+    for cause in causes:
+        if isinstance(cause, Finding):
+            world.blamed_findings.append(cause)
+    return list(causes)
 
 
 def about(workload: str, causes: Iterable[str]) -> list[str]:
-    """The same causes, as `blamed` needs them: a finding that names no workload is of this one."""
-    return [one.of(one.about or workload) if isinstance(one, Finding) else one for one in causes]
+    """Return the causes, with this workload in each finding that names none."""
+    result: list[str] = []
+    for cause in causes:
+        if isinstance(cause, Finding) and not cause.about:
+            result.append(cause.of(workload))
+        else:
+            result.append(cause)
+    return result
 
 
-def changes_of(findings: Iterable[Finding]) -> tuple[Item, ...]:
-    """Each once, in the order in which they are to be made."""
-    return tuple(Item(change.text, change.copy) for change, _ in in_order(findings))
+def is_cited(finding: Finding, explanation: Explanation) -> bool:
+    """Return whether a failure cites this finding. It may hold another instance, from an earlier assessment."""
+    if explanation.findings:
+        return any(cited.code == finding.code and cited.text == finding.text for cited in explanation.findings)
+    # A plugin may format a finding into a plain message. Parsing that gives fields, but only the finding's text.
+    texts = [explanation.headline, *(entry.text for entry in explanation.entries())]
+    return any(finding.text in text for text in texts)
+
+
+def changes_of(findings: Iterable[Finding]) -> tuple[Suggestion, ...]:
+    """Return the changes that fix the findings, each once, in the order in which to make them."""
+    suggestions = []
+    for change, fixed_findings in in_order(findings):
+        codes = tuple(dict.fromkeys(finding.code for finding in fixed_findings))
+        suggestions.append(Suggestion(change.text, change.copy, codes))
+    return tuple(suggestions)
 
 
 def with_changes(text: str, findings: Iterable[Finding]) -> str:
-    """A message that ends with what mends these."""
+    """Append the fixes to a plain message, as released steps do. New code sets `Explanation.advice`."""
     return "\n".join([text, *Advice(changes_of(findings)).lines()])

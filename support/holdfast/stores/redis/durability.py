@@ -15,7 +15,7 @@ from holdfast.scenario.guards.safety import demand_room
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.judging.comparison import Compared
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.workloads import Pod
+from holdfast.scenario.platform.workloads import Pod, PodLoss
 from holdfast.scenario.traffic import new_ledger
 from holdfast.scenario.world import World
 from holdfast.stores.redis.cluster import redis_of
@@ -186,11 +186,11 @@ def lose_every_server(world: World) -> ServerLosses:
     """The master crashes and returns; then each server is deleted by force, the next when the one before is back."""
     refuse_loss(world, redis_of(world.installation))
     kept, view = world.things.get(KeptValue), redis_of(world.installation).view()
-    losses = [_lose(world, kept, master_of(view).name, "crashed")]
+    losses = [_lose(world, kept, master_of(view).name, PodLoss.CRASH)]
     for name in sorted(server.pod.name for server in view.servers):
         if losses[-1].back is None or losses[-1].emptied:
             break  # the promise is broken already; another loss would hide how
-        losses.append(_lose(world, kept, name, "deleted"))
+        losses.append(_lose(world, kept, name, PodLoss.KILL))
     rows = [
         (str(loss), "; ".join(f"{one.place} {one.left:.0f} s" for one in [*loss.on_servers, loss.shown]))
         for loss in losses
@@ -199,15 +199,18 @@ def lose_every_server(world: World) -> ServerLosses:
     return ServerLosses(kept, len(view.servers), losses)
 
 
-def _lose(world: World, kept: KeptValue, name: str, how: str) -> ServerLoss:
+def _lose(world: World, kept: KeptValue, name: str, pod_loss: PodLoss) -> ServerLoss:
     system, ready = world.installation, injector(world)
     view = redis_of(system).view()
     pod = next((server.pod for server in view.servers if server.pod.name == name), None)
     if pod is None:
         raise Unknown(f"the server {name} is not there to be lost: {view}")
     was_master = view.master is not None and view.master.pod.name == name
-    since, again = SYSTEM_CLOCK.now(), how != "crashed"  # the first one is subject to all guards
-    ready.end(ready.inject(redis_of(system).lost(pod, how), [], [pod], alongside=again))
+    # The report, and plugins that override `lost`, know a crash here by the word "crashed".
+    how = "crashed" if pod_loss is PodLoss.CRASH else pod_loss
+    is_first = pod_loss is PodLoss.CRASH  # only the first loss is subject to all guards
+    since = SYSTEM_CLOCK.now()
+    ready.end(ready.inject(redis_of(system).lost(pod, how), [], [pod], alongside=not is_first))
     trouble = _await_back(world, name)
     back = None if trouble else SYSTEM_CLOCK.now() - since
     shown = kept.keeper.show
@@ -231,7 +234,7 @@ def _await_back(world: World, name: str) -> str:
     try:
         world.eventually(look, matcher, _PATIENCE_S, f"{name} is away")
     except Broken as broken:
-        return (broken.whole or str(broken)).splitlines()[:2][-1].removeprefix("Seen:").strip()
+        return "; ".join(broken.explanation.observations) or broken.explanation.headline
     return ""
 
 
@@ -289,7 +292,7 @@ def _wrong_on_servers(kept: KeptValue, loss: ServerLoss, limit: float) -> list[s
 def _doubts(seen: ServerLosses) -> list[str]:
     if not any(loss.was_master for loss in seen.losses):
         raise Unknown("no server that held the master's role was lost: nothing is known of its data")
-    if len({loss.server for loss in seen.losses if loss.how == "deleted"}) < seen.servers:
+    if len({loss.server for loss in seen.losses if PodLoss.parse(loss.how) is PodLoss.KILL}) < seen.servers:
         raise Unknown(f"not every server was lost: {seen}")
     if any(len(loss.on_servers) != seen.servers for loss in seen.losses):
         raise Unknown(f"not every server was read: {seen}")
