@@ -2,64 +2,40 @@
 
 from __future__ import annotations
 
-import re
 from functools import partial
-from importlib import import_module
 from pathlib import Path
 
 import pytest
 
+from holdfast.base.catalogue import promises
 from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.paths import package_dir, shipped_dir
 from holdfast.discovery.declared import declared_of
 from holdfast.discovery.discover import discover
 from holdfast.discovery.namespace import read_stores
-from holdfast.findings.finding import Rule, Stops
-from holdfast.scenario.injection import injector as fault_injection
+from holdfast.findings.keepers import known_charts
+from holdfast.scenario.guards import preconditions
 from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from support.tests.controls.control import fake
 from support.tests.discovery.arrangements import NS, under_cnpg, under_patroni
 from support.tests.discovery.controllers import installed, manifests
 from support.tests.discovery.trial import Trial
+from support.tests.findings_reference import PAGE, all_rules, render_page
 from support.tests.stores.test_one_database import world  # noqa: F401
 
-WORDS = {"": Stops.NOTHING, **{one.name.lower(): one for one in Stops}}
+
+def test_the_table_of_codes_is_current() -> None:
+    assert PAGE.read_text(encoding="utf-8") == render_page(), "Run: python -m support.tests.findings_reference"
 
 
-# Stores whose findings are in their section of stores.md -> its heading.
-APART = {"mysql": "MySQL and MariaDB", "mongodb": "MongoDB", "rabbitmq": "RabbitMQ", "kafka": "Kafka"}
-
-
-def rules_in(*files: Path) -> list[Rule]:
-    modules = (import_module(".".join(one.relative_to(package_dir().parent).with_suffix("").parts)) for one in files)
-    return [one for module in modules for one in vars(module).values() if isinstance(one, Rule)]
-
-
-def rules() -> list[Rule]:
-    of_stores = [one for one in package_dir().glob("stores/*/rules.py") if one.parent.name not in APART]
-    return rules_in(
-        package_dir() / "findings/rules.py", package_dir() / "scenario/guards/pod_data/evidence.py", *of_stores
-    )
-
-
-@pytest.mark.parametrize("key", APART)
-def test_a_stores_section_lists_each_of_its_codes(key: str) -> None:
-    page = (shipped_dir() / "support/docs/stores.md").read_text(encoding="utf-8")
-    section = page.partition(f"\n## {APART[key]}\n")[2].partition("\n## ")[0]
-    cells = "".join(re.findall(r"(?m)^\| (`[^|]*)\|", section))
-    listed = {f"{key}-{code.removeprefix(f'{key}-')}" for code in re.findall(r"`([a-z0-9-]+)`", cells)}
-    files = [one for one in package_dir().glob(f"stores/{key}/*.py") if "Rule(" in one.read_text(encoding="utf-8")]
-    own = {*rules_in(*files)} - {*rules()}
-    assert sorted(listed) == sorted(one.code for one in own)
-    assert all(one.fix.endswith(".") for one in own)
-
-
-def test_the_manual_lists_each_code_once_with_what_it_stops() -> None:
-    page = (shipped_dir() / "support/docs/results.md").read_text(encoding="utf-8").partition("## Codes")[2]
-    listed = [(code, WORDS[stops]) for code, stops in re.findall(r"(?m)^\| `([a-z-]+)` \|.*\| *(\w*) *\|$", page)]
-    assert sorted(listed, key=str) == sorted(((one.code, one.stops) for one in rules()), key=str)
-    assert len({code for code, _ in listed}) == len(listed)
-    assert all(one.fix.endswith(".") for one in rules())
+def test_every_rule_is_complete_and_names_real_promises_and_charts() -> None:
+    codes = [rule.code for rule in all_rules()]
+    for rule in all_rules():
+        assert codes.count(rule.code) == 1, rule.code
+        assert rule.summary, rule.code
+        assert rule.fix.endswith("."), rule.code
+        assert {*rule.promises, *(rule.explains or ())} <= promises().keys(), rule.code
+        assert rule.chart_values.keys() <= known_charts().keys(), rule.code
 
 
 def test_discover_and_profile_check_tell_the_same_findings(tmp_path: Path) -> None:
@@ -110,5 +86,5 @@ def test_pods_that_an_autoscaler_has_just_added_are_waited_for(world, monkeypatc
     monkeypatch.setattr(type(world), "eventually", lambda *words: waits.append(words[3]))
     for autoscaler in (None, "an HPA"):
         system.profile = fake(entries={"web": fake(autoscaler=autoscaler)})
-        fault_injection._demand_complete(world)
-    assert waits == [world.suite.limits.at_rest, fault_injection.FULL_STRENGTH_S]
+        preconditions.require_all_replicas(world)
+    assert waits == [world.suite.limits.at_rest, FULL_STRENGTH_S]

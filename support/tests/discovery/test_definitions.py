@@ -1,0 +1,105 @@
+"""One definition is all that a finding needs, and the released forms of a rule still work."""
+
+from __future__ import annotations
+
+import copy
+import re
+
+import pytest
+import yaml
+
+from holdfast.base.errors import Broken, explanation_of
+from holdfast.base.explanation import Explanation
+from holdfast.base.paths import shipped_dir
+from holdfast.discovery import namespace
+from holdfast.discovery.workload import workloads
+from holdfast.findings import tried
+from holdfast.plugin.discovery import PromisesAtRisk, Rule, Stops, at_source, rolled_out, rules, target_of
+from holdfast.scenario.judging.blame import is_cited
+from support.tests.discovery import arrangements as made
+from support.tests.discovery import test_changes
+from support.tests.discovery.test_changes import HELM, _chosen, kept  # noqa: F401 (a fixture)
+from support.tests.discovery.test_one_round import steps
+
+
+def documented_examples():
+    """Return the definition and the test from the docs, under a code that no real rule will take."""
+    page = (shipped_dir() / "support/docs/fixes.md").read_text(encoding="utf-8")
+    page = page.replace("image-always-pulled", "example").replace("pull-policy", "example")
+    return re.findall(r"(?s)```python\n(.*?)```", page)
+
+
+@pytest.fixture
+def _example_finding(monkeypatch):
+    monkeypatch.setattr(rules, "APPLICATION", copy.deepcopy(rules.APPLICATION))
+    definition, _ = documented_examples()
+    exec(definition, dict(vars(rules)))
+
+
+@pytest.mark.usefixtures("_example_finding")
+def test_the_documented_finding_passes_its_documented_test():
+    _, test = documented_examples()
+    names = dict(vars(test_changes))
+    exec(test, names)
+    names["test_an_image_that_is_always_pulled_gets_a_patch_or_values"]()
+
+
+@pytest.mark.usefixtures("_example_finding")
+def test_a_new_fix_is_pasteable_only_once_it_is_recorded(monkeypatch):
+    api = made.website(imagePullPolicy="Always")
+    (suggestion,) = steps(api, "example")
+    assert (suggestion.codes, suggestion.copy) == (("example",), "")
+
+    monkeypatch.setattr(tried, "recorded_evidence", lambda: [tried.Evidence(["example"], ["application Deployment"])])
+    (suggestion,) = steps(api, "example")
+    assert "patch deployment/site" in suggestion.copy
+
+
+@pytest.mark.parametrize(
+    ("explains", "expected"),
+    [(None, ("A", "B")), (("C",), ("C",)), ((), ()), ("C, D", ("C", "D")), (rules.IF_BLAMED, ())],
+)
+def test_promises_may_be_tuples_or_released_strings(explains, expected):
+    rule = Rule("code", "Fix it.", Stops.PRIMARY, explains)
+    for finding in (rule.found("text", ("A", "B")), rule.found(seen="text", promises="A, B")):
+        assert (finding, finding.promises, finding.explains) == ("text", ("A", "B"), expected)
+
+
+def test_a_finding_has_the_promises_of_its_rule_unless_it_is_given_others():
+    rule = Rule("code", "Fix it.", promises=("A",))
+    assert rule.found("text").promises == ("A",)
+    assert rule.found("text", ("B",)).promises == ("B",)
+    assert rule.found("text", "").promises == ()
+
+
+def test_a_plugin_assesses_and_fixes_a_workload_as_released():
+    from holdfast.discovery import keepers, lifecycle
+
+    api = made.website(lifecycle={})
+    kept("deployments", "site", **HELM)(api)
+    api.get("deployments", "site", made.NS)["spec"]["replicas"] = 1
+    (site,) = workloads(namespace.read(api.cluster(), made.NS))
+
+    (finding,) = site.risks(site.containers[0], endangered=PromisesAtRisk("A, B", "", "", ""))
+    assert (finding.rule, finding.promises) == (rules.SINGLE_REPLICA, ("A", "B"))
+    change = at_source(one=site, rule=finding.rule, text="Scale it.", manifest={"spec": {"replicas": 2}})
+    assert yaml.safe_load(change.copy) == {"replicaCount": 2}
+    assert rolled_out(one=site).endswith(target_of(one=site))
+    assert keepers.keeper_of(site.body) == "the values of the Helm release web"
+    assert [risk.rule for risk in lifecycle.risks(site, site.containers[0])] == [rules.NO_PRE_STOP]
+
+
+def test_a_failure_cites_a_finding_even_if_its_text_was_cut():
+    text = "very " * 2000 + "unsafe"
+    error = Broken(Explanation("It failed.", observations=[rules.OTHER.found(text)]))
+    assert text not in str(error)
+    assert is_cited(rules.OTHER.found(text), explanation_of(error))
+    assert not is_cited(rules.OTHER.found("very"), explanation_of(error))
+
+
+@pytest.mark.parametrize("message", ["It failed: {}.", "It failed.\nSeen:      slow; {}"])
+def test_a_plugins_plain_message_cites_a_finding_by_its_text(message):
+    finding = rules.OTHER.found("fsync is off; so is the journal")
+    explanation = explanation_of(AssertionError(message.format(finding)))
+    assert is_cited(finding, explanation)
+    assert not is_cited(rules.OTHER.found("the disk is full"), explanation)
