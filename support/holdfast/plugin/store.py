@@ -39,7 +39,8 @@ from holdfast.failover.store import Kind, PartitionedStore, Store
 from holdfast.failover.switchover import Switchover
 from holdfast.failover.writers import WayWriters
 from holdfast.findings import rules
-from holdfast.findings.finding import Change, Finding, Rule, Stops
+from holdfast.findings.change import Change
+from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.kube.workloads import mounts_only_ephemeral
 from holdfast.observer.leftovers import Leftover
 from holdfast.observer.plan import LONGEST_S, ProbePlan, StoreProbe

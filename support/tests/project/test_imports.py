@@ -21,8 +21,8 @@ Files = Mapping[str, str]  # path below support/, or below the checkout for step
 _LAYERS = (
     "old_names",
     "base",
-    "kube findings programs verdicts",
-    "clients profiles",
+    "kube programs verdicts",
+    "clients findings profiles",
     "observer",
     "clusters",
     "faults report",
@@ -49,6 +49,7 @@ _FOR_MANAGERS = "holdfast/plugin/postgres.py"
 # File -> why its code may name a store or manager outside that one's folder.
 _MAY_NAME_STORES = {
     _FOR_MANAGERS: "is public",
+    "holdfast/findings/rules.py": "a general rule has the values that fix it in the charts of stores",
     "holdfast/observer/observer.py": "sends RESP queries to the agent",
     "holdfast/observer/agent/queries.py": "keeps the short names of the queries of earlier releases",
     "holdfast/observer/bundle.py": "`Observer.ask_redis` works for any profile, so its client is always sent",
