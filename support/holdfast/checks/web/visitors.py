@@ -11,9 +11,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.checks.web import outside
 from holdfast.checks.web.ingress import unasked_paths, unserved_host
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
-from holdfast.checks.web.pages import BROWSER
-from holdfast.checks.web.pages import open_page as open_page
-from holdfast.checks.web.pages import wrong_with as wrong_with
+from holdfast.checks.web.pages import BROWSER, open_page, wrong_with
 from holdfast.checks.web.site import SiteInstallation
 from holdfast.journeys import repeated
 from holdfast.journeys.customer import target_of

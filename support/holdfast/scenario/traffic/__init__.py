@@ -21,22 +21,16 @@ from math import inf
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.observer.plan import LONGEST_S as LONGEST_S
 from holdfast.observer.run import ProbeRun
 from holdfast.scenario.platform.workloads import Target, Workload
 from holdfast.scenario.traffic.compat import ReleasedTraffic
 from holdfast.scenario.traffic.probes import Probes
-from holdfast.scenario.traffic.response_times import NORMAL as NORMAL
-from holdfast.scenario.traffic.response_times import answers_of as answers_of
 from holdfast.scenario.traffic.results import ReportedOutages, TrafficResults
 from holdfast.scenario.traffic.slow_traffic import describe_slowdown
-from holdfast.scenario.traffic.spec import IN_RELEASE as IN_RELEASE
 from holdfast.scenario.traffic.spec import TrafficSpec, WritersSpec
 from holdfast.scenario.traffic.watch import Watch
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.ledger import StoredRow
-
-Told = ReportedOutages
 
 # Probe names that holdfast gives a meaning.
 DIRECT = "direct"  # writes to a store's leader
