@@ -21,7 +21,8 @@ from holdfast.discovery.declared import declared_in
 from holdfast.discovery.namespace import Namespace, at_once, listed, read
 from holdfast.faults.copies.refusals import wrong_place
 from holdfast.faults.crashes.ephemeral import right_for
-from holdfast.findings.finding import Finding, listing
+from holdfast.findings.finding import Finding
+from holdfast.findings.printing import listing
 from holdfast.kube import ApiError, Cluster, NotFound, Unreachable, policies
 from holdfast.kube.errors import Forbidden
 from holdfast.kube.rbac import lacking
