@@ -26,7 +26,7 @@ from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.findings.guesses import is_guess
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
-from holdfast.observer.plan import ProbePlan, ProbeSpec
+from holdfast.observer.plan import LONGEST_S, ProbePlan, ProbeSpec
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import CACHE, DATABASE, KINDS, QUEUE
 from holdfast.scenario.guards.safety import LOOK_S, demand_room
@@ -45,7 +45,7 @@ from holdfast.scenario.platform.store_abilities import (
 from holdfast.scenario.platform.store_compat import BaseStoreDefaults, add_released_defaults, former_method
 from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic import LONGEST_S, Traffic
+from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.checkers import EXACTLY_ONCE, Converged
 from holdfast.verdicts.history import Checker
@@ -189,7 +189,7 @@ class BaseStore(StoreWorkload, ABC):
 
     def _manifest_findings(self, live: Sequence[Finding], only: Stops | None) -> list[Finding]:
         """Return discovery's findings, except those that would repeat or contradict the servers."""
-        already_reported = {(finding.rule, finding.about) for finding in live if isinstance(finding, Final)}
+        already_reported = {(finding.rule, finding.about) for finding in live if finding.is_lasting}
         findings: list[Finding] = []
         for finding in self.declared:
             if finding.rule in self.answers or (finding.rule, finding.about) in already_reported:

@@ -14,7 +14,8 @@ from holdfast.clients.sql import QuestionFailed
 from holdfast.failover.base import BaseStore
 from holdfast.failover.led import Leadership, LedStore
 from holdfast.findings import rules
-from holdfast.findings.finding import Finding, Stops, as_findings, listing, stopped_by
+from holdfast.findings.finding import Finding, Stops, as_findings, stopped_by
+from holdfast.findings.printing import listing
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles.stores import NO_PODS

@@ -16,7 +16,8 @@ from holdfast.failover import failover, ledger
 from holdfast.failover.base import BaseStore, ReadPlace
 from holdfast.failover.led import Leadership
 from holdfast.failover.store import Kind, PartitionedStore
-from holdfast.findings.finding import Stops, fixes
+from holdfast.findings.finding import Stops
+from holdfast.findings.printing import fixes
 from holdfast.scenario.incident import WorkloadIncident
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.scenario.world import Things

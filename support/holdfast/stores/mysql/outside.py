@@ -79,9 +79,9 @@ class OutsideMysql(OutsideStore, ReportsConnectionLimits):
         del deadline
         member, promises = self._primary(), self.at_risk[Stops.PRIMARY]
         return [
-            *rules.of_disk(member, promises),
-            *(rules.of_source(member, promises) if member.semi_sync("enabled")[1] == "ON" else ()),
-            *rules.of_quorum(member, promises),
+            *rules.detect_unflushed(member, promises),
+            *(rules.detect_weak_replication(member, promises) if member.semi_sync("enabled")[1] == "ON" else ()),
+            *rules.detect_ignored_quorum(member, promises),
             *self.client.unsafe_tables(self.address.host, member, promises),
         ]
 

@@ -105,7 +105,7 @@ class InPods(BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, Repor
         first = self.writing(view)[0]
         members = view.members if self.entry.failover else [first]
         return [
-            *rules.together(found for one in members for found in rules.of_disk(one, promises)),
+            *rules.merge_members(found for one in members for found in rules.detect_unflushed(one, promises)),
             *self._restart_risks(first, promises),
             *self.copy_risks(view),
             *self.client.unsafe_tables(view.ip(first), first, promises),
@@ -117,7 +117,7 @@ class InPods(BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, Repor
         for pod in self.system.parts.bodies(self.name):
             if pod["metadata"]["name"] == member.name:
                 configured = configured_value(self.around, pod, "sync_binlog")
-                yield from rules.binlog_after_restart(member, configured, promises)
+                yield from rules.detect_binlog_after_restart(member, configured, promises)
 
     @abstractmethod
     def copy_risks(self, view: View) -> Iterable[str]:

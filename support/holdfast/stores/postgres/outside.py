@@ -13,10 +13,11 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.failover.access import all_obstacles
 from holdfast.failover.outside import ASK_S, Identity, NoAnswer, OutsideStore
-from holdfast.findings.finding import Change, Finding, Stops
-from holdfast.observer.plan import ProbePlan
+from holdfast.findings.change import Change
+from holdfast.findings.finding import Finding, Stops
+from holdfast.observer.plan import LONGEST_S, ProbePlan
 from holdfast.scenario.platform.store_abilities import ReportsOtherRisks
-from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, Writers, new_ledger
+from holdfast.scenario.traffic import DIRECT, Traffic, Writers, new_ledger
 from holdfast.scenario.traffic.spec import WritersSpec
 from holdfast.stores.postgres import authentication, durability, ledger, slots, writer
 from holdfast.stores.postgres.accounts import SLOW_RATE, AnyPostgres

@@ -34,7 +34,7 @@ from holdfast.stores.redis.answering import ASK_S, Answering, pairs_of
 from holdfast.stores.redis.answering import facts_of as facts_of
 from holdfast.stores.redis.faults import ClientsPaused
 from holdfast.stores.redis.section import RedisSection, SentinelSection
-from holdfast.stores.redis.sentinels import Sentinels as Sentinels
+from holdfast.stores.redis.sentinels import Sentinels
 from holdfast.stores.redis.view import (
     CacheView,
     SentinelView,

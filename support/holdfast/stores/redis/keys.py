@@ -16,10 +16,11 @@ from holdfast.kube import ApiError
 from holdfast.observer.agent.ledger_ids import KEY_LIFE_S
 from holdfast.observer.leftovers import Leftover, Share
 from holdfast.observer.observer import ObserverError, RespError
+from holdfast.observer.plan import LONGEST_S
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.traffic import DIRECT, LONGEST_S
+from holdfast.scenario.traffic import DIRECT
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, row_of_note
 

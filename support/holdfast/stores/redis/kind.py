@@ -45,12 +45,12 @@ from holdfast.stores.redis import (
     writer,
 )
 from holdfast.stores.redis.answering import facts_of
-from holdfast.stores.redis.cluster import SERVER, Redis, Sentinels
+from holdfast.stores.redis.cluster import SERVER, Redis
 from holdfast.stores.redis.connections import limits_from_info
-from holdfast.stores.redis.failover_causes import dead_members
 from holdfast.stores.redis.keys import unused_name
 from holdfast.stores.redis.outside import OutsideRedis
 from holdfast.stores.redis.section import RedisSection, SentinelSection
+from holdfast.stores.redis.sentinels import Sentinels
 from holdfast.stores.redis.victims import VICTIMS
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
 
@@ -87,7 +87,7 @@ class RedisStore(
         return limits
 
     def other_risks(self) -> Sequence[str]:
-        return dead_members(self.view(), self.entry) if self.entry.sentinel else ()
+        return rules.detect_dead_members(self.view(), self.entry) if self.entry.sentinel else ()
 
     def room(self) -> Sequence[str]:
         """In its memory, too."""

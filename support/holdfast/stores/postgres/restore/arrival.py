@@ -98,7 +98,7 @@ class Arrival:
 
     def too_slow(self, took: Bounds, limit: float) -> Broken:
         seen = f"it took {took}" if took.most < inf else f"after {span(took.least)} {self._last.waits}"
-        slow = rules.SLOW.found("the restore is slower than promised", rules.PROMISE)
+        slow = rules.SLOW.found("the restore is slower than promised")
         causes = self._causes() if took.most == inf else []
         if took.most == inf and not causes:
             seen += f"; {self._isolation}"
@@ -106,11 +106,11 @@ class Arrival:
 
     def _failed(self) -> Broken:
         if _NO_DATABASE.search(self._last.failed):
-            return broken(EMPTY, "", [rules.EMPTY.found(self._last.failed, rules.PROMISE)])
+            return broken(EMPTY, "", [rules.EMPTY.found(self._last.failed)])
         if causes := self._causes():
             sentence = EMPTY if causes[0].rule is rules.EMPTY else "The backup cannot be restored"
             return broken(sentence, self._last.failed, causes)
-        cause = rules.NOT_RESTORED.found(self._last.failed, rules.PROMISE)
+        cause = rules.NOT_RESTORED.found(self._last.failed)
         return broken("The backup cannot be restored", self._isolation, [cause])
 
     @property

@@ -101,12 +101,12 @@ class Restored:
         for shortfall in self.shortfalls:
             if shortfall.proven_age > rpo:
                 sentence = f"The backup lacks data that is more than {span(shortfall.proven_age)} old"
-                cause = rules.OLD_DATA.found(shortfall.evidence, rules.PROMISE)
+                cause = rules.OLD_DATA.found(shortfall.evidence)
                 return broken(f"{sentence}. The limit is {span(rpo)}", seen, [cause])
         too_rare = [self.cycle.setting] if self.cycle.seconds > rpo else []
         if self.age.against(rpo) == "broken":
             sentence = f"The backup lacks what was confirmed {span(self.age.least)} before; promised is {span(rpo)}"
-            late = rules.LATE.found(f"the archive is behind, although {self.cycle.setting}", rules.PROMISE)
+            late = rules.LATE.found(f"the archive is behind, although {self.cycle.setting}")
             return broken(sentence, seen, [*self.pin.behind, *too_rare] or [late])
         if too_rare:
             worst = "without limit" if self.cycle.seconds == inf else f"for {span(self.cycle.seconds)}"
@@ -172,16 +172,16 @@ class Restored:
             live = f", and the live database has {len(self.live.filled)}" if self.live.filled else ""
             yield (
                 EMPTY,
-                rules.EMPTY.found(f"the restored copy is empty: it has no table with rows{live}", rules.PROMISE),
+                rules.EMPTY.found(f"the restored copy is empty: it has no table with rows{live}"),
             )
         if absent := sorted(name for name in self.tables if name not in self.copy.named):
-            yield incomplete, rules.EMPTY.found(f"the copy has no table {', '.join(absent)}", rules.PROMISE)
+            yield incomplete, rules.EMPTY.found(f"the copy has no table {', '.join(absent)}")
         if empty := sorted(name for name, has in self.copy.named.items() if not has and self.live.named.get(name)):
-            yield incomplete, rules.EMPTY.found(f"the copy has no rows in {', '.join(empty)}", rules.PROMISE)
+            yield incomplete, rules.EMPTY.found(f"the copy has no rows in {', '.join(empty)}")
         if loss.holes or self.damaged:
             seen = f"{loss.holes} writes are missing between others, and {self.damaged} are changed or there twice"
-            yield "The restored copy is damaged", rules.INCOMPLETE.found(seen, rules.PROMISE)
+            yield "The restored copy is damaged", rules.INCOMPLETE.found(seen)
         if loss.withheld:
             rule = rules.WAL_GAP if self.pin.wal else rules.STALE
             seen = f"the copy lacks {loss.withheld} writes that {self.pin.told} should have"
-            yield "The restored copy ends earlier than its backup should", rule.found(seen, rules.PROMISE)
+            yield "The restored copy ends earlier than its backup should", rule.found(seen)

@@ -80,7 +80,7 @@ class ByManifest:
 
     def cycle(self) -> Cycle:
         if every := self.section.every_s:
-            return Cycle(every, rules.RARE_BACKUP.found(f"`every_s` is {span(every)}", rules.PROMISE))
+            return Cycle(every, rules.RARE_BACKUP.found(f"`every_s` is {span(every)}"))
         if self.section.cronjob:
             return schedule.cycle_of(self.database.system, self.section.cronjob)
         return wal.cycle_of(self.database)

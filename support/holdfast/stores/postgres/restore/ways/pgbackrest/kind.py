@@ -27,6 +27,8 @@ from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestS
 NO_BACKUP = Rule(
     "postgres-no-pgbackrest-backup",
     "Run `pgbackrest check` and `pgbackrest backup`, and see that the profile names the stanza that they use.",
+    summary="pgBackRest has no backup for the stanza",
+    promises=(rules.PROMISE,),
 )
 _LIST_S = 90.0  # pgBackRest itself gives up after 60 s
 _GIB = 2**30
@@ -69,7 +71,7 @@ class PgBackRest:
         effect = (
             f"which the backup {held.backup} needs: the copy never leaves recovery" if own else "where recovery ends"
         )
-        gaps = [rules.WAL_GAP.found(f"the archive lacks the WAL segment {gap}, {effect}", rules.PROMISE)] if gap else []
+        gaps = [rules.WAL_GAP.found(f"the archive lacks the WAL segment {gap}, {effect}")] if gap else []
         self._lacks = gaps if own else []
         last = held.segments[-1] if held.segments else held.stop
         facts = {"backup": held.backup, "pinned": held.as_lines(), "size": str(held.size)}
@@ -99,7 +101,7 @@ class PgBackRest:
             return []
         message = f"pgBackRest ends with error {error[1]}: {error[2]}"  # it names files, and quotes none
         if error[1] in _DAMAGED and not re.search(r"(backup|archive)\.info", error[2]):
-            return [rules.INCOMPLETE.found(message, rules.PROMISE)]
+            return [rules.INCOMPLETE.found(message)]
         raise Unknown(
             Explanation(
                 f"the copy cannot read the repository that the live primary can: {message}",
@@ -162,7 +164,7 @@ class PgBackRest:
 
 
 def _no_backup(seen: str) -> Finding:
-    return NO_BACKUP.found(seen, rules.PROMISE)
+    return NO_BACKUP.found(seen)
 
 
 KIND = WayKind(PgBackRestSection, PgBackRest)
