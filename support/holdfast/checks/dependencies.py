@@ -9,6 +9,7 @@ from functools import partial
 
 from holdfast.base.errors import Skipped
 from holdfast.base.expect import expect
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks import served
@@ -20,9 +21,10 @@ from holdfast.faults import means
 from holdfast.kube import ApiError
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import NO_PODS
-from holdfast.scenario.incident import Incident, Judged, incident_of
+from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import injector, unexplained_restarts
+from holdfast.scenario.judging.judgement import Judged
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.traffic import OUTSIDE, Traffic
@@ -143,8 +145,8 @@ def _on_former_primary(incident: Incident, back: Moment) -> list[str]:
 def _still(incident: Incident, crashed: Dependency, limit: float, back: Moment) -> str:
     """What goes on failing after the store is back."""
     traffic = incident.traffic
-    if OUTSIDE in traffic.beside:
-        inside = [one for one in (traffic.leading, *traffic.beside) if one != OUTSIDE]
+    if OUTSIDE in traffic.spec.peer_probes:
+        inside = [one for one in traffic.endpoint_probes if one != OUTSIDE]
         kinds = {incident.way(one, limit, back).verdict.kind for one in inside}
         if "broken" not in kinds:
             served_inside = ", while those from inside are served" if kinds == {"kept"} else ""
@@ -155,25 +157,32 @@ def _still(incident: Incident, crashed: Dependency, limit: float, back: Moment) 
 
 
 def _back(incident: Incident, crashed: Dependency) -> Moment:
-    """On the clock of the website's traffic. Raises Broken when the store does not come back."""
-    writer = replace(crashed.writer, needed=_SHOW_IT_WORKS, most=0.0)
-    shift = writer.run.to_suite_time(0.0) - incident.traffic.run.to_suite_time(0.0)
-    provided = incident if isinstance(incident, ProviderFailover) else None
-    writer.settle(incident.in_effect - shift, provided.patience if provided else FULL_STRENGTH_S)
+    """Return when the store took writes again, on the clock of the website's traffic. Raise Broken if it never did."""
+    writer = replace(crashed.writer)  # a copy, so that these settings apply only to this wait
+    writer.spec = replace(writer.spec, min_successes=_SHOW_IT_WORKS, max_rate=0.0)
+    clock_offset = writer.run.to_suite_time(0.0) - incident.traffic.run.to_suite_time(0.0)
+    by_provider = incident if isinstance(incident, ProviderFailover) else None
+    writer.settle(incident.in_effect - clock_offset, by_provider.patience if by_provider else FULL_STRENGTH_S)
     writer.run.read()
-    attempts = [
-        one.moved(shift) for one in writer.run.journal.attempts(writer.leading) if one.start < writer.settled_until
-    ]
-    seen = downtime(attempts, incident.fault)
-    if not seen.recovered and provided and writer.run.journal.ended and seen.lower <= provided.asked.back_within:
-        raise Unknown(f"holdfast's writer ended while the {crashed.noun} still had time to come back: away for {seen}")
-    if not seen.recovered:
-        told = "; ".join([*(provided.misled() if provided else ()), f"no write confirmed for {seen}"])
-        raise Broken(f"The {crashed.noun} did not come back by itself.\nSeen:      {told}")
-    last = max(seen.outages, key=lambda one: one.back, default=None)
-    if last:
-        return Moment(min(last.last_failed, last.back), last.back)
-    return provided.moved if provided else Moment(incident.fault, incident.in_effect)
+    writes = []
+    for write in writer.run.journal.attempts(writer.leading):
+        if write.start < writer.watch.settled_until:
+            writes.append(write.moved(clock_offset))
+
+    bounds = downtime(writes, incident.fault)
+    if not bounds.recovered:
+        if by_provider and writer.run.journal.ended and bounds.lower <= by_provider.asked.back_within:
+            raise Unknown(
+                f"holdfast's writer ended while the {crashed.noun} still had time to come back: away for {bounds}"
+            )
+        observations = list(by_provider.misled()) if by_provider else []
+        observations.append(f"no write confirmed for {bounds}")
+        raise Broken(Explanation(f"The {crashed.noun} did not come back by itself.", observations=observations))
+
+    last_outage = max(bounds.outages, key=lambda outage: outage.back, default=None)
+    if last_outage:
+        return Moment(min(last_outage.last_failed, last_outage.back), last_outage.back)
+    return by_provider.moved if by_provider else Moment(incident.fault, incident.in_effect)
 
 
 def _restarts(world: World) -> list[str]:
@@ -191,7 +200,7 @@ def _restarts(world: World) -> list[str]:
 def demand_no_restart(world: World) -> None:
     """Raises Broken when a pod of the website has restarted since the fault; Skipped when nothing could be shown."""
     incident = incident_of(world)
-    if not incident.traffic.given_up:
+    if not incident.traffic.watch.given_up:
         incident.settle()
     none: ComplaintMatcher[list[str]] = without_complaints("no pod restarted or replaced", list)
     expect(_restarts(world), none, "An instance of the website did not keep running")

@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.checks import places
@@ -31,6 +32,7 @@ from holdfast.scenario.judging.measured_way import MeasuredWay
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PartState, Pod, Workload
 from holdfast.scenario.traffic import THROUGH, Traffic
+from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.scenario.world import World
 from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.downtime import Moment
@@ -69,9 +71,9 @@ class LostNode(Incident):
         """Also for the slower probes through each ingress node, which need a sample of their own."""
         watch = Deadline(limit + self.world.suite.limits.settle)
         Incident.settle(self, limit, since)
-        if self.entrances and self.traffic.journal is None and not self.traffic.given_up:
-            run, (first, *beside) = self.traffic.others[-1], (f"{THROUGH}-{name}" for name in self.entrances)
-            looks = Traffic(run, "", first, beside=beside, needed=_LOOKED)
+        if self.entrances and not self.traffic.probes.stopped and not self.traffic.watch.given_up:
+            run, (first, *beside) = self.traffic.probes.extra_runs[-1], (f"{THROUGH}-{name}" for name in self.entrances)
+            looks = Traffic(run, "", first, spec=TrafficSpec(peer_probes=beside, min_successes=_LOOKED))
             looks.settle(run.marks[self.injection.before], watch.left())
 
     def other_ways(self, ways: Sequence[MeasuredWay], limit: float) -> Sequence[MeasuredWay]:
@@ -80,7 +82,7 @@ class LostNode(Incident):
         if not self.entrances:  # clients use a Service
             return ()
         self.traffic.stop_all()
-        run, found = self.traffic.others[-1], []
+        run, found = self.traffic.probes.extra_runs[-1], []
         for name in self.entrances:
             probe, fault = f"{THROUGH}-{name}", run.marks[self.injection.before]
             seen, attempts = measure(run.journal, probe, fault), run.journal.attempts(probe)
@@ -237,8 +239,10 @@ def _node_with_traffic(world: World) -> DoomedNode:
             world.things.put(node)
             return node
     raise Unknown(
-        f"the test requests reach no pod on {chosen.name}, nor on another node that may fail\n"
-        "Remedy:    Test the loss of a node without session affinity and topology-aware routing."
+        Explanation(
+            f"the test requests reach no pod on {chosen.name}, nor on another node that may fail",
+            remedies=["Test the loss of a node without session affinity and topology-aware routing."],
+        )
     )
 
 
@@ -250,7 +254,7 @@ def cut_power(world: World) -> LostNode:
     warm_up(world)
     traffic.look_through(left)
     for name in left:
-        traffic.others[-1].wait_confirmed(_LOOKED, f"{THROUGH}-{name}", world.suite.limits.warm_up)
+        traffic.probes.extra_runs[-1].wait_confirmed(_LOOKED, f"{THROUGH}-{name}", world.suite.limits.warm_up)
     inside = any(one.has_pods for one in system.profile.section(DATABASE).values()) and system.database.entry.has_pods
     leader = system.database.leading_pod() if inside else None
     with_leader = leader is not None and leader.node == node.name

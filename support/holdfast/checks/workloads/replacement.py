@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast.base.english import the
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
 from holdfast.checks.budgets import covering
@@ -19,7 +20,7 @@ from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.judging.blame import blamed
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PartState, Pod, PodLoss, Workload
-from holdfast.scenario.traffic import IN_RELEASE
+from holdfast.scenario.traffic.spec import IN_RELEASE
 from holdfast.scenario.world import World
 
 _REPLACED_S = 90.0  # seconds until one deleted pod is replaced, before the next one is taken
@@ -91,13 +92,15 @@ def stop_all(world: World, part: str, seconds: float) -> None:
 
 
 def stop_one(world: World, part: str, seconds: float) -> None:
-    """Takes one instance of a workload away for `seconds`."""
+    """Stop one pod of a workload for `seconds`."""
     workload = world.the(Workload, part)
     fault, pod = workload.one_stopped(seconds)
     if has_website_traffic(world) and pod.name not in [served.name for served in pods_with_traffic(world, workload)]:
         raise Unknown(
-            f"only {pod.name} can be stopped for a while, and it receives none of the test requests\n"
-            'Remedy:    Use "is shut down" or "stops answering", which choose a pod that does.'
+            Explanation(
+                f"only {pod.name} can be stopped for a while, and it receives none of the test requests",
+                remedies=['Use "is shut down" or "stops answering", which choose a pod that does.'],
+            )
         )
     let_happen(world, fault, [pod])
 
@@ -107,8 +110,8 @@ def begin_to_count(world: World) -> None:
     traffic = world.find_traffic()
     if traffic and world.things.find(Taken) is None:
         warm_up(world)
-        traffic.thicken()
-        world.things.put(Taken(traffic.run.mark("taken"), traffic.needed_in_release, by_fault=True))
+        traffic.raise_rate_for_fault()
+        world.things.put(Taken(traffic.run.mark("taken"), traffic.spec.min_requests_in_release, by_fault=True))
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,19 +8,24 @@ from holdfast.scenario.platform.installation import Installation
 
 
 def private_ca(system: Installation) -> list[str]:
-    """The certificates of the profile's private CA, if it names one. Raises Unknown when they cannot be read."""
-    if not (place := system.profile.site.authority):
+    """Return the certificates of the profile's private CA, if it names one. Raise Unknown if they cannot be read."""
+    place = system.profile.site.authority
+    if not place:
         return []
-    if not (found := stored_certificates(system.cluster, place, system.namespace)):
+    certificates = stored_certificates(system.cluster, place, system.namespace)
+    if not certificates:
         raise Unknown(
             f"no Secret or ConfigMap in {system.namespace} has a PEM certificate at {place}: "
             "correct the key `authority` of the website in the profile"
         )
-    return found
+    return certificates
 
 
 def names_of(system: Installation) -> list[str]:
-    """A Service has several names, and its certificate needs only the one by which it is called."""
+    """Return the website's host names. A Service has several, and its certificate needs only one of them."""
     site = system.profile.site
-    inside = f"{site.service}.{system.namespace}"
-    return [site.hostname, *([inside, f"{inside}.svc", f"{inside}.svc.cluster.local"] if site.service else [])]
+    names = [site.hostname]
+    if site.service:
+        service = f"{site.service}.{system.namespace}"
+        names += [service, f"{service}.svc", f"{service}.svc.cluster.local"]
+    return names

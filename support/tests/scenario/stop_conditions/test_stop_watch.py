@@ -127,8 +127,11 @@ def test_all_open_faults_end_and_none_follows_even_if_all_is_well_again(run: Run
 
 
 def test_an_injection_that_overtakes_its_revert_is_reverted_again(run: Run) -> None:
-    with pytest.raises(Stopped, match="Every fault was ended"):
+    with pytest.raises(Stopped) as raised:
         run.runner.inject(fault := Lasting(first=run.trip))
+    assert raised.value.explanation.stop is not None
+    assert raised.value.explanation.stop.faults_ended
+    assert raised.value.explanation.remedies, "it must be the full explanation, which waits for the revert"
     assert not fault.on
     assert intents.read_all(run.cluster.as_cluster()) == []
 
@@ -138,8 +141,11 @@ def test_the_wait_for_a_proof_is_cut_short(run: Run) -> None:
         run.bad = True
         seen(lambda _: cluster.list("pods", "shop"), equal_to([]), 100 * LONG_S, "Never")
 
-    with pytest.raises(Stopped, match="Every fault was ended"):
+    with pytest.raises(Stopped) as raised:
         run.runner.inject(fault := Lasting(then=never))
+    assert raised.value.explanation.stop is not None
+    assert raised.value.explanation.stop.faults_ended
+    assert raised.value.explanation.remedies, "it must be the full explanation, which waits for the revert"
     assert not fault.on
 
 
@@ -178,8 +184,15 @@ def test_a_revert_is_retried_and_one_that_fails_is_not_called_an_end(run: Run, m
     run.runner.inject(Lasting(errors=[busy] * 10_000, target="the stubborn one"))
     run.trip()
     assert not once.on
-    with pytest.raises(Stopped, match=r"(?s)could NOT be ended.*the stubborn one: .*busy.*holdfast halt"):
+    with pytest.raises(Stopped) as raised:
         run.watch.demand()
+    explanation = raised.value.explanation
+    assert explanation.stop is not None
+    assert not explanation.stop.faults_ended
+    _condition, failed_revert = explanation.causes
+    assert "the stubborn one" in failed_revert
+    assert "busy" in failed_revert
+    assert "holdfast halt" in explanation.remedies[0]
 
 
 def test_what_cannot_be_ended_early_is_skipped(run: Run) -> None:
