@@ -27,7 +27,8 @@ from holdfast.faults.processes import Place, ProcessesFrozen, unstoppable
 from holdfast.faults.scripts import Processes
 from holdfast.faults.sizes import ScaledDown
 from holdfast.findings import rules
-from holdfast.findings.finding import Change, Finding, Stops, as_findings
+from holdfast.findings.change import Change
+from holdfast.findings.finding import Finding, Stops, as_findings
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.workloads import crash_looping, desired_of, instances, not_started, objects_of, replica_sets
 from holdfast.observer.observer import Observer

@@ -22,20 +22,41 @@ _MOVE_DATA = (
     "Copy the data out of the running pod first, because any change to the pod template erases it. Then move it to "
     f"a PersistentVolumeClaim or a database server. If it is only a cache or a copy, {_OPT_OUT}"
 )
-DATABASE_IN_POD = Rule("database-in-pod", _MOVE_DATA, Stops.REPLACEMENT)
-DATABASE_IN_CONTAINER = Rule("database-in-container", _MOVE_DATA, Stops.RESTART)
-FILES_IN_POD = Rule("files-in-pod", _MOVE_DATA, Stops.REPLACEMENT)
+DATABASE_IN_POD = Rule(
+    "database-in-pod",
+    _MOVE_DATA,
+    Stops.REPLACEMENT,
+    summary="an application's database file is on an ephemeral volume",
+    promises=("WB-107",),
+)
+DATABASE_IN_CONTAINER = Rule(
+    "database-in-container",
+    _MOVE_DATA,
+    Stops.RESTART,
+    summary="an application's database file is on no volume",
+    promises=("WB-107",),
+)
+FILES_IN_POD = Rule(
+    "files-in-pod",
+    _MOVE_DATA,
+    Stops.REPLACEMENT,
+    summary="an application's data folder holds files, and is an ephemeral volume",
+    promises=("WB-107",),
+)
 WRITES_WITHOUT_STORE = Rule(
     "writes-without-store",
     "If the data is in the pod, export it, and then move it to a PersistentVolumeClaim or a database server. "
     f"If it is kept elsewhere, name that store under the website's `uses`, or {_OPT_OUT}",
     Stops.RESTART,
+    summary="a journey writes to a website with no store and no persistent volume",
+    promises=("WB-107",),
 )
 EPHEMERAL_VOLUME = Rule(
-    "ephemeral-volume", f"Before you run a fault, check that the volume holds nothing that you need. Then {_OPT_OUT}"
+    "ephemeral-volume",
+    f"Before you run a fault, check that the volume holds nothing that you need. Then {_OPT_OUT}",
+    summary="an application has an ephemeral volume that may hold data",
 )
 
-_NOTHING_LOST = "WB-107"
 _SCANNED_PODS = 3
 _LISTED_FILES = 3
 _CONFIGURATION = {"configMap", "secret", "projected", "downwardAPI", "image"}
@@ -226,7 +247,7 @@ class Assessor:
         for path, storage in folders.items():
             if path in filled:
                 message = f"the data folder {path} holds files and is {storage.value}, which is erased with the pod"
-                findings.append(FILES_IN_POD.found(message, _NOTHING_LOST))
+                findings.append(FILES_IN_POD.found(message))
         return findings
 
     def _journey_findings(self, name: str, application: Application) -> list[Finding]:
@@ -245,7 +266,7 @@ class Assessor:
                 f"a journey writes to {site_name}, which uses no known store and has no persistent volume, "
                 "so its data is presumably lost with the pod"
             )
-            return [WRITES_WITHOUT_STORE.found(message, _NOTHING_LOST)]
+            return [WRITES_WITHOUT_STORE.found(message)]
         return []
 
     def _has_store(self, profile: Profile, site: Web) -> bool:
@@ -274,9 +295,9 @@ def _file_findings(files: dict[str, Storage]) -> list[Finding]:
         subject = f"files {', '.join(paths)} are" if len(paths) > 1 else f"file {paths[0]} is"
         message = f"the database {subject} on {storage.value}, which is erased"
         if storage is Storage.CONTAINER:
-            findings.append(DATABASE_IN_CONTAINER.found(f"{message} by a restart", _NOTHING_LOST))
+            findings.append(DATABASE_IN_CONTAINER.found(f"{message} by a restart"))
         else:
-            findings.append(DATABASE_IN_POD.found(f"{message} with the pod", _NOTHING_LOST))
+            findings.append(DATABASE_IN_POD.found(f"{message} with the pod"))
     return findings
 
 
