@@ -28,14 +28,11 @@ holdfast/faults/base.py:
 holdfast/faults/changes.py:
   operations: .apply, .patch, .patch, .patch
   fault: injects, rehearses or reverts it
-holdfast/faults/crashes/__init__.py:
-  operations: .delete, .delete
-  fault: injects, rehearses or reverts it
 holdfast/faults/crashes/ephemeral.py:
   operations: .patch
   fault: injects, rehearses or reverts it
 holdfast/faults/crashes/sigkill.py:
-  operations: .delete
+  operations: ._kill_and_delete, .delete, .delete, .delete
   fault: injects, rehearses or reverts it
 holdfast/faults/drain.py:
   operations: .evict, .evict, .patch, .patch, .patch
