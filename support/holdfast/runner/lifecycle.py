@@ -56,7 +56,7 @@ from holdfast.runner.versions import versions_of
 from holdfast.scenario.cleanup import interrupted
 from holdfast.scenario.cleanup.drift import arrangement, surroundings
 from holdfast.scenario.incident import Incident, keep_durations
-from holdfast.scenario.injection.injector import Injector, fault_lasts, unexplained_restarts
+from holdfast.scenario.injection.injector import fault_lasts, find_injector, unexplained_restarts
 from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.traffic.guard import TrafficFails, guard_of
@@ -263,7 +263,7 @@ def _finish(world: World, *, failed: bool) -> None:
 
 
 def _tell_outages(world: World) -> None:
-    incident, injector = world.find_incident(Incident), world.things.find(Injector)
+    incident, injector = world.find_incident(Incident), find_injector(world)
     traffic = world.find_traffic()
     if incident and incident.traffic is not traffic:
         publish(incident.traffic, struck=True)

@@ -12,20 +12,20 @@ from holdfast.base.errors import AccessDenied, Refusal, explanation_of
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Deadline, Unknown
-from holdfast.checks.web import outside, visitors
+from holdfast.checks.web import outside
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
+from holdfast.checks.web.pages import open_page, wrong_with
 from holdfast.clients.sql import QuestionFailed
 from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.check import Checked
 from holdfast.discovery.namespace import Namespace
 from holdfast.failover.base import any_store_of
 from holdfast.failover.led import LedStore
-from holdfast.failover.store import LOOK_S
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.journeys import script
-from holdfast.journeys.customer import Customer, wrong_answer
+from holdfast.journeys.customer import Customer, explain_wrong_answer
 from holdfast.journeys.destination import uploaded, uploads_of
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer import agents
@@ -37,6 +37,7 @@ from holdfast.profiles.live import completed
 from holdfast.profiles.website import Web
 from holdfast.report.redaction import redact
 from holdfast.runner.equipment import source_of_pods
+from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.guards.stop_conditions import StopConditions
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.world import World
@@ -159,12 +160,13 @@ def _try(suite: Suite, deadline: Deadline, asked: _Asked, subject: str) -> tuple
 
 def _without_title(error: Exception) -> str:
     """Return an error as an item of the list. The headline of a store's rejected login would only repeat its name."""
-    explanation = explanation_of(error)
-    lines = [str(entry) for entry in explanation.entries()]
-    is_store_login = isinstance(error, AccessDenied) and explanation.observations and not explanation.context
-    if not is_store_login:
-        lines.insert(0, explanation.headline)
-    return "\n".join(lines).replace("\n", "\n    ")
+    if isinstance(error, AccessDenied) and error.store:
+        return _as_list_item("\n".join(str(entry) for entry in error.explanation.entries()))
+    return _as_list_item(str(error))
+
+
+def _as_list_item(text: str) -> str:
+    return "\n    ".join(text.splitlines())
 
 
 def _try_site(system: GenericSystem) -> tuple[Sequence[str], str]:
@@ -191,9 +193,9 @@ def _try_site(system: GenericSystem) -> tuple[Sequence[str], str]:
     if steps := list(
         takewhile(lambda step: not step["writes"] and (step["signs_in"] or step["method"] == "GET"), made.steps)
     ):
-        refuse_if_blocked(system, [visitors.open_page(system.website, site)])
+        refuse_if_blocked(system, [open_page(system.website, site)])
         if (done := customer.perform(steps)).step >= 0:
-            return ["\n    ".join(["its journey cannot begin", *wrong_answer(done, steps).splitlines()])], ""
+            return [_as_list_item(str(explain_wrong_answer("its journey cannot begin", done, steps)))], ""
         told.append(f"a customer {' and '.join(step['sentence'] for step in steps)}")
     return [], "; ".join([*told, *_untried(site, steps)])
 
@@ -212,9 +214,9 @@ def _untried(site: Web, steps: Sequence[script.Step]) -> Iterator[str]:
 
 def _pages(system: GenericSystem) -> Iterator[str]:
     site = system.profile.site
-    pages = {name: visitors.open_page(way, site) for name, way in system.ways.items()}
+    pages = {name: open_page(way, site) for name, way in system.ways.items()}
     refuse_if_blocked(system, pages.values())
     for name, page in pages.items():
-        if wrong := visitors.wrong_with(page, site):
+        if wrong := wrong_with(page, site):
             remedy = "; name a `page` that anybody may see, or this one's `status`" if page.status in _NO_PAGE else ""
             yield f"through {name}: {wrong}{remedy}"
