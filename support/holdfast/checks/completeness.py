@@ -68,7 +68,7 @@ def _demand_store(world: World, store: BaseStore, limit: float) -> None:
 
 def _seconds_since_last_fault(world: World) -> float:
     """Return the time since the last kill, or since the end of a lasting fault; 0 while a fault lasts."""
-    injector = world.things.find(fault_injection.Injector)
+    injector = fault_injection.find_injector(world)
     ends = [fault.over for fault in injector.injected] if injector else []
     return max(0.0, SYSTEM_CLOCK.now() - max(ends)) if ends else 0.0
 

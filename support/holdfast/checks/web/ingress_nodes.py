@@ -11,7 +11,7 @@ from holdfast.base.waiting import Unknown
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.ingress import unserved_host
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
-from holdfast.checks.web.visitors import open_page, wrong_with
+from holdfast.checks.web.pages import open_page, wrong_with
 from holdfast.clients.http import Answer, Way
 from holdfast.kube.policies import isolating
 from holdfast.profiles.model import Web
