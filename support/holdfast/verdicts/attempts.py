@@ -1,9 +1,16 @@
-"""Parses a probe run's journal into attempts, and measures the observer's own lateness."""
+"""Reads the observer's journal into attempts, and measures how well the observer kept its schedule.
+
+A probe sends requests on a fixed schedule, whether or not earlier ones have been answered. The planned time between two
+of them is a slot. The observer writes one JSON line when an attempt starts, and another when it ends.
+
+An attempt on the schedule is called steady. The observer adds extra ones in between to collect a sample sooner, or to
+measure an outage more precisely.
+"""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
@@ -15,21 +22,28 @@ from holdfast.observer.agent.result import Consumed
 
 Outcome = Literal["ok", "fail", "info", "uncopied", "open"]
 
-_NEIGHBOURS = 1.5  # slots between two attempts that are half a slot late and punctual
-_PERCENTILE = 0.99  # of lateness, as the verdict asks for
-# A quarter of the shortest outage that a shipped scenario limits. A busy node causes many pauses of some 10 ms, too
-# short to hide an outage.
-_HIDES_S = 0.25
-_MOST_UNWATCHED = 0.05  # of the time: with more of it the pace was not the one that was asked for
-_NO_LINE = "the observer wrote no outcome"
+_LATENESS_PERCENTILE = 0.99
+_TOLERATED_PAUSE_SLOTS = 1.5  # from a punctual attempt to one that is half a slot late
+# A quarter of the shortest outage that a shipped scenario limits. A busy node causes many pauses of some 10 ms, which
+# are too short to hide an outage.
+_PAUSE_THAT_HIDES_OUTAGE_S = 0.25
+_MAX_UNOBSERVED_SHARE = 0.05  # above this, the traffic did not have the requested rate
+_NO_OUTCOME = "the observer wrote no outcome"
 
 
-@dataclass(slots=True)  # not frozen: a million of them are made for one verdict, and that would double the time
+@dataclass(slots=True)  # not frozen: one verdict can create a million, and freezing would double the time
 class Attempt:
-    """One attempt. Times are seconds on the agent's monotonic clock.
+    """One request or write. Times are seconds on the observer's monotonic clock.
 
-    `ok`: acknowledged. `fail`: certainly not applied. `info`: indeterminate. `uncopied`: accepted, but on no
-    replica yet. `open`: still under way when the lines were read.
+    The outcome is one of:
+
+        ok        confirmed
+        fail      certainly not applied
+        info      indeterminate, as after a timeout
+        uncopied  accepted, but not on any replica yet
+        open      still in flight when the journal was read
+
+    The fields are the keys of the journal's lines. `holdfast.observer.agent.result` describes those that a probe sets.
     """
 
     probe: str
@@ -45,24 +59,34 @@ class Attempt:
     instance: str = ""
     checksum: str = ""
     facts: Mapping[str, str] = field(default_factory=dict)
-    # Empty for a steady one. `hurried` ones fill up a sample. `dense` ones come only while a fault is in effect, so an
-    # error rate is taken without them: they would make the fault's time weigh more.
+    # Empty for a steady attempt. "hurried" attempts fill up a sample. "dense" attempts are sent only during a fault,
+    # so error rates leave them out: they would give that period too much weight.
     extra: Literal["", "hurried", "dense"] = ""
-    sent: float = -inf  # when its statement went out, if that is known
-    slot: float = 0.0  # seconds until the next steady attempt, where the rate was lower than planned
-    weight: float = 1.0  # in a slow phase, the attempts that it stands for; a share or a percentile counts it so often
-    key: str = ""  # for this and the next two, see Result
+    sent: float = -inf  # when the statement was sent, if that is known
+    slot: float = 0.0  # seconds until the next steady attempt, if the rate was lower than planned
+    weight: float = 1.0  # how many planned attempts it represents in a slow phase, for shares and percentiles
+    key: str = ""
     position: int | None = None
     consumed: Sequence[Consumed] = ()
 
     @property
     def ok(self) -> bool:
-        """Whether its client was served. The ledger asks more of a write: that its outcome is `ok`."""
+        """Whether the client was served. The ledger is stricter: it counts only the outcome `ok` as confirmed."""
         return self.outcome in ("ok", "uncopied")
 
     @property
+    def finished(self) -> bool:
+        """Whether the attempt has an outcome."""
+        return self.outcome != "open"
+
+    @property
+    def failed(self) -> bool:
+        """Whether the attempt has finished without serving its client."""
+        return self.finished and not self.ok
+
+    @property
     def decided_from(self) -> float:
-        """The earliest moment of which its outcome tells: connecting may take longer than the write."""
+        """The earliest moment that the outcome is evidence of. Connecting can take longer than the write itself."""
         return max(self.start, self.sent)
 
     @property
@@ -70,158 +94,107 @@ class Attempt:
         return self.end - self.start
 
     def moved(self, by: float) -> Attempt:
-        """The same attempt on a clock that shows `by` seconds more."""
+        """Return the attempt on a clock that is `by` seconds ahead."""
         return replace(self, planned=self.planned + by, start=self.start + by, end=self.end + by, sent=self.sent + by)
+
+
+def start_time(attempt: Attempt) -> float:
+    """Return when the attempt started, as a key for sorting."""
+    return attempt.start
+
+
+def end_time(attempt: Attempt) -> float:
+    """Return when the attempt ended, as a key for sorting."""
+    return attempt.end
 
 
 @dataclass(frozen=True, slots=True)
 class Braked:
-    """Why the observer has ended a run before any fault: `failed` of the latest attempts of a probe failed or hung."""
+    """Why the observer stopped a run before any fault: `failed` of a probe's latest `of` attempts failed or hung."""
 
     at: float
     probe: str
     failed: int
     of: int
-    error: str  # the most frequent one
-    well_at_first: bool  # whether its first attempts succeeded
+    error: str  # the most frequent error
+    well_at_first: bool  # whether the probe's first attempts succeeded
     ever_served: bool
-    recovered: bool = False  # whether single attempts succeeded afterwards; known when the run has ended
+    recovered: bool = False  # whether single attempts succeeded afterwards; known once the run has ended
 
 
 @dataclass(slots=True)
 class SlowPhase:
-    """A time at the lowest rate, because attempts had failed or were late; see agent/backoff.py."""
+    """A period at the lowest rate, after attempts failed or were late. See `holdfast.observer.agent.backoff`."""
 
     start: float
-    raised: float | None  # when the rate had been raised, if the trouble followed that at once
+    raised: float | None  # when the rate was last raised, if the trouble began right after that
     end: float = inf
-    of: Sequence[str] = ()  # the probes of the agent that has slowed down, where the run has two
+    of: Sequence[str] = ()  # the probes of the agent that slowed down, if the run has two agents
 
 
 class Journal:
-    """The lines of one run, fed piece by piece."""
+    """What the observer has recorded of one run so far. `feed` adds the next lines."""
 
     def __init__(self) -> None:
         self.bytes_read = 0
         self.begin = 0.0
-        self.rates: dict[str, float] = {}  # of the steady attempts, as they are now
-        self._planned: dict[str, float] = {}
-        self._lowest: dict[str, float] = {}
-        self.slow_phases: list[SlowPhase] = []
-        self.throttled: list[Attempt] = []  # answered with 429: they say nothing, and are not among the attempts
-        self.marks: dict[str, float] = {}
-        self.end_reason = ""  # empty while the run goes on
-        self.doubt = ""  # why failures and waits may be of the observer's making, so that they say nothing
-        self.steady_since = float("-inf")  # attempts that began earlier say nothing of a fault: they warmed up
-        self.unguarded: Sequence[str] = ()  # see ProbePlan
+        self.end_reason = ""  # empty while the run continues
+        self.doubt = ""  # why the observer itself may have caused failures and delays, which then prove nothing
         self.braked: Braked | None = None
-        self.read_marks: set[str] = set()  # those among the lines: whatever had ended before them has been read
+        self.unguarded: Sequence[str] = ()  # see ProbePlan
+
+        self.marks: dict[str, float] = {}  # named moments, such as the start of a fault
+        self.read_marks: set[str] = set()  # every attempt that ended before one of these marks has been read
+        self.steady_since = -inf  # attempts that started earlier are the warm-up, which verdicts ignore
+
+        # Rates are steady attempts per second, by probe.
+        self.rates: dict[str, float] = {}
+        self._planned_rates: dict[str, float] = {}
+        self._lowest_rates: dict[str, float] = {}
+        self._rates_after_ramp: dict[str, float] = {}
         self.slow_start = False
         self.safe_concurrency = 0  # requests that the target serves in parallel; 0 unless the ramp lowered the rate
-        self._ramped: dict[str, float] = {}  # the rate of each probe whose ramp has ended
-        self._last = 0.0
+        self.slow_phases: list[SlowPhase] = []
+
+        self.throttled: list[Attempt] = []  # a 429 proves nothing, so these are kept apart from the attempts
         self._attempts: dict[tuple[str, int], Attempt] = {}
+        self._latest_time = 0.0
 
-    def feed(self, lines: bytes) -> None:
-        """Takes in the next whole lines."""
-        self.bytes_read += len(lines)
-        for line in lines.splitlines():
-            told: dict[str, Any] = json.loads(line)
-            self._take(str(told.pop("event")), told)
+    def attempts(self, probe: str = "") -> list[Attempt]:
+        """Return all attempts, or those of one probe, sorted by their planned time.
 
-    def _take(self, event: str, told: dict[str, Any]) -> None:
-        if event == "begin":
-            self.begin, self.rates = told["at"], told["rates"]
-            self._planned = self._lowest = self.rates
-            self.unguarded = told.get("unguarded", ())
-            self.slow_start = told.get("slow_start", False)
-        elif event == "ramped":
-            self._end_ramp(**told)
-        elif event == "mark":
-            self.marks[told["name"]] = told["at"]
-            self.read_marks.add(told["name"])
-        elif event == "braked":
-            self.braked = Braked(**told)
-        elif event == "tried" and self.braked:
-            self.braked = replace(self.braked, **told)
-        elif event == "paced":
-            self._paced(**told)
-        elif event == "doubt":
-            self.doubt = told["reason"]
-        elif event == "end":
-            self.end_reason = told["reason"]
-        elif event == "intent":
-            self._last = max(self._last, told["start"])
-            key = (told["probe"], told["seq"])
-            self._attempts[key] = Attempt(**told, end=float("inf"), outcome="open")
-        elif event == "unsent":
-            del self._attempts[told["probe"], told["seq"]]
-        elif event == "throttled":
-            self.throttled.append(self._attempts.pop((told["probe"], told["seq"])))
-            self.rates = told["rates"]
-            self._lowest = min(self.rates, self.lowest_rates, key=lambda rates: sum(rates.values()))
-        elif event == "outcome":
-            self._last = max(self._last, told["end"])
-            key = (told.pop("probe"), told.pop("seq"))
-            if "consumed" in told:
-                told["consumed"] = [Consumed(*fields) for fields in told["consumed"]]
-            self._attempts[key] = replace(self._attempts[key], **told)
+        Once the run has ended, an attempt without an outcome is indeterminate.
+        """
+        attempts = []
+        for attempt in self._attempts.values():
+            if probe and attempt.probe != probe:
+                continue
+            if attempt.outcome == "open" and self.ended:
+                end = max(self._latest_time, attempt.start)
+                attempts.append(replace(attempt, outcome="info", end=end, error=_NO_OUTCOME))
+            else:
+                attempts.append(attempt)
+        return sorted(attempts, key=lambda attempt: attempt.planned)
 
-    def _end_ramp(self, rates: dict[str, float], planned_rates: dict[str, float], concurrency: int) -> None:
-        """Take the ramp's rates as the plan. The pauses during the ramp were intended, so they count as slots."""
-        self.rates = rates
-        self._ramped |= planned_rates
-        self._planned = self._planned | planned_rates
-        self._lowest = self._lowest | {probe: rates[probe] for probe in planned_rates}
-        self.safe_concurrency = concurrency or self.safe_concurrency
-        for probe, rate in planned_rates.items():
-            attempts = self.attempts(probe)
-            for attempt in attempts:
-                attempt.slot = self._last - attempt.start + len(attempts) / rate
+    def failed_unsteady(self, probe: str) -> list[Attempt]:
+        """Return the attempts of the warm-up that did not succeed."""
+        return [attempt for attempt in self.attempts(probe) if attempt.start < self.steady_since and not attempt.ok]
 
-    @property
-    def is_ramping(self) -> bool:
-        """Whether the traffic is still finding its rate."""
-        if self.ended or self.braked:
-            return False
-        return self.slow_start and self._ramped.keys() != self.rates.keys()
-
-    @property
-    def is_slow(self) -> bool:
-        """Whether the ramp or the profile keeps the rate so low that a sample takes longer than the usual timeouts."""
-        return bool(self.safe_concurrency) or (self.slow_start and min(self.planned_rates.values()) < SLOWEST)
-
-    def _paced(
-        self,
-        at: float,
-        rates: dict[str, float],
-        slowed_at: float | None,
-        raised_at: float | None,
-        of: Sequence[str] = (),
-    ) -> None:
-        self.rates, lasting = rates, [one for one in self.slow_phases if one.end == inf and one.of == of]
-        if slowed_at is None and lasting:
-            lasting[0].end = at
-        elif slowed_at is not None and not lasting:
-            self.slow_phases.append(SlowPhase(slowed_at, raised_at, of=of))
-
-    @property
-    def planned_rates(self) -> dict[str, float]:
-        return self._planned or self.rates
-
-    @property
-    def lowest_rates(self) -> dict[str, float]:
-        """To which a 429 has ever lowered them."""
-        return self._lowest or self.rates
+    def of(self, attempts: Sequence[Attempt]) -> Journal:
+        """Return a copy of the journal that has only these attempts."""
+        journal = copy(self)
+        journal._attempts = {(attempt.probe, attempt.seq): attempt for attempt in attempts}
+        return journal
 
     @property
     def count(self) -> int:
-        """How many attempts have been read; another thread may ask."""
+        """The number of attempts read so far. It is safe to read from another thread."""
         return len(self._attempts)
 
     def count_without(self, probe: str) -> int:
-        """The same without those of one probe."""
-        return sum(name != probe for name, _ in [*self._attempts])
+        """Return the number of attempts of all other probes. It is safe to call from another thread."""
+        keys = list(self._attempts)
+        return sum(name != probe for name, _ in keys)
 
     @property
     def ended(self) -> bool:
@@ -232,96 +205,199 @@ class Journal:
         """Whether the run ended early because the observer was lost."""
         return self.ended and self.end_reason != "over"
 
-    def attempts(self, probe: str = "") -> list[Attempt]:
-        """All attempts, or those of one probe, by planned time. After the end an open one counts as unknown."""
-        found = (attempt for attempt in self._attempts.values() if probe in ("", attempt.probe))
-        return sorted(self._settled(found), key=lambda attempt: attempt.planned)
+    @property
+    def planned_rates(self) -> dict[str, float]:
+        """The rates that the probes have unless they are slowed down."""
+        return self._planned_rates or self.rates
 
-    def of(self, attempts: Sequence[Attempt]) -> Journal:
-        """A copy with these attempts in place of its own."""
-        made = copy(self)
-        made._attempts = {(one.probe, one.seq): one for one in attempts}
-        return made
+    @property
+    def lowest_rates(self) -> dict[str, float]:
+        """The planned rates, or the lowest ones that responses with status 429 have forced."""
+        return self._lowest_rates or self.rates
 
-    def failed_unsteady(self, probe: str) -> list[Attempt]:
-        """Failed attempts during warm-up, which verdicts ignore."""
-        return [one for one in self.attempts(probe) if one.start < self.steady_since and not one.ok]
+    @property
+    def is_ramping(self) -> bool:
+        """Whether the traffic is still finding its rate."""
+        if self.ended or self.braked:
+            return False
+        return self.slow_start and self._rates_after_ramp.keys() != self.rates.keys()
 
-    def _settled(self, attempts: Iterator[Attempt]) -> Iterator[Attempt]:
-        for attempt in attempts:
-            if attempt.outcome == "open" and self.ended:
-                yield replace(attempt, outcome="info", end=max(self._last, attempt.start), error=_NO_LINE)
-            else:
-                yield attempt
+    @property
+    def is_slow(self) -> bool:
+        """Whether the ramp or the profile keeps the rate so low that a sample takes longer than the usual timeouts."""
+        if self.safe_concurrency:
+            return True
+        return self.slow_start and min(self.planned_rates.values()) < SLOWEST
+
+    def feed(self, lines: bytes) -> None:
+        """Add the next complete lines of the journal."""
+        self.bytes_read += len(lines)
+        for line in lines.splitlines():
+            fields: dict[str, Any] = json.loads(line)
+            event = str(fields.pop("event"))
+            self._apply_event(event, fields)
+
+    def _apply_event(self, event: str, fields: dict[str, Any]) -> None:
+        if event == "intent":
+            self._latest_time = max(self._latest_time, fields["start"])
+            self._attempts[fields["probe"], fields["seq"]] = Attempt(**fields, end=inf, outcome="open")
+        elif event == "outcome":
+            self._finish_attempt(fields)
+        elif event == "unsent":
+            del self._attempts[fields["probe"], fields["seq"]]
+        elif event == "throttled":
+            self.throttled.append(self._attempts.pop((fields["probe"], fields["seq"])))
+            self.rates = fields["rates"]
+            self._lowest_rates = min(self.rates, self.lowest_rates, key=lambda rates: sum(rates.values()))
+        elif event == "begin":
+            self.begin = fields["at"]
+            self.rates = self._planned_rates = self._lowest_rates = fields["rates"]
+            self.unguarded = fields.get("unguarded", ())
+            self.slow_start = fields.get("slow_start", False)
+        elif event == "ramped":
+            self._end_ramp(**fields)
+        elif event == "paced":
+            self._change_rates(**fields)
+        elif event == "mark":
+            self.marks[fields["name"]] = fields["at"]
+            self.read_marks.add(fields["name"])
+        elif event == "braked":
+            self.braked = Braked(**fields)
+        elif event == "tried" and self.braked:
+            self.braked = replace(self.braked, **fields)
+        elif event == "doubt":
+            self.doubt = fields["reason"]
+        elif event == "end":
+            self.end_reason = fields["reason"]
+
+    def _finish_attempt(self, fields: dict[str, Any]) -> None:
+        self._latest_time = max(self._latest_time, fields["end"])
+        key = (fields.pop("probe"), fields.pop("seq"))
+        if "consumed" in fields:
+            fields["consumed"] = [Consumed(*values) for values in fields["consumed"]]
+        self._attempts[key] = replace(self._attempts[key], **fields)
+
+    def _end_ramp(self, rates: dict[str, float], planned_rates: dict[str, float], concurrency: int) -> None:
+        """Take the ramp's rates as the plan. The pauses during the ramp were intended, so they count as slots."""
+        self.rates = rates
+        self._rates_after_ramp |= planned_rates
+        self._planned_rates = self._planned_rates | planned_rates
+        self._lowest_rates = self._lowest_rates | {probe: rates[probe] for probe in planned_rates}
+        self.safe_concurrency = concurrency or self.safe_concurrency
+        for probe, rate in planned_rates.items():
+            attempts = self.attempts(probe)
+            for attempt in attempts:
+                attempt.slot = self._latest_time - attempt.start + len(attempts) / rate
+
+    def _change_rates(
+        self,
+        at: float,
+        rates: dict[str, float],
+        slowed_at: float | None,
+        raised_at: float | None,
+        of: Sequence[str] = (),
+    ) -> None:
+        """Record new rates, and begin or end the slow phase of the agent that runs the probes `of`."""
+        self.rates = rates
+        open_phases = [phase for phase in self.slow_phases if phase.end == inf and phase.of == of]
+        if slowed_at is None and open_phases:
+            open_phases[0].end = at
+        elif slowed_at is not None and not open_phases:
+            self.slow_phases.append(SlowPhase(slowed_at, raised_at, of=of))
 
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """The latest unbroken streak of successful attempts."""
+    """A streak of successful attempts."""
 
     confirmed: int
-    since: float  # start of the first of them, or of what was looked at when there is none
-    horizon: float  # start of the first attempt that is still open, infinite without one: nothing later was looked at
-    held: float  # seconds from the first confirmation to the start of the last of them
-    steady: int = 0  # of the confirmed ones, those that are not extra
+    since: float  # when its first attempt started; for an empty streak, the earliest moment at which one could
+    horizon: float  # when the first open attempt started, or infinity; later attempts are not counted
+    held: float  # seconds from the first confirmation to the start of the last attempt
+    steady: int = 0  # how many of the confirmed attempts are not extra
 
 
-def newest_row(attempts: Sequence[Attempt], since: float = float("-inf")) -> Row:
-    """The streak among attempts begun at `since` or later, up to the first one that is still open."""
-    begun = [one for one in attempts if one.start >= since]
-    horizon = min((one.start for one in begun if one.outcome == "open"), default=float("inf"))
-    settled = [one for one in begun if one.start < horizon]
-    last_bad = max((one.decided_from for one in settled if not one.ok), default=since)  # as the verdict counts
-    row = [one for one in settled if one.ok and one.start >= last_bad]
-    held = max(one.start for one in row) - min(one.end for one in row) if row else 0.0
-    first = min((one.start for one in row), default=last_bad)
-    return Row(len(row), first, horizon, held, sum(not one.extra for one in row))
+def newest_row(attempts: Sequence[Attempt], since: float = -inf) -> Row:
+    """Return the latest streak among the attempts that started at `since` or later, up to the first open one."""
+    recent = [attempt for attempt in attempts if attempt.start >= since]
+    horizon = min((attempt.start for attempt in recent if not attempt.finished), default=inf)
+    finished = [attempt for attempt in recent if attempt.start < horizon]
+    # The verdict dates a failure by `decided_from` too, so both count the same successes.
+    last_failure = max((attempt.decided_from for attempt in finished if not attempt.ok), default=since)
+    streak = [attempt for attempt in finished if attempt.ok and attempt.start >= last_failure]
+    if not streak:
+        return Row(confirmed=0, since=last_failure, horizon=horizon, held=0.0)
+    return Row(
+        confirmed=len(streak),
+        since=min(attempt.start for attempt in streak),
+        horizon=horizon,
+        held=max(attempt.start for attempt in streak) - min(attempt.end for attempt in streak),
+        steady=sum(not attempt.extra for attempt in streak),
+    )
 
 
 @dataclass(frozen=True, slots=True)
 class Lateness:
-    """How well the observer kept its own plan, in seconds."""
+    """How many seconds after their planned time the observer started its attempts."""
 
     p99: float = 0.0
     worst: float = 0.0
 
 
 def lateness(attempts: Sequence[Attempt]) -> Lateness:
-    """How late attempts began; nothing is late without attempts."""
+    """Return how late the attempts started, or zero if there are none."""
     if not attempts:
         return Lateness()
-    late = sorted(attempt.start - attempt.planned for attempt in attempts)
-    return Lateness(late[min(len(late) - 1, int(len(late) * _PERCENTILE))], late[-1])
+    delays = sorted(attempt.start - attempt.planned for attempt in attempts)
+    return Lateness(p99=percentile(delays, _LATENESS_PERCENTILE), worst=delays[-1])
+
+
+def percentile(sorted_values: Sequence[float], share: float) -> float:
+    """Return the value that this share of the values lies below, or 0 if there are none."""
+    if not sorted_values:
+        return 0.0
+    index = int(len(sorted_values) * share)
+    return sorted_values[min(index, len(sorted_values) - 1)]
 
 
 @dataclass(frozen=True, slots=True)
 class UnobservedGap:
     """The time during which no attempt started, so that an outage could have been missed."""
 
-    share: float = 1.0  # of the whole time, 0 to 1
-    longest: float = float("inf")  # seconds between two attempts
-    unplanned: float | None = None  # the same without what a lowered rate has added
+    share: float = 1.0  # of the total time, from 0 to 1
+    longest: float = inf  # seconds between two attempts
+    unplanned: float | None = None  # the longest pause, without the time that a lowered rate added on purpose
 
     @property
     def too_much(self) -> bool:
         """Whether the gaps invalidate the measurement: above 5 % of the time, or above 1 % with one long gap."""
+        if self.share > _MAX_UNOBSERVED_SHARE:
+            return True
         longest = self.longest if self.unplanned is None else self.unplanned
-        return self.share > 1 - _PERCENTILE and (self.share > _MOST_UNWATCHED or longest > _HIDES_S)
+        return self.share > 1 - _LATENESS_PERCENTILE and longest > _PAUSE_THAT_HIDES_OUTAGE_S
 
     def __str__(self) -> str:
-        return f"{self.share:.1%} of the time unwatched, {self.longest * 1000:.0f} ms at worst"  # milliseconds
+        return f"{self.share:.1%} of the time unwatched, {self.longest * 1000:.0f} ms at worst"
 
 
 def unwatched(attempts: Sequence[Attempt], slot: float) -> UnobservedGap:
-    """How well a steady stream of attempts, one per `slot` seconds, covered the time; two attempts at least.
+    """Return how much time steady attempts, planned every `slot` seconds, left unobserved.
 
-    Attempts that are all late by the same time cover it as well as punctual ones. Two neighbours of which each keeps
-    its own planned moment to within half a slot are at most one and a half slots apart; what is beyond is unwatched.
+    Attempts that are all equally late cover the time as well as punctual ones, so only the pauses between them count.
+    If no attempt is more than half a slot late, no pause exceeds one and a half slots. Any excess is unobserved.
+    With fewer than two attempts, all the time is.
     """
-    begun = sorted(attempts, key=lambda attempt: attempt.start)
-    pauses = [(later.start - earlier.start, max(slot, earlier.slot)) for earlier, later in pairwise(begun)]
-    if not pauses:
+    if len(attempts) < 2:
         return UnobservedGap()
-    beyond = sum(max(0.0, pause - _NEIGHBOURS * planned) for pause, planned in pauses)
-    late = max(pause - planned + slot for pause, planned in pauses)
-    return UnobservedGap(beyond / max(slot, begun[-1].start - begun[0].start), max(pauses)[0], late)
+    ordered = sorted(attempts, key=start_time)
+    pauses = []
+    unplanned_pauses = []
+    excesses = []
+    for earlier, later in pairwise(ordered):
+        pause = later.start - earlier.start
+        planned_pause = max(slot, earlier.slot)
+        pauses.append(pause)
+        unplanned_pauses.append(pause - planned_pause + slot)
+        excesses.append(max(0.0, pause - _TOLERATED_PAUSE_SLOTS * planned_pause))
+    total_time = max(slot, ordered[-1].start - ordered[0].start)
+    return UnobservedGap(share=sum(excesses) / total_time, longest=max(pauses), unplanned=max(unplanned_pauses))

@@ -1,8 +1,12 @@
-"""The checkers that count writes (nothing lost, unique, at least once, converged), and the verdict of several."""
+"""The checkers that count writes, and `judge`, which runs several checkers and sorts their verdicts.
+
+A checker is one property that a store promises. A database promises EXACTLY_ONCE, while a queue may promise only
+`AtLeastOnce`. `ledger.py` counts what is wrong at each place, and the checkers decide which counts break the promise.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
@@ -10,7 +14,8 @@ from holdfast.verdicts.history import CONSUMERS, Checked, Checker, ReadBack
 from holdfast.verdicts.ledger import Key, LedgerVerdict, examples, named
 from holdfast.verdicts.verdict import NEEDED, Verdict
 
-EVERYWHERE = "the store"  # the place of a verdict that is about no single one
+EVERYWHERE = "the store"  # stands for the place in a verdict that is not about a single place
+_READ_NOWHERE = (EVERYWHERE, Verdict("unknown", "the ledger was read nowhere"))
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,18 +23,23 @@ class NothingLost(Checker):
     """Every confirmed write is at every place as it was confirmed, and nothing is there that nobody wrote."""
 
     def check(self, read: ReadBack) -> Sequence[Checked]:
-        drains = {reading.place for reading in read.readings if reading.drained}
-        unrecorded = read.history.unrecorded if drains else 0
-
-        def verdict_of(ledger: LedgerVerdict) -> Verdict:
+        drained_places = {reading.place for reading in read.readings if reading.drained}
+        unrecorded = read.history.unrecorded if drained_places else 0
+        results = []
+        for ledger in read.verdicts:
             if ledger.phantom or ledger.altered:
-                return Verdict("broken", ledger.complaint)
-            if ledger.lost and unrecorded and ledger.place in drains:
+                verdict = Verdict("broken", ledger.complaint)
+            elif ledger.lost and unrecorded and ledger.place in drained_places:
                 doubt = f"{unrecorded} attempts of consumers may have taken messages without recording them"
-                return Verdict("unknown", f"{len(ledger.lost)} confirmed writes were not found, but {doubt}")
-            return _counted(ledger, ledger.lost)
+                verdict = Verdict("unknown", f"{len(ledger.lost)} confirmed writes were not found, but {doubt}")
+            else:
+                verdict = _judge_place(ledger, ledger.lost)
+            results.append((ledger.place, verdict))
 
-        return _at_each_place(read, verdict_of, lambda delivered: [*delivered.phantom, *delivered.altered])
+        delivered = read.history.delivered
+        if delivered and (delivered.phantom or delivered.altered):
+            results.append(_wrong_deliveries(delivered))
+        return results or [_READ_NOWHERE]
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,38 +47,52 @@ class Unique(Checker):
     """No write is stored twice at one place, or delivered twice. All consumers count as one group."""
 
     def check(self, read: ReadBack) -> Sequence[Checked]:
-        return _at_each_place(read, lambda ledger: _counted(ledger, ledger.duplicates), lambda got: got.duplicates)
+        results = [(ledger.place, _judge_place(ledger, ledger.duplicates)) for ledger in read.verdicts]
+        delivered = read.history.delivered
+        if delivered and delivered.duplicates:
+            results.append(_wrong_deliveries(delivered))
+        return results or [_READ_NOWHERE]
 
 
 @dataclass(frozen=True, slots=True)
 class AtLeastOnce(NothingLost):
-    """Nothing is lost, and a write may come again. With `final_acks`, not after its acknowledgement was confirmed."""
+    """Nothing is lost, but a message may be delivered again.
+
+    With `final_acks`, it must not be delivered again once the store has confirmed its acknowledgement.
+    """
 
     final_acks: bool = False
 
     def check(self, read: ReadBack) -> Sequence[Checked]:
-        return [*NothingLost.check(self, read), *([(CONSUMERS, _after_acks(read))] if self.final_acks else [])]
+        results = list(NothingLost.check(self, read))
+        if self.final_acks:
+            results.append((CONSUMERS, _judge_final_acks(read)))
+        return results
 
 
 @dataclass(frozen=True, slots=True)
 class Converged(Checker):
-    """All places have the same writes in the end, also of those whose outcome no client knows."""
+    """All places have the same writes in the end, including the writes whose outcome no client knows."""
 
     def check(self, read: ReadBack) -> Sequence[Checked]:
-        contents = {
-            reading.place: {(row.key, row.checksum) for row in reading.rows}
-            for reading in read.readings
-            if not reading.drained
-        }
-        if len(contents) < 2 or not (everything := set().union(*contents.values())):
+        rows_by_place = {}
+        for reading in read.readings:
+            if not reading.drained:
+                rows_by_place[reading.place] = {(row.key, row.checksum) for row in reading.rows}
+        all_rows = set().union(*rows_by_place.values())
+        if len(rows_by_place) < 2 or not all_rows:
             return [(EVERYWHERE, Verdict("unknown", "convergence needs two places that were read, and a write there"))]
-        checked = []
-        for place, rows in contents.items():
-            lacking = named({write for write, _ in everything - rows})
-            differs = f"{place} has not converged: it lacks {len(lacking)} writes that others have{examples(lacking)}"
-            same = f"{place} has the same {len(rows)} writes as the others"
-            checked.append((place, Verdict("broken", differs) if lacking else Verdict("kept", same)))
-        return checked
+
+        results = []
+        for place, rows in rows_by_place.items():
+            missing = named({write_id for write_id, _ in all_rows - rows})
+            if missing:
+                difference = f"it lacks {len(missing)} writes that others have{examples(missing)}"
+                verdict = Verdict("broken", f"{place} has not converged: {difference}")
+            else:
+                verdict = Verdict("kept", f"{place} has the same {len(rows)} writes as the others")
+            results.append((place, verdict))
+        return results
 
 
 EXACTLY_ONCE: Sequence[Checker] = (NothingLost(), Unique())
@@ -77,55 +101,68 @@ EXACTLY_ONCE: Sequence[Checker] = (NothingLost(), Unique())
 def judge(
     read: ReadBack, checkers: Iterable[Checker] = EXACTLY_ONCE, needed_before: int = NEEDED, needed_after: int = NEEDED
 ) -> list[Checked]:
-    """The verdicts of these checkers, the worst first, so that the first one decides.
+    """Run the checkers and return their verdicts, the worst first. The first verdict decides.
 
-    One wrong write is enough for broken. Kept needs so many confirmed writes before and after the fault, and a checker
-    that looks for lost ones.
+    One wrong write is enough for "broken". "Kept" needs enough confirmed writes before and after the fault, and a
+    checker that looks for lost writes.
     """
-    chosen, checked = list(checkers), list[Checked]()
+    checkers = list(checkers)
+    results: list[Checked] = []
     for ledger in read.verdicts:
-        before, after = ledger.confirmed_before, ledger.confirmed - ledger.confirmed_before
+        before = ledger.confirmed_before
+        after = ledger.confirmed - before
         if before < needed_before or after < needed_after:
             counts = f"{before} of {needed_before} before, {after} of {needed_after} after the fault"
-            checked.append((ledger.place, Verdict("unknown", f"too few confirmed writes: {counts}")))
-    if not any(isinstance(checker, NothingLost) for checker in chosen):
-        checked.append((EVERYWHERE, Verdict("unknown", "its checkers include neither NothingLost nor AtLeastOnce")))
-    for checker in chosen:
-        checked += checker.check(read) or [(EVERYWHERE, Verdict("unknown", f"{checker} gave no verdict"))]
-    places = {ledger.place: number for number, ledger in enumerate(read.verdicts)}
-    return sorted(dict.fromkeys(checked), key=lambda pair: (pair[1].rank, places.get(pair[0], inf)))
+            results.append((ledger.place, Verdict("unknown", f"too few confirmed writes: {counts}")))
+    if not any(isinstance(checker, NothingLost) for checker in checkers):
+        results.append((EVERYWHERE, Verdict("unknown", "its checkers include neither NothingLost nor AtLeastOnce")))
+    for checker in checkers:
+        verdicts = checker.check(read)
+        if verdicts:
+            results.extend(verdicts)
+        else:
+            results.append((EVERYWHERE, Verdict("unknown", f"{checker} gave no verdict")))
+
+    place_order = {ledger.place: index for index, ledger in enumerate(read.verdicts)}
+
+    def worst_first(result: Checked) -> tuple[int, float]:
+        place, verdict = result
+        return verdict.rank, place_order.get(place, inf)
+
+    distinct_results = dict.fromkeys(results)
+    return sorted(distinct_results, key=worst_first)
 
 
-def _counted(ledger: LedgerVerdict, wrong: Sequence[str]) -> Verdict:
-    if wrong:
+def _judge_place(ledger: LedgerVerdict, wrong_writes: Sequence[str]) -> Verdict:
+    if wrong_writes:
         return Verdict("broken", ledger.complaint)
-    return Verdict("kept", str(ledger)) if ledger.confirmed else Verdict("unknown", "no write was confirmed")
+    if not ledger.confirmed:
+        return Verdict("unknown", "no write was confirmed")
+    return Verdict("kept", str(ledger))
 
 
-def _at_each_place(
-    read: ReadBack,
-    verdict_of: Callable[[LedgerVerdict], Verdict],
-    wrongly_delivered: Callable[[LedgerVerdict], Sequence[str]],
-) -> list[Checked]:
-    checked = [(ledger.place, verdict_of(ledger)) for ledger in read.verdicts]
-    delivered = read.history.delivered
-    if delivered and wrongly_delivered(delivered):
-        checked.append((CONSUMERS, Verdict("broken", replace(delivered, lost=[]).complaint)))  # undelivered is not lost
-    return checked or [(EVERYWHERE, Verdict("unknown", "the ledger was read nowhere"))]
+def _wrong_deliveries(delivered: LedgerVerdict) -> Checked:
+    without_undelivered = replace(delivered, lost=[])  # a message that was not delivered yet is not lost
+    return CONSUMERS, Verdict("broken", without_undelivered.complaint)
 
 
-def _after_acks(read: ReadBack) -> Verdict:
-    """Whether a message came again, to a consumer or in a drain, after the store had confirmed its acknowledgement."""
-    acked: dict[Key, float] = {}
-    for step in read.history.consumed:
-        if step.kind == "ack" and step.outcome == "ok":
-            acked[step.write] = min(step.end, acked.get(step.write, inf))
-    if not acked:
+def _judge_final_acks(read: ReadBack) -> Verdict:
+    """Check that no message came again, to a consumer or in a drain, after its acknowledgement was confirmed."""
+    acked_at: dict[Key, float] = {}
+    for operation in read.history.consumed:
+        if operation.kind == "ack" and operation.outcome == "ok":
+            acked_at[operation.write] = min(operation.end, acked_at.get(operation.write, inf))
+    if not acked_at:
         return Verdict("unknown", "no acknowledgement was confirmed")
-    again = {delivery.write for delivery in read.history.deliveries if delivery.start > acked.get(delivery.write, inf)}
-    again |= {row.key for reading in read.readings if reading.drained for row in reading.rows if row.key in acked}
-    if again:
-        return Verdict(
-            "broken", f"{len(again)} messages came again after their acknowledgement{examples(named(again))}"
-        )
-    return Verdict("kept", f"none of {len(acked)} acknowledged messages came again")
+
+    redelivered: set[Key] = set()
+    for delivery in read.history.deliveries:
+        if delivery.start > acked_at.get(delivery.write, inf):
+            redelivered.add(delivery.write)
+    for reading in read.readings:
+        if reading.drained:
+            redelivered.update(row.key for row in reading.rows if row.key in acked_at)
+    if redelivered:
+        names = named(redelivered)
+        return Verdict("broken", f"{len(names)} messages came again after their acknowledgement{examples(names)}")
+    return Verdict("kept", f"none of {len(acked_at)} acknowledged messages came again")

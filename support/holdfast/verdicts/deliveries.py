@@ -1,4 +1,4 @@
-"""What consumers were delivered: for how long they got nothing new, and what they never got."""
+"""Measures how long a queue's consumers received nothing new, and finds the messages that they missed."""
 
 from __future__ import annotations
 
@@ -15,67 +15,90 @@ from holdfast.verdicts.verdict import Verdict
 
 @dataclass(frozen=True, slots=True)
 class Pause:
-    """Bounds in seconds of the longest time without a new message, in the partition or queue `key`."""
+    """The bounds, in seconds, of the longest time without a new message from the partition or queue `key`."""
 
     key: str
     lower: float
-    upper: float  # infinite until the consumers were seen to be back
+    upper: float  # infinite unless the consumers were seen to recover
 
     def judge(self, limit: float) -> Verdict:
-        """Kept only if the upper bound meets the limit, broken only if the lower one breaks it."""
-        told = f"no new message for {self}, promised {limit:g} s"
-        return Verdict("broken" if self.lower > limit else "kept" if self.upper <= limit else "inconclusive", told)
+        """Return "kept" only if the upper bound meets the limit, and "broken" only if the lower bound exceeds it."""
+        reason = f"no new message for {self}, promised {limit:g} s"
+        if self.lower > limit:
+            return Verdict("broken", reason)
+        if self.upper <= limit:
+            return Verdict("kept", reason)
+        return Verdict("inconclusive", reason)
 
     def __str__(self) -> str:
         return in_words(self.lower, self.upper)
 
 
 def first_deliveries(history: History) -> dict[Key, Operation]:
-    """Of each message, earliest first. A message that comes again is no progress."""
-    first: dict[Key, Operation] = {}
-    for delivery in sorted(history.deliveries, key=lambda one: one.start):
-        first.setdefault(delivery.write, delivery)
-    return first
+    """Return the first delivery of each message, the earliest first. A redelivery is not progress."""
+    deliveries: dict[Key, Operation] = {}
+    for delivery in sorted(history.deliveries, key=lambda delivery: delivery.start):
+        deliveries.setdefault(delivery.write, delivery)
+    return deliveries
 
 
 def pauses(history: History, back: float, seen_until: float) -> list[Pause]:
-    """Of each partition that was delivered from, from the fault on.
+    """Return the longest pause since the fault for each partition that delivered anything.
 
-    Its consumers are back once they have got, for some seconds, messages that were sent at `back` or later: what a
-    client had fetched ahead proves nothing. `seen_until`: when the consumers' latest finished attempt began.
+    Consumers have recovered once they have received, for HOLD_S seconds, messages that were sent at `back` or later.
+    Older messages prove nothing, because the client may have prefetched them. `seen_until` is when the consumers'
+    latest finished attempt started.
     """
-    writes, by_key = {one.write: one for one in history.writes()}, dict[str, list[Operation]]()
-    for name, delivery in first_deliveries(history).items():
-        if name in writes:
-            by_key.setdefault(delivery.key or writes[name].key, []).append(delivery)
-    found = []
-    for key, got in by_key.items():
-        pairs = [(one, later) for one, later in pairwise(got) if later.end >= history.fault]
-        lower = max([0.0, seen_until - got[-1].end, *(later.start - one.end for one, later in pairs)])
-        upper = max([0.0, seen_until - got[-1].start, *(later.end - one.start for one, later in pairs)])
-        fresh = [one for one in got if writes[one.write].start >= back]
-        holds = bool(fresh) and fresh[-1].start - fresh[0].end >= HOLD_S
-        began_in_time = got[0].end <= history.fault  # else nothing shows since when it had been silent
-        found.append(Pause(key, lower, upper if holds and began_in_time else inf))
-    return found
+    writes = {operation.write: operation for operation in history.writes()}
+    deliveries_by_partition: dict[str, list[Operation]] = {}
+    for write_id, delivery in first_deliveries(history).items():
+        if write_id in writes:
+            partition = delivery.key or writes[write_id].key
+            deliveries_by_partition.setdefault(partition, []).append(delivery)
+
+    result = []
+    for partition, deliveries in deliveries_by_partition.items():
+        lower = max(0.0, seen_until - deliveries[-1].end)
+        upper = max(0.0, seen_until - deliveries[-1].start)
+        for earlier, later in pairwise(deliveries):
+            if later.end >= history.fault:
+                lower = max(lower, later.start - earlier.end)
+                upper = max(upper, later.end - earlier.start)
+
+        fresh = [delivery for delivery in deliveries if writes[delivery.write].start >= back]
+        recovered = bool(fresh) and fresh[-1].start - fresh[0].end >= HOLD_S
+        delivered_before_fault = deliveries[0].end <= history.fault  # otherwise nothing shows when the pause began
+        if not (recovered and delivered_before_fault):
+            upper = inf
+        result.append(Pause(partition, lower, upper))
+    return result
 
 
 def worst(found: Iterable[Pause], limit: float) -> Pause:
-    """The one that decides the verdict."""
-    return min(found, key=lambda one: (one.judge(limit).rank, -one.lower))
+    """Return the pause that decides the verdict."""
+    return min(found, key=lambda pause: (pause.judge(limit).rank, -pause.lower))
 
 
 def skipped(history: History) -> Sequence[Key]:
-    """The confirmed writes that no consumer got, although they got earlier and later ones of the same partition."""
-    got, writes = first_deliveries(history), list(history.writes())
-    since, until = dict[str, float](), dict[str, float]()
-    for write in (one for one in writes if one.write in got and one.outcome == "ok"):
-        since[write.key] = min(write.end, since.get(write.key, inf))
-        until[write.key] = max(write.start, until.get(write.key, -inf))
-    missed = (one for one in writes if one.outcome == "ok" and one.write not in got)
-    return [one.write for one in missed if since.get(one.key, inf) < one.start and one.end < until[one.key]]
+    """Return the confirmed writes that were not delivered, although earlier and later ones of their partition were."""
+    delivered = first_deliveries(history)
+    confirmed = [operation for operation in history.writes() if operation.outcome == "ok"]
+    first_end: dict[str, float] = {}
+    last_start: dict[str, float] = {}
+    for operation in confirmed:
+        if operation.write in delivered:
+            first_end[operation.key] = min(operation.end, first_end.get(operation.key, inf))
+            last_start[operation.key] = max(operation.start, last_start.get(operation.key, -inf))
+
+    missed = []
+    for operation in confirmed:
+        if operation.write in delivered or operation.key not in first_end:
+            continue
+        if first_end[operation.key] < operation.start and operation.end < last_start[operation.key]:
+            missed.append(operation.write)
+    return missed
 
 
 def repeats(history: History) -> int:
-    """How many deliveries were of a message that had been delivered before."""
+    """Return the number of redeliveries."""
     return len(history.deliveries) - len(first_deliveries(history))

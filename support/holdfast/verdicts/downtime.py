@@ -1,70 +1,83 @@
-"""Lower and upper bounds of an outage, from open-loop probe attempts.
+"""Computes how long a service was down, as a lower and an upper bound.
 
-What an attempt proves: a success that lasted from start to end proves that the service worked at one moment in
-between, a failure that it did not at one moment in between. An outage therefore
+An attempt takes time. A success proves only that the service worked at some moment between the attempt's start and its
+end, and a failure proves only that it did not. So the exact downtime is never known, but two bounds are:
 
-- has lasted at least from the end of the first failure to the start of the last one (nothing more is certain), and
-- at most from the start of the last success before it to the end of the first success after it that holds.
+    attempts   [ ok ]  [fail]  [fail]  [fail]  [ ok ]  [ ok ] ...
+    lower                   |----------|                end of the first failure to start of the last
+    upper      |------------------------------------|   start of the last success to end of the next
 
-A write that has connected counts from its statement on. Unknown attempts are no successes: the client was
-not told that it is done.
+The service counts as recovered only after HOLD_S seconds without a failure. Failures that are closer together belong
+to one outage. Requests that hang and then succeed raise the upper bound, even if nothing fails.
+
+A write counts from the moment its statement was sent, if that is known. An indeterminate attempt counts as a failure,
+because its client received no confirmation.
+
+A service can also come back and then keep failing now and then. `Relapses`, at the end of this file, deals with that.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import pairwise
+from math import inf
 
-from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.attempts import Attempt, end_time, start_time
 
 HOLD_S = 5.0  # uninterrupted success after which a service counts as recovered
-_NEVER = float("inf")
+
+_SUCCESSES_BEFORE_RELAPSE = 10  # steady, in a row, and all answered before the failure started
+_MIN_CONTINUING_RELAPSES = 5  # fewer may be the stages of one fault, such as the evictions of a drain
+# The final streak of successes is compared with the longest streak before a relapse.
+_AWAITED_STREAK_FACTOR = 3  # the traffic runs until the final streak is this many times as long
+_REQUIRED_STREAK_FACTOR = 2  # below this factor, the relapses count as continuing
+_MAX_REQUIRED_STREAK = 1000  # a service that fails one request in 200 reaches this once in 150 tries
 
 
 @dataclass(frozen=True, slots=True)
 class Outage:
-    """One stretch without lasting success; times on the agent's clock, `last_good` -inf and `back` inf when unseen."""
+    """A period without lasting success. Times are on the observer's clock."""
 
-    last_good: float  # start of the last success before
+    last_good: float  # start of the last success before it; minus infinity if there was none
     first_failed: float  # end of the first failure
     last_failed: float  # start of the last failure
-    back: float  # end of the first success that holds
+    back: float  # end of the first lasting success; infinity if there was none
     failures: int
 
     @property
     def lower(self) -> float:
-        """Seconds that it has lasted for certain."""
+        """The seconds that the outage certainly lasted."""
         return max(0.0, self.last_failed - self.first_failed)
 
     @property
     def upper(self) -> float:
-        """Seconds that it can have lasted at most; infinite when its end, or the time before it, was not seen."""
+        """The most seconds that the outage can have lasted. Infinite if its start or its end was not observed."""
         return self.back - self.last_good
 
     @property
     def recovered(self) -> bool:
-        return self.back < _NEVER
+        return self.back < inf
 
 
 @dataclass(frozen=True, slots=True)
 class Downtime:
-    """The worst that was seen from a fault on: what is certain, and what is possible at most. Seconds."""
+    """The bounds, in seconds, of the longest outage since a fault."""
 
     lower: float
     upper: float
     outages: Sequence[Outage]
-    failed_before: int  # attempts that had failed before the fault already: the service was not well
+    failed_before: int  # attempts that failed before the fault, which means that the service was already unhealthy
 
     @property
     def recovered(self) -> bool:
         """Whether the service was back for good when the observation ended."""
-        return all(outage.recovered for outage in self.outages) and self.upper < _NEVER
+        return all(outage.recovered for outage in self.outages) and self.upper < inf
 
     @property
     def worst(self) -> Outage | None:
-        """The outage with the longest certain time, None when no attempt failed."""
+        """The outage with the highest lower bound, or None if no attempt failed."""
         return max(self.outages, key=lambda outage: (outage.lower, outage.upper), default=None)
 
     def __str__(self) -> str:
@@ -72,25 +85,147 @@ class Downtime:
 
 
 def in_words(lower: float, upper: float | None) -> str:
-    """The figure of an outage, as every output shows it. `upper`: None or infinite when its end was not seen."""
-    if upper is None or upper == _NEVER:
+    """Format the bounds of an outage as every output shows them. `upper` is None or infinite if it did not end."""
+    if upper is None or upper == inf:
         return f"at least {lower:.2f} s, and not over when the observation ended"
     if round(lower, 2) == round(upper, 2):
         return f"{upper:.2f} s"
-    return f"{lower:.2f} to {upper:.2f} s" if round(lower, 2) else f"at most {upper:.2f} s"
+    if round(lower, 2) == 0:
+        return f"at most {upper:.2f} s"
+    return f"{lower:.2f} to {upper:.2f} s"
 
 
 @dataclass(frozen=True, slots=True)
 class Moment:
-    """Something happened between these two times."""
+    """The time of an event, of which we know only that it was after `after` and before `before`."""
 
     after: float
     before: float
 
 
+def downtime(
+    attempts: Iterable[Attempt], since: float, hold: float = HOLD_S, patience: float = inf, until: float = inf
+) -> Downtime:
+    """Return the bounds of the longest outage that one probe saw after the fault at `since`.
+
+    Attempts that ended before `since` supply only the last success and `failed_before`. Attempts that started at
+    `until` or later are ignored. A success that took more than `patience` seconds counts as a failure.
+    """
+    finished = [attempt for attempt in attempts if attempt.finished and attempt.start < until]
+    successes = sorted((attempt for attempt in finished if _served_in_time(attempt, patience)), key=end_time)
+    failures = sorted((attempt for attempt in finished if not _served_in_time(attempt, patience)), key=start_time)
+    failures_since_fault = [attempt for attempt in failures if attempt.end >= since]
+    counted_failures = _without_isolated_extras(failures_since_fault, finished, patience)
+    observed_until = max((attempt.start for attempt in finished), default=since)
+
+    outages = []
+    for group in _group_into_outages(counted_failures, successes, hold):
+        outages.append(_bound_outage(group, successes, hold, observed_until))
+
+    upper_bounds = [outage.upper for outage in outages]
+    # The service may have been down between any two successes, even if no attempt failed.
+    for earlier, later in pairwise(successes):
+        if later.end >= since:
+            upper_bounds.append(later.end - earlier.decided_from)
+
+    return Downtime(
+        lower=max((outage.lower for outage in outages), default=0.0),
+        upper=max(upper_bounds, default=inf),
+        outages=outages,
+        failed_before=len(failures) - len(failures_since_fault),
+    )
+
+
+def back_since(attempts: Sequence[Attempt], moment: Moment, fault: float) -> Downtime:
+    """Return the bounds of the time from `moment`, such as the end of the fault, until the service was back for good.
+
+    That time certainly lasted until the last failure started, and at most until the first lasting success ended.
+    """
+    start = min(moment.after, fault)
+    relevant = [attempt for attempt in attempts if attempt.start >= start or attempt.end >= moment.after]
+    outages = downtime(relevant, start).outages
+
+    lower = upper = 0.0
+    for outage in outages:
+        lower = max(lower, outage.last_failed - moment.before)
+        upper = max(upper, outage.back - moment.after)
+
+    # Attempts that hang and then succeed leave a pause between the successes, which counts too.
+    successes = sorted((attempt for attempt in relevant if attempt.ok), key=end_time)
+    if successes:
+        upper = max(upper, successes[0].end - moment.after)
+    for earlier, later in pairwise(successes):
+        if later.end >= moment.after:
+            upper = max(upper, later.end - max(earlier.start, moment.after))
+    if not relevant:
+        upper = inf
+
+    failed_before = sum(attempt.failed and attempt.end < fault for attempt in attempts)
+    return Downtime(lower, upper, outages, failed_before)
+
+
+def _served_in_time(attempt: Attempt, patience: float) -> bool:
+    return attempt.ok and attempt.seconds <= patience
+
+
+def _without_isolated_extras(
+    failures: Sequence[Attempt], finished: Sequence[Attempt], patience: float
+) -> Sequence[Attempt]:
+    """Drop each extra attempt that failed between two steady successes, unless only extra attempts failed.
+
+    Extra attempts are there to narrow the bounds. Sending more of them must not make an outage longer.
+    """
+    if all(failure.extra for failure in failures):
+        return failures
+    steady = sorted((attempt for attempt in finished if not attempt.extra), key=start_time)
+
+    def is_between_successes(failure: Attempt) -> bool:
+        index = bisect_left(steady, failure.start, key=start_time)
+        if not 0 < index < len(steady):
+            return False
+        return _served_in_time(steady[index - 1], patience) and _served_in_time(steady[index], patience)
+
+    return [failure for failure in failures if not (failure.extra and is_between_successes(failure))]
+
+
+def _group_into_outages(failures: Sequence[Attempt], successes: Sequence[Attempt], hold: float) -> list[list[Attempt]]:
+    """Group the failures. A new outage begins after a success that was followed by `hold` seconds without a failure.
+
+    A failure counts at its start, so a request that hangs beyond the recovery belongs to the outage it started in.
+    `failures` are sorted by start and `successes` by end, so one pass over each is enough.
+    """
+    if not failures:
+        return []
+    groups = [[failures[0]]]
+    remaining_successes = iter(successes)
+    success = next(remaining_successes, None)
+    for previous, failure in pairwise(failures):
+        while success and success.start < previous.start:
+            success = next(remaining_successes, None)
+        if success and failure.start - success.end >= hold:
+            groups.append([])
+        groups[-1].append(failure)
+    return groups
+
+
+def _bound_outage(
+    failures: Sequence[Attempt], successes: Sequence[Attempt], hold: float, observed_until: float
+) -> Outage:
+    """Return the outage that consists of these failures."""
+    first_start = failures[0].start
+    last_good = max((success.decided_from for success in successes if success.end <= first_start), default=-inf)
+    first_failed = min(failure.end for failure in failures)
+    last_failed = max(failure.decided_from for failure in failures)
+    # Of the successes that started after the last failure, the first to be answered bounds the recovery.
+    back = min((success.end for success in successes if success.decided_from >= last_failed), default=inf)
+    if observed_until - back < hold:
+        back = inf  # the observation ended too soon to show that the recovery lasts
+    return Outage(last_good, first_failed, last_failed, back, len(failures))
+
+
 @dataclass(frozen=True, slots=True)
 class Gap:
-    """The longest time in which no attempt was confirmed."""
+    """A period in which no attempt was confirmed."""
 
     start: float
     end: float
@@ -100,107 +235,92 @@ class Gap:
         return self.end - self.start
 
 
-def downtime(
-    attempts: Iterable[Attempt], since: float, hold: float = HOLD_S, patience: float = _NEVER, until: float = _NEVER
-) -> Downtime:
-    """Bounds of the worst outage among attempts that ended at `since` or later and began before `until`.
-
-    A success that took longer than `patience` seconds counts as failed. Attempts
-    before `since` only tell what the last success was. Give the attempts of one probe.
-    """
-    settled = [attempt for attempt in attempts if attempt.outcome != "open" and attempt.start < until]
-    good = sorted((one for one in settled if _good(one, patience)), key=lambda attempt: attempt.end)
-    bad = sorted((one for one in settled if not _good(one, patience)), key=lambda attempt: attempt.start)
-    bad_after = [attempt for attempt in bad if attempt.end >= since]
-    seen_until = max((attempt.start for attempt in settled), default=since)
-    outages = [
-        _outage(stretch, good, hold, seen_until)
-        for stretch in _stretches(_telling(bad_after, settled, patience), good, hold)
-    ]
-    silences = [_silence(before, after) for before, after in _neighbours(good, since)]
-    lower = max((outage.lower for outage in outages), default=0.0)
-    upper = max([*(outage.upper for outage in outages), *silences], default=_NEVER)
-    return Downtime(lower, upper, outages, len(bad) - len(bad_after))
-
-
-def back_since(attempts: Sequence[Attempt], moment: Moment, fault: float) -> Downtime:
-    """Bounds of the time from a moment, at or after the fault, until the service holds again.
-
-    It has certainly lasted until the start of the last failed attempt; it was over at the latest when the first one
-    after that which holds was confirmed. Attempts that hang and then succeed leave a silence, which counts, too.
-    One that failed before the fault spoils the measurement.
-    """
-    later = [one for one in attempts if one.start >= min(moment.after, fault) or one.end >= moment.after]
-    seen = downtime(later, min(moment.after, fault))
-    lower = max([0.0, *(outage.last_failed - moment.before for outage in seen.outages)])
-    good = sorted((one for one in later if one.ok), key=lambda attempt: attempt.end)
-    silences = [after.end - max(before.start, moment.after) for before, after in _neighbours(good, moment.after)]
-    first = [one.end - moment.after for one in good[:1]]
-    upper = max([0.0, *first, *silences, *(outage.back - moment.after for outage in seen.outages)])
-    before = sum(not one.ok and one.outcome != "open" and one.end < fault for one in attempts)
-    return Downtime(lower, upper if later else _NEVER, seen.outages, before)
-
-
 def longest_gap(attempts: Iterable[Attempt], since: float, until: float) -> Gap:
-    """The longest time between two confirmations in a window; its edges count as confirmations."""
-    ends = sorted(attempt.end for attempt in attempts if attempt.ok and since <= attempt.end <= until)
-    edges = [since, *ends, until]
-    pairs = pairwise(edges)
-    return max((Gap(start, end) for start, end in pairs), key=lambda gap: gap.seconds)
+    """Return the longest period between two confirmations in a window. Its edges count as confirmations."""
+    confirmations = sorted(attempt.end for attempt in attempts if attempt.ok and since <= attempt.end <= until)
+    gaps = (Gap(start, end) for start, end in pairwise([since, *confirmations, until]))
+    return max(gaps, key=lambda gap: gap.seconds)
 
 
-def _good(attempt: Attempt, patience: float) -> bool:
-    return attempt.ok and attempt.seconds <= patience
+@dataclass(frozen=True, slots=True)
+class Relapses:
+    """The failures that came after a service was back. Times are on the observer's clock.
 
-
-def _telling(bad: Sequence[Attempt], settled: Sequence[Attempt], patience: float) -> Sequence[Attempt]:
-    """Extra attempts narrow the bounds of an outage, and must not make it longer the more of them there are.
-
-    So one that failed between two steady successes does not count, unless only extra ones have failed.
+    Suppose that a failover leaves one dead connection in a pool, and a request fails every ten seconds from then on.
+    Each failure is a short outage of its own, so the longest outage would keep any limit, although the service never
+    recovers. Repeated relapses therefore count as one unfinished outage, until a streak of successes follows that is
+    clearly longer than the streaks between them.
     """
-    steady = sorted((one for one in settled if not one.extra), key=lambda one: one.start)
-    if all(one.extra for one in bad):
-        return bad
 
-    def is_alone(attempt: Attempt) -> bool:
-        place = bisect_left(steady, attempt.start, key=lambda one: one.start)
-        return 0 < place < len(steady) and all(_good(one, patience) for one in steady[place - 1 : place + 1])
+    count: int = 0
+    failed: int = 0  # failed attempts, from the first relapse on
+    of: int = 0  # all attempts, from the first relapse on
+    first_failure: float = inf  # start of the first failure after the fault, whether or not it was a relapse
+    last: float = -inf  # start of the last failure
+    longest_row: int = 0  # the longest streak of successes before a relapse
+    row: int = 0  # the streak of successes after the last failure
+    back: float = inf  # when the first attempt of that streak was confirmed
+    error: str = ""  # of the last failure
 
-    return [one for one in bad if not (one.extra and is_alone(one))]
+    @property
+    def row_needed(self) -> int:
+        """The streak of successes that the traffic should wait for."""
+        return min(_MAX_REQUIRED_STREAK, _AWAITED_STREAK_FACTOR * self.longest_row)
+
+    @property
+    def go_on(self) -> bool:
+        """Whether there were many relapses, and the final streak is too short to show that they have ended."""
+        required_streak = min(_MAX_REQUIRED_STREAK, _REQUIRED_STREAK_FACTOR * self.longest_row)
+        return self.count >= _MIN_CONTINUING_RELAPSES and self.row < required_streak
+
+    def applied(self, bounds: Downtime, since: Moment | None) -> Downtime:
+        """Return the bounds corrected for the relapses. `since` is the moment they count from, if not the fault."""
+        # The time since a later moment runs until the last relapse, even if only an extra attempt met that relapse.
+        if since and self.count and self.last - since.before > bounds.lower:
+            bounds = replace(bounds, lower=self.last - since.before, upper=max(bounds.upper, self.back - since.after))
+        if not self.go_on or not bounds.outages:
+            return bounds
+
+        failures = sum(outage.failures for outage in bounds.outages)
+        unfinished = replace(bounds.outages[0], last_failed=self.last, back=inf, failures=failures)
+        lower = max(0.0, self.last - since.before) if since else unfinished.lower
+        return replace(bounds, lower=max(lower, bounds.lower), upper=inf, outages=[unfinished])
 
 
-def _stretches(bad: Sequence[Attempt], good: Sequence[Attempt], hold: float) -> list[list[Attempt]]:
-    """Failures grouped into outages: between two outages lie `hold` seconds that begin with a success.
+def relapses(attempts: Sequence[Attempt], fault: float, since: Moment | None = None) -> Relapses:
+    """Find the relapses among one probe's attempts.
 
-    An attempt counts at its start: one that hangs on after the service is back belongs to the outage it began in.
+    The first failure after the fault is the outage itself and no relapse, unless it started after `since`.
     """
-    found: list[list[Attempt]] = []
-    later = iter(good)  # by their end; failures come by their start, so no success is looked at twice
-    first = next(later, None)
-    for attempt in bad:
-        while found and first and first.start < found[-1][-1].start:
-            first = next(later, None)
-        if not found or (first and attempt.start - first.end >= hold):
-            found.append([])
-        found[-1].append(attempt)
-    return found
+    finished = sorted((attempt for attempt in attempts if attempt.finished and attempt.end >= fault), key=start_time)
+    failures: list[Attempt] = []
+    relapse_indexes: list[int] = []
+    streak: list[Attempt] = []
+    longest_streak = 0
+    for index, attempt in enumerate(finished):
+        if attempt.ok:
+            streak.append(attempt)
+            continue
+        steady_successes = sum(not success.extra and success.end <= attempt.start for success in streak)
+        is_after_moment = since is not None and attempt.start > since.before
+        if steady_successes >= _SUCCESSES_BEFORE_RELAPSE and (failures or is_after_moment):
+            relapse_indexes.append(index)
+            longest_streak = max(longest_streak, len(streak))
+        failures.append(attempt)
+        streak = []
 
-
-def _outage(bad: Sequence[Attempt], good: Sequence[Attempt], hold: float, seen_until: float) -> Outage:
-    first_start, last_start = bad[0].start, max(attempt.decided_from for attempt in bad)
-    before = (attempt.decided_from for attempt in good if attempt.end <= first_start)
-    # Of the successes that began after the last failure the first to arrive bounds the return.
-    back = min((attempt.end for attempt in good if attempt.decided_from >= last_start), default=_NEVER)
-    if seen_until - back < hold:
-        back = _NEVER  # not seen to hold
-    first_failed = min(attempt.end for attempt in bad)
-    return Outage(max(before, default=-_NEVER), first_failed, last_start, back, len(bad))
-
-
-def _neighbours(good: Sequence[Attempt], since: float) -> list[tuple[Attempt, Attempt]]:
-    return [(before, after) for before, after in pairwise(good) if after.end >= since]
-
-
-def _silence(before: Attempt, after: Attempt) -> float:
-    """How long the service can have been away between two confirmations that followed each other."""
-    return after.end - before.decided_from
+    back = min((success.end for success in streak), default=inf)
+    if not failures:
+        return Relapses(row=len(streak), back=back)
+    since_first_relapse = finished[relapse_indexes[0] :] if relapse_indexes else []
+    return Relapses(
+        count=len(relapse_indexes),
+        failed=sum(not attempt.ok for attempt in since_first_relapse),
+        of=len(since_first_relapse),
+        first_failure=failures[0].start,
+        last=failures[-1].start,
+        longest_row=longest_streak,
+        row=len(streak),
+        back=back,
+        error=failures[-1].error,
+    )

@@ -1,67 +1,132 @@
-"""The times in which a probe had no success at all, each between two bounds.
+"""Finds the periods in which a probe had no success at all, and joins them into interruptions for the report.
 
-`downtime` asks how long it takes until the service works for good. Here any success ends an outage: where every other
-request succeeds, the service is not away.
+`downtime.py` measures how long it takes until a service works for good. Here, any success ends a gap: a service that
+answers every other request has only short gaps.
 """
 
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
 from math import inf
 from statistics import median
 
-from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.attempts import Attempt, end_time, start_time
+from holdfast.verdicts.downtime import HOLD_S
 
 NOTICED_S = 0.5  # a shorter wait is jitter, and a shorter outage beside the longest shows only in the error rate
 
 
 @dataclass(frozen=True, slots=True)
 class Unserved:
-    """The time between two successes that followed each other."""
+    """The gap between two consecutive successes."""
 
     lower: float  # seconds for which requests certainly failed or hung
-    upper: float  # seconds from the start of the last success before to the end of the next; infinite without one
-    start: float  # the end of the success before
+    upper: float  # seconds from the start of the earlier success to the end of the later; infinite if none came
+    start: float  # when the earlier success ended
     end: float
-    failing: tuple[float, float] | None = None  # from when to when `lower` counts; None if no request failed
+    failing: tuple[float, float] | None = None  # the period that `lower` measures; None if no request failed
 
 
 def gaps(attempts: Iterable[Attempt], since: float) -> list[Unserved]:
-    """Those that end at `since` or later, in their order. Give the attempts of one probe."""
-    settled = sorted((one for one in attempts if one.outcome != "open"), key=lambda one: one.start)
-    good = sorted((one for one in settled if one.ok), key=lambda one: one.end)
-    usual, starts = median([one.seconds for one in good] or [inf]), [one.start for one in settled]
-    found, worked, answered = [], -inf, -inf
-    for success in good:
+    """Return one probe's gaps that end at `since` or later, in order."""
+    finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
+    starts = [attempt.start for attempt in finished]
+    successes = sorted((attempt for attempt in finished if attempt.ok), key=end_time)
+    usual_latency = median(success.seconds for success in successes) if successes else inf
+
+    result = []
+    last_worked = -inf  # the service is known to have worked at this time or later
+    gap_start = since
+    for success in successes:
         if success.end >= since:
-            begin = max(answered, since)
-            begun = settled[bisect_left(starts, begin) : bisect_left(starts, success.end)]
-            upper = success.end - (worked if worked > -inf else min(since, success.start))
-            found.append(_gap(begun, usual, upper, begin, success.end))
-        worked, answered = max(worked, success.decided_from), success.end
-    if rest := settled[bisect_left(starts, max(answered, since)) :]:
-        found.append(_gap(rest, usual, inf, max(answered, since), inf))
-    return found
+            started_in_gap = finished[bisect_left(starts, gap_start) : bisect_left(starts, success.end)]
+            down_since = last_worked if last_worked > -inf else min(since, success.start)
+            result.append(_bound_gap(started_in_gap, usual_latency, success.end - down_since, gap_start, success.end))
+            gap_start = success.end
+        last_worked = max(last_worked, success.decided_from)
+
+    after_last_success = finished[bisect_left(starts, gap_start) :]
+    if after_last_success:
+        result.append(_bound_gap(after_last_success, usual_latency, upper=inf, start=gap_start, end=inf))
+    return result
 
 
-def _gap(begun: Sequence[Attempt], usual: float, upper: float, start: float, end: float) -> Unserved:
-    """Describe a gap by the attempts that began in it.
+def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, start: float, end: float) -> Unserved:
+    """Describe a gap by the attempts that started in it.
 
-    It is certain from when the first was due until the last failed one began, or the hanging ones were answered.
+    It is certain from when the first response was due until the last failure started, or until the hanging requests
+    were answered.
     """
-    hung = [one for one in begun if one.ok and end - one.start - usual >= NOTICED_S]
-    unserved = [*hung, *(one for one in begun if not one.ok)]
-    if not unserved:
+    hung = [attempt for attempt in attempts if attempt.ok and end - attempt.start - usual_latency >= NOTICED_S]
+    failures = [attempt for attempt in attempts if not attempt.ok]
+    if not hung and not failures:
         return Unserved(0.0, upper, start, end)
-    due = min(min(one.end, one.start + usual) for one in unserved)
-    until = end if hung else unserved[-1].start
-    failing = (due, until) if len(unserved) > len(hung) else None
-    return Unserved(max(0.0, until - due), upper, start, end, failing)
+    certain_from = min(min(attempt.end, attempt.start + usual_latency) for attempt in hung + failures)
+    certain_until = end if hung else failures[-1].start
+    failing = (certain_from, certain_until) if failures else None
+    return Unserved(max(0.0, certain_until - certain_from), upper, start, end, failing)
 
 
 def longest(found: Sequence[Unserved]) -> Unserved:
-    """The worst that is certain, with the worst that is possible in any of them."""
-    worst = max(found, key=lambda one: (one.lower, one.upper))
-    return Unserved(worst.lower, max(one.upper for one in found), worst.start, worst.end)
+    """Return the gap with the highest lower bound, but with the highest upper bound of any gap."""
+    worst = max(found, key=lambda gap: (gap.lower, gap.upper))
+    return Unserved(worst.lower, max(gap.upper for gap in found), worst.start, worst.end)
+
+
+@dataclass(slots=True)
+class Interruption:
+    """An outage as a customer would count it: gaps at one endpoint with less than HOLD_S seconds between them."""
+
+    start: float
+    end: float
+    gaps: list[Unserved] = field(default_factory=list)
+    probes: set[str] = field(default_factory=set)
+
+    @property
+    def failing(self) -> tuple[float, float] | None:
+        """The period in which requests certainly failed, or None if they only hung."""
+        periods = [gap.failing for gap in self.gaps if gap.failing]
+        if not periods:
+            return None
+        return min(start for start, _ in periods), max(end for _, end in periods)
+
+    @property
+    def bounds(self) -> Unserved:
+        """The time from the first failure to the last. Slow responses count only with the longest wait among them."""
+        worst = longest(self.gaps)
+        lower, upper = worst.lower, worst.upper
+        failing = self.failing
+        if failing:
+            first_failure, last_failure = failing
+            lower = max(lower, last_failure - first_failure)
+            if upper < inf:
+                failing_gaps = [gap for gap in self.gaps if gap.failing]
+                last_success = min(gap.end - gap.upper for gap in failing_gaps)
+                upper = max(upper, max(gap.end for gap in failing_gaps) - last_success)
+        return Unserved(lower, upper, self.start, self.end)
+
+    @property
+    def is_noticeable(self) -> bool:
+        """Whether the interruption is worth listing beside a longer one."""
+        return self.bounds.lower >= NOTICED_S or self.end == inf
+
+    def overlaps(self, start: float, end: float) -> bool:
+        return self.start < end and start < self.end
+
+
+def find_interruptions(gaps_by_probe: Mapping[str, Sequence[Unserved]]) -> list[Interruption]:
+    """Return the interruptions that the probes of one endpoint saw, in order. Only the last can be without an end."""
+    troubled: list[tuple[str, Unserved]] = []
+    for probe, probe_gaps in gaps_by_probe.items():
+        troubled.extend((probe, gap) for gap in probe_gaps if gap.failing or gap.lower)
+    interruptions: list[Interruption] = []
+    for probe, gap in sorted(troubled, key=lambda entry: entry[1].start):
+        if not interruptions or gap.start - interruptions[-1].end >= HOLD_S:
+            interruptions.append(Interruption(gap.start, gap.end))
+        current = interruptions[-1]
+        current.end = max(current.end, gap.end)
+        current.gaps.append(gap)
+        current.probes.add(probe)
+    return interruptions

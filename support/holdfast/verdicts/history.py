@@ -1,4 +1,8 @@
-"""The history of a scenario: what clients wrote, were delivered and acknowledged, and what was read back afterwards."""
+"""The input of the checkers: what a store's clients did, and what was read back from the store afterwards.
+
+A `History` has the clients' writes, deliveries and acknowledgements. A `Reading` has the rows found at one place,
+such as a replica or a queue. `ReadBack` joins the two, and a `Checker` judges that.
+"""
 
 from __future__ import annotations
 
@@ -15,12 +19,12 @@ from holdfast.verdicts.ledger import Key, LedgerVerdict, StoredRow, compare
 from holdfast.verdicts.verdict import Verdict
 
 CONSUMERS = "the consumers"  # the place at which deliveries are compared with the writes
-_UNREADABLE = "unreadable"  # stands for the client of a delivered message that is no ledger ID
+_UNREADABLE = "unreadable"  # stands for the client of a delivered message that has no ledger ID
 
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """The attempts of one observer on the history's clock, right to within `uncertainty` seconds."""
+    """The attempts of one observer on the history's clock, accurate to within `uncertainty` seconds."""
 
     attempts: Sequence[Attempt]
     uncertainty: float
@@ -30,7 +34,7 @@ class Seen:
 class Operation:
     """One write, or a delivery or an acknowledgement of it. It took effect between `start` and `end`, if at all.
 
-    `ok`: it took effect. `fail`: it certainly did not. `info`: it may have, also after `end`.
+    The outcome is `ok` if it took effect, `fail` if it certainly did not, and `info` if it may have, even after `end`.
     """
 
     kind: Literal["write", "deliver", "ack"]
@@ -49,59 +53,67 @@ class History:
 
     observed: Sequence[Seen] = ()
     fault: float = inf
-    ledger: str = ""  # if given, messages of other ledgers are left out: a queue may hold some of an earlier scenario
+    ledger: str = ""  # if given, messages of other ledgers are left out: an earlier scenario may have left some
 
     @property
     def attempts(self) -> Iterator[Attempt]:
-        return (attempt for seen in self.observed for attempt in seen.attempts)
+        for observer in self.observed:
+            yield from observer.attempts
 
     def writes(self) -> Iterator[Operation]:
-        """The writes, with times that are widened by the uncertainty of their observer's clock."""
-        for attempt, start, end in self._timed():
+        """Yield the writes, with their times widened by the uncertainty of their observer's clock."""
+        for attempt, start, end in self._with_widened_times():
             if attempt.checksum:
-                write, key, position = (attempt.probe, attempt.seq), attempt.key, attempt.position
+                write_id = (attempt.probe, attempt.seq)
                 outcome = attempt.outcome if attempt.outcome in ("ok", "fail") else "info"
-                yield Operation("write", write, attempt.checksum, outcome, start, end, key, position)
+                yield Operation("write", write_id, attempt.checksum, outcome, start, end, attempt.key, attempt.position)
 
     @cached_property
     def consumed(self) -> Sequence[Operation]:
         """The deliveries and acknowledgements. Each has the times of the attempt that reported it."""
         operations: list[Operation] = []
-        for attempt, start, end in self._timed():
+        for attempt, start, end in self._with_widened_times():
             for kind, text, outcome, key, position in attempt.consumed:
                 note = read_note(text)
-                if note and self.ledger not in ("", note.ledger):
+                if note is None:
+                    write_id = (_UNREADABLE, len(operations))
+                    checksum = text
+                elif self.ledger and note.ledger != self.ledger:
                     continue
-                write = (note.client, note.seq) if note else (_UNREADABLE, len(operations))
-                operations.append(
-                    Operation(kind, write, note.checksum if note else text, outcome, start, end, key, position)
-                )
+                else:
+                    write_id = (note.client, note.seq)
+                    checksum = note.checksum
+                operations.append(Operation(kind, write_id, checksum, outcome, start, end, key, position))
         return operations
 
     @property
     def deliveries(self) -> list[Operation]:
-        return [step for step in self.consumed if step.kind == "deliver" and step.outcome == "ok"]
+        """The successful deliveries."""
+        return [operation for operation in self.consumed if operation.kind == "deliver" and operation.outcome == "ok"]
 
     @cached_property
     def delivered(self) -> LedgerVerdict | None:
-        """The deliveries compared with the writes; None without any. What it calls lost was only not delivered."""
+        """The deliveries compared with the writes, or None without deliveries. Here `lost` means only undelivered."""
         rows = [StoredRow(*delivery.write, delivery.checksum) for delivery in self.deliveries]
         return compare(self.attempts, rows, CONSUMERS, self.fault) if rows else None
 
     @property
     def unrecorded(self) -> int:
-        """The number of consumers' attempts that may have removed messages without saying which."""
+        """The number of consumers' attempts that may have removed messages without recording which."""
         return sum(not attempt.checksum and attempt.outcome in ("info", "open") for attempt in self.attempts)
 
-    def _timed(self) -> Iterator[tuple[Attempt, float, float]]:
-        for seen in self.observed:
-            for attempt in seen.attempts:
-                yield attempt, attempt.start - seen.uncertainty, attempt.end + seen.uncertainty
+    def _with_widened_times(self) -> Iterator[tuple[Attempt, float, float]]:
+        for observer in self.observed:
+            for attempt in observer.attempts:
+                yield attempt, attempt.start - observer.uncertainty, attempt.end + observer.uncertainty
 
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """What one place has, in the store's order. A `drained` place has only what consumers have not acknowledged."""
+    """The rows at one place, in the store's order.
+
+    A place is `drained` if reading removes its messages. It then has only those that no consumer has acknowledged.
+    """
 
     place: str
     rows: Sequence[StoredRow]
@@ -110,7 +122,7 @@ class Reading:
 
 @dataclass(frozen=True, slots=True)
 class ReadBack:
-    """What checkers read: the ledger at several places, with the history and the readings that it was made of."""
+    """The ledger's counts at each place, with the history and the readings that they were computed from."""
 
     verdicts: Sequence[LedgerVerdict]
     damage: Sequence[str] = ()  # what is wrong with the stored data itself
@@ -119,25 +131,33 @@ class ReadBack:
 
     @classmethod
     def of(cls, history: History, readings: Sequence[Reading]) -> ReadBack:
-        """Compares each reading with the history."""
-        ledgers = [
-            compare(history.attempts, _accounted(history, reading), reading.place, history.fault)
-            for reading in readings
-        ]
-        return cls(ledgers, (), history, readings)
+        """Compare each reading with the history."""
+        verdicts = []
+        for reading in readings:
+            rows = _rows_accounted_for(history, reading)
+            verdicts.append(compare(history.attempts, rows, reading.place, history.fault))
+        return cls(verdicts, (), history, readings)
 
     def __str__(self) -> str:
         return "; ".join(map(str, self.verdicts)) or "read nowhere"
 
 
-def _accounted(history: History, reading: Reading) -> Iterable[StoredRow]:
-    """A drain together with the deliveries. A message that was delivered and never acknowledged must come again."""
+def _rows_accounted_for(history: History, reading: Reading) -> Iterable[StoredRow]:
+    """Return the rows of a place. For a drained place, add the messages that consumers took from it earlier.
+
+    A message that was delivered but never acknowledged must come again. So it counts only if the drain has it too.
+    """
     if not reading.drained:
         return reading.rows
-    settled = {step.write for step in history.consumed if step.kind == "ack" and step.outcome != "fail"}
-    settled |= {row.key for row in reading.rows}
-    taken = [StoredRow(*step.write, step.checksum) for step in history.deliveries if step.write in settled]
-    return [*taken, *reading.rows]
+    accounted_for = {row.key for row in reading.rows}
+    for operation in history.consumed:
+        if operation.kind == "ack" and operation.outcome != "fail":
+            accounted_for.add(operation.write)
+    consumed_rows = []
+    for delivery in history.deliveries:
+        if delivery.write in accounted_for:
+            consumed_rows.append(StoredRow(*delivery.write, delivery.checksum))
+    return [*consumed_rows, *reading.rows]
 
 
 Checked = tuple[str, Verdict]  # a place, and the verdict about it
@@ -148,4 +168,4 @@ class Checker(ABC):
 
     @abstractmethod
     def check(self, read: ReadBack) -> Sequence[Checked]:
-        """Returns at least one verdict. Without the data to decide, that is unknown and never kept."""
+        """Return at least one verdict. Without enough data to decide, it must be "unknown" and never "kept"."""

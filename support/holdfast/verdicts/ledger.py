@@ -1,29 +1,41 @@
-"""Counts the lost, duplicated, altered and phantom writes at one place. The checkers decide which are defects."""
+"""Compares the writes that clients attempted with the rows that one place has.
+
+The ledger is the set of writes of one scenario. Each write carries the ledger's name, its client, a sequence number and
+a checksum, so it can be recognised when it is read back. What the client was told decides what must be there:
+
+    the write was           stored     not stored
+    confirmed               correct    lost
+    rejected or never sent  phantom    correct
+    indeterminate           allowed    allowed
+
+A stored write can also be duplicated or altered. This module only counts. The checkers decide what breaks a promise.
+"""
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from math import inf
 from struct import Struct
 
 from holdfast.observer.agent.ledger_ids import checksum, read_note
 from holdfast.verdicts.attempts import Attempt, Outcome
 
-_SHOWN = 5  # writes named in a message; the whole list belongs into an attachment
+_MAX_EXAMPLES = 5  # writes named in a message; the full list belongs in an attachment
 
-Key = tuple[str, int]  # client (the probe's name) and number
+Key = tuple[str, int]  # identifies a write by its client (the probe's name) and its sequence number
 
 
-@dataclass(slots=True)  # not frozen: a million of them are made for one verdict, and that would double the time
+@dataclass(slots=True)  # not frozen: one verdict can create a million, and freezing would double the time
 class StoredRow:
-    """One write as it was found again. `facts` holds what was read beside it, such as item, quantity, total."""
+    """One write as it was read back. `facts` has its other columns, such as item, quantity and total."""
 
     client: str
     seq: int
     checksum: str
     facts: Mapping[str, str] = field(default_factory=dict)
-    partition: str = ""  # where a place lists several partitions, each in its own order
+    partition: str = ""  # set if the place has several partitions, each in its own order
 
     @property
     def key(self) -> Key:
@@ -39,212 +51,233 @@ class LedgerVerdict:
     confirmed_before: int  # of these, before the fault
     stored: int
     lost: Sequence[str]  # confirmed, not stored
-    phantom: Sequence[str]  # stored, although surely refused or never asked for
+    phantom: Sequence[str]  # stored, although certainly rejected or never sent
     duplicates: Sequence[str]  # stored more than once
-    altered: Sequence[str]  # stored otherwise than confirmed
+    altered: Sequence[str]  # stored with other content than was confirmed
     unknown_stored: int  # outcome unknown to the client, stored
     unknown_absent: int  # outcome unknown to the client, not stored
 
     @property
     def clean(self) -> bool:
-        """Whether nothing is lost, doubled, altered or unasked for."""
+        """Whether no write is lost, phantom, duplicated or altered."""
         return not (self.lost or self.phantom or self.duplicates or self.altered)
 
     @property
     def defects(self) -> dict[str, Sequence[str]]:
-        """The wrong writes, by what is wrong with them in the owner's words."""
+        """The names of the wrong writes, by a plain description of their defect."""
         kinds = {
             "missing": self.lost,
             "there twice": self.duplicates,
             "changed": self.altered,
             "there although refused": self.phantom,
         }
-        return {how: found for how, found in kinds.items() if found}
+        return {defect: writes for defect, writes in kinds.items() if writes}
 
     @property
     def in_words(self) -> str:
-        """Such as "2 are missing, 1 is there twice"."""
-        told = (f"{len(found)} {'is' if len(found) == 1 else 'are'} {how}" for how, found in self.defects.items())
-        return ", ".join(told)
+        """A summary of the defects, such as "2 are missing, 1 is there twice"."""
+        parts = []
+        for defect, writes in self.defects.items():
+            verb = "is" if len(writes) == 1 else "are"
+            parts.append(f"{len(writes)} {verb} {defect}")
+        return ", ".join(parts)
 
     @property
     def complaint(self) -> str:
-        """What is wrong, without the names of the writes: `listing` has those."""
+        """The observation for a failure's message. It leaves the names of the writes to `listing`."""
         return f"{self.place}: {self.confirmed} confirmed, {self.in_words}"
 
     def listing(self) -> str:
-        """All counts and the name of every wrong write, for an attachment."""
-        return "\n".join([str(self), *(f"  {how}: {' '.join(found)}" for how, found in self.defects.items())])
+        """Return all counts and the name of every wrong write, for an attachment."""
+        lines = [str(self)]
+        for defect, writes in self.defects.items():
+            lines.append(f"  {defect}: {' '.join(writes)}")
+        return "\n".join(lines)
 
     def __str__(self) -> str:
-        wrong = {"lost": self.lost, "phantom": self.phantom, "duplicated": self.duplicates, "altered": self.altered}
-        parts = [f"{len(found)} {name}{examples(found)}" for name, found in wrong.items()]
+        kinds = {"lost": self.lost, "phantom": self.phantom, "duplicated": self.duplicates, "altered": self.altered}
+        counts = [f"{len(writes)} {defect}{examples(writes)}" for defect, writes in kinds.items()]
         unknown = f"{self.unknown_stored + self.unknown_absent} unknown ({self.unknown_stored} stored)"
-        return f"{self.place}: {self.confirmed} confirmed, {', '.join(parts)}, {unknown}"
+        return f"{self.place}: {self.confirmed} confirmed, {', '.join(counts)}, {unknown}"
 
 
-def compare(
-    attempts: Iterable[Attempt], rows: Iterable[StoredRow], place: str, fault: float = float("inf")
-) -> LedgerVerdict:
-    """Compares the attempts of writing probes with the rows of the same ledger found at one place.
+def compare(attempts: Iterable[Attempt], rows: Iterable[StoredRow], place: str, fault: float = inf) -> LedgerVerdict:
+    """Compare the attempted writes with the rows of the same ledger that were found at one place.
 
-    Facts that only one side knows are not compared. `fault` divides the confirmed writes into before and after.
+    Facts that only one side has are not compared. `fault` divides the confirmed writes into before and after.
     """
-    asked = _Writes(fault)
+    writes = _PackedWrites()
     for attempt in attempts:
         if attempt.checksum:
-            asked.add(attempt)
-    seen: dict[str, set[int]] = defaultdict(set)
-    twice: set[Key] = set()
+            writes.add(attempt, before_fault=attempt.end <= fault)
+
+    stored: dict[str, set[int]] = defaultdict(set)  # client -> sequence numbers
+    phantom: set[Key] = set()
+    duplicates: set[Key] = set()
     altered: set[Key] = set()
     for row in rows:
-        known = seen[row.client]
-        if row.seq in known:
-            twice.add(row.key)
-        known.add(row.seq)
-        if asked.differs(row):
+        if row.seq in stored[row.client]:
+            duplicates.add(row.key)
+        stored[row.client].add(row.seq)
+        if writes.outcome_of(row) in (None, _REJECTED):
+            phantom.add(row.key)
+        if writes.differs_from(row):
             altered.add(row.key)
-    return asked.verdict(place, seen, twice, altered)
+
+    lost: list[Key] = []
+    confirmed = confirmed_before = unknown_stored = unknown_absent = 0
+    for client, seq, outcome, before_fault in writes:
+        is_stored = seq in stored[client]
+        if outcome == _CONFIRMED:
+            confirmed += 1
+            if before_fault:
+                confirmed_before += 1
+            if not is_stored:
+                lost.append((client, seq))
+        elif outcome == _INDETERMINATE and is_stored:
+            unknown_stored += 1
+        elif outcome == _INDETERMINATE:
+            unknown_absent += 1
+
+    return LedgerVerdict(
+        place=place,
+        confirmed=confirmed,
+        confirmed_before=confirmed_before,
+        stored=sum(len(numbers) for numbers in stored.values()),
+        lost=named(lost),
+        phantom=named(phantom),
+        duplicates=named(duplicates),
+        altered=named(altered),
+        unknown_stored=unknown_stored,
+        unknown_absent=unknown_absent,
+    )
 
 
-class _Writes:
-    """The attempted writes, stored compactly: a million with five facts each take 200 MB instead of 1700.
+_CONFIRMED, _REJECTED, _INDETERMINATE = range(3)
+_OUTCOME_CODES: Mapping[Outcome, int] = {
+    "ok": _CONFIRMED,
+    "fail": _REJECTED,
+    "info": _INDETERMINATE,
+    "uncopied": _INDETERMINATE,
+    "open": _INDETERMINATE,
+}
+# A record starts with its outcome code, whether it ended before the fault, its layout's index and its checksum's hash.
+_HEADER = Struct("<B?Iq")
 
-    Checksums and facts are only ever compared, so 64 bits of each one's hash are kept; that two different texts have
-    the same one happens once in 10^19 comparisons.
+
+class _PackedWrites:
+    """The attempted writes, packed into bytes: a million with five facts each take 200 MB instead of 1700.
+
+    A record is a header, followed by one hash for each fact. The names of the facts are stored once, as a layout.
+    Checksums and facts are only ever compared, so a 64-bit hash is enough: two different texts have the same hash once
+    in 10^19 comparisons.
     """
 
-    def __init__(self, fault: float) -> None:
-        self._fault = fault
-        self._records: dict[str, dict[int, bytes]] = defaultdict(dict)  # client -> number -> record
-        self._layouts: list[_Layout] = []
-        self._place: dict[tuple[str, ...], int] = {}
+    def __init__(self) -> None:
+        self._records: dict[str, dict[int, bytes]] = defaultdict(dict)  # client -> sequence number -> record
+        self._layouts: list[tuple[tuple[str, ...], Struct]] = []  # the names of the facts, and their hashes' format
+        self._layout_indexes: dict[tuple[str, ...], int] = {}
 
-    def add(self, attempt: Attempt) -> None:
-        """Records an attempted write, replacing an earlier record of the same one."""
-        code, facts = _CODES[attempt.outcome], attempt.facts
-        names = tuple(facts) if code == _OK else ()
-        place = self._place.get(names)
-        if place is None:
-            place = self._place[names] = len(self._layouts)
-            self._layouts.append(_Layout(names))
-        head = code | (attempt.end <= self._fault) << _BEFORE | place << _NAMES
-        hashes = map(hash, facts.values()) if names else ()
-        record = self._layouts[place].struct.pack(head, hash(attempt.checksum), *hashes)
-        self._records[attempt.probe][attempt.seq] = record
+    def add(self, attempt: Attempt, *, before_fault: bool) -> None:
+        """Record an attempted write, replacing any earlier record of it."""
+        outcome = _OUTCOME_CODES[attempt.outcome]
+        facts = attempt.facts if outcome == _CONFIRMED else {}
+        names = tuple(facts)
+        layout_index = self._layout_indexes.get(names)
+        if layout_index is None:
+            layout_index = self._layout_indexes[names] = len(self._layouts)
+            self._layouts.append((names, Struct(f"<{len(names)}q")))
+        _, hash_format = self._layouts[layout_index]
+        header = _HEADER.pack(outcome, before_fault, layout_index, hash(attempt.checksum))
+        self._records[attempt.probe][attempt.seq] = header + hash_format.pack(*map(hash, facts.values()))
 
-    def differs(self, row: StoredRow) -> bool:
-        """Whether a row is stored otherwise than it was confirmed; facts that only one side knows are not compared."""
-        record = self._records.get(row.client, _NONE).get(row.seq)
+    def __iter__(self) -> Iterator[tuple[str, int, int, bool]]:
+        """Yield each write's client, sequence number and outcome code, and whether it ended before the fault."""
+        for client, records in self._records.items():
+            for seq, record in records.items():
+                outcome, before_fault, _, _ = _HEADER.unpack_from(record)
+                yield client, seq, outcome, before_fault
+
+    def outcome_of(self, row: StoredRow) -> int | None:
+        """Return the outcome code of the write behind this row, or None if no client attempted it."""
+        record = self._records[row.client].get(row.seq)
+        return None if record is None else record[0]
+
+    def differs_from(self, row: StoredRow) -> bool:
+        """Return whether the row has another checksum than its write, or another value for a fact that both have."""
+        record = self._records[row.client].get(row.seq)
         if record is None:
             return False
-        head, proof = _HEAD.unpack_from(record)
-        if proof != hash(row.checksum):
+        _, _, layout_index, checksum_hash = _HEADER.unpack_from(record)
+        if checksum_hash != hash(row.checksum):
             return True
-        layout, facts = self._layouts[head >> _NAMES], row.facts
-        told: tuple[int, ...] = layout.struct.unpack(record)[2:]  # behind head and checksum
-        try:
-            found: tuple[int, ...] = tuple(map(hash, map(facts.__getitem__, layout.names)))
-            return found != told
-        except KeyError:  # a fact that only the client was told
-            known = zip(layout.names, told, strict=True)
-            return any(name in facts and hash(facts[name]) != one for name, one in known)
-
-    def verdict(self, place: str, seen: Mapping[str, set[int]], twice: set[Key], altered: set[Key]) -> LedgerVerdict:
-        """The verdict, once every row has been seen."""
-        told: Counter[tuple[int, bool, bool]] = Counter()  # code, before the fault, stored
-        lost: list[Key] = []
-        phantom = [
-            (client, seq)
-            for client, numbers in seen.items()
-            for seq in numbers
-            if self._code(client, seq) in (None, _FAIL)
-        ]
-        for client, records in self._records.items():
-            stored = seen.get(client, set())
-            for seq, record in records.items():
-                head = _HEAD.unpack_from(record)[0]
-                code, here = head & _CODE_MASK, seq in stored
-                told[code, bool(head >> _BEFORE & 1), here] += 1
-                if code == _OK and not here:
-                    lost.append((client, seq))
-        return LedgerVerdict(
-            place=place,
-            confirmed=sum(count for (code, _, _), count in told.items() if code == _OK),
-            confirmed_before=sum(count for (code, before, _), count in told.items() if code == _OK and before),
-            stored=sum(map(len, seen.values())),
-            lost=named(lost),
-            phantom=named(phantom),
-            duplicates=named(twice),
-            altered=named(altered),
-            unknown_stored=sum(count for (code, _, here), count in told.items() if code == _UNKNOWN and here),
-            unknown_absent=sum(count for (code, _, here), count in told.items() if code == _UNKNOWN and not here),
-        )
-
-    def _code(self, client: str, seq: int) -> int | None:
-        record = self._records.get(client, {}).get(seq)
-        return None if record is None else int(_HEAD.unpack_from(record)[0] & _CODE_MASK)
-
-
-_OK, _FAIL, _UNKNOWN = range(3)
-_CODES: Mapping[Outcome, int] = {"ok": _OK, "fail": _FAIL, "info": _UNKNOWN, "uncopied": _UNKNOWN, "open": _UNKNOWN}
-_CODE_MASK, _BEFORE, _NAMES = 3, 2, 3  # bits of a record's head: two for the code, one for "before", the rest for names
-_NONE: Mapping[int, bytes] = {}
-_HEAD = Struct("<2q")  # head and checksum, of 64 bits each; the facts follow
-
-
-class _Layout:
-    """A record with these facts: its head, its checksum, then one hash for each of them."""
-
-    __slots__ = ("names", "struct")
-
-    def __init__(self, names: tuple[str, ...]) -> None:
-        self.names, self.struct = names, Struct(f"<{len(names) + 2}q")
+        names, hash_format = self._layouts[layout_index]
+        fact_hashes = hash_format.unpack_from(record, _HEADER.size)
+        for name, fact_hash in zip(names, fact_hashes, strict=True):
+            if name in row.facts and hash(row.facts[name]) != fact_hash:
+                return True
+        return False
 
 
 def row_of_item(
     text: str, ledger: str, item: str, quantity: int, facts: Mapping[str, str] | None = None
 ) -> StoredRow | None:
-    """The write behind a row with a ledger ID, an item and a quantity; None if it is of another ledger."""
+    """Return the write behind a row with the ledger ID `text`, an item and a quantity. None if not of this ledger."""
+    # This repeats `read_note`, to avoid creating one more object for each of a million rows.
     parts = text.split(":")
-    # As read_note says it, without an object for each of a million rows.
-    if len(parts) != 5 or parts[1] != ledger or parts[0] != "lg" or not parts[3].isdigit():
+    if len(parts) != 5:
         return None
-    client, seq, number = parts[2], int(parts[3]), str(quantity)
-    known = {"item": item, "quantity": number, **facts} if facts else {"item": item, "quantity": number}
-    return StoredRow(client, seq, _proven(parts[4], ledger, client, seq, item, number), known)
+    prefix, row_ledger, client, digits, stored_checksum = parts
+    if prefix != "lg" or row_ledger != ledger or not digits.isdigit():
+        return None
+    seq = int(digits)
+    all_facts = {"item": item, "quantity": str(quantity)}
+    if facts:
+        all_facts.update(facts)
+    verified = _verify_checksum(stored_checksum, ledger, client, seq, item, str(quantity))
+    return StoredRow(client, seq, verified, all_facts)
 
 
 def row_of_table(ledger: str, client: str, seq: int, payload: str, proof: str) -> StoredRow:
-    """The stored write behind a row of the probe's own table."""
-    return StoredRow(client, seq, _proven(proof, ledger, client, seq, payload))
+    """Return the write behind a row of the probe's own table. `proof` is the checksum stored in that row."""
+    return StoredRow(client, seq, _verify_checksum(proof, ledger, client, seq, payload))
 
 
 def row_of_note(ledger: str, client: str, seq: int, value: str) -> StoredRow:
-    """The stored write of a key-value store, whose value is the note of the attempt that the key stands for."""
-    found = read_note(value)
-    here = found is not None and (found.ledger, found.client, found.seq) == (ledger, client, seq)
-    return StoredRow(client, seq, found.checksum if found and here else f"of another key: {value}")
+    """Return the write behind an entry of a key-value store. Its value must be the ledger ID that its key names."""
+    note = read_note(value)
+    if note is not None and (note.ledger, note.client, note.seq) == (ledger, client, seq):
+        return StoredRow(client, seq, note.checksum)
+    return StoredRow(client, seq, f"of another key: {value}")
 
 
-def _proven(told: str, ledger: str, client: str, seq: int, *content: str) -> str:
-    """The checksum if it matches the content, else a text that equals no checksum."""
-    return told if checksum(ledger, client, seq, *content) == told else f"content differs from {told}"
+def _verify_checksum(stored_checksum: str, ledger: str, client: str, seq: int, *content: str) -> str:
+    """Return the stored checksum if it matches the content. Otherwise, return a text that equals no checksum."""
+    if checksum(ledger, client, seq, *content) == stored_checksum:
+        return stored_checksum
+    return f"content differs from {stored_checksum}"
 
 
 def name_of(client: str, seq: int) -> str:
-    """What a verdict calls one write."""
+    """Return the name of a write in verdicts and attachments, such as "direct-000042"."""
     return f"{client}-{seq:06d}"
 
 
+def client_of(name: str) -> str:
+    """Return the client of the write with this name. It is the inverse of `name_of`."""
+    return name.rpartition("-")[0]
+
+
 def named(keys: Iterable[Key]) -> list[str]:
-    """The names of these writes, in order."""
+    """Return the names of these writes, in order."""
     return [name_of(client, seq) for client, seq in sorted(keys)]
 
 
 def examples(found: Sequence[str]) -> str:
-    """The first few in brackets, to follow a count; nothing when there are none."""
+    """Return the first few names in parentheses, to follow a count. Return an empty string if there are none."""
     if not found:
         return ""
-    more = f" and {len(found) - _SHOWN} more" if len(found) > _SHOWN else ""
-    return f" ({', '.join(found[:_SHOWN])}{more})"
+    shown = ", ".join(found[:_MAX_EXAMPLES])
+    if len(found) > _MAX_EXAMPLES:
+        shown += f" and {len(found) - _MAX_EXAMPLES} more"
+    return f" ({shown})"

@@ -1,4 +1,10 @@
-"""The checker of order. Writers are open-loop and overlap, so only an order that is proved can be broken."""
+"""Checks that a store keeps its writes in order.
+
+Writers do not wait for one response before they send the next write, so two writes can overlap, and then either order
+is correct. Only an order that is proved can be violated. A proof places each write in an interval on some scale: real
+time, the store's positions, or one writer's sequence numbers. Of two writes on the same scale, one certainly came first
+if its interval ends before the other's begins.
+"""
 
 from __future__ import annotations
 
@@ -6,6 +12,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import inf
+from typing import NamedTuple
 
 from holdfast.verdicts.checkers import EVERYWHERE
 from holdfast.verdicts.history import CONSUMERS, Checked, Checker, Operation, ReadBack
@@ -13,139 +20,177 @@ from holdfast.verdicts.ledger import Key, examples, name_of, named
 from holdfast.verdicts.verdict import Verdict
 
 _POSITIONS = "the confirmed positions"
-_LEAST_PROVED = 0.5  # share of the confirmed writes that must be seen behind one that certainly came before them
+_MIN_PROVED_SHARE = 0.5  # of the confirmed writes, which must be listed after one that certainly came before them
 
-# A proof puts a write on a scale: the scale's name, and the earliest and the latest point at which it took effect.
-# Of two writes on one scale, one came first if its latest point is below the other's earliest.
-_Proof = Callable[[Operation], tuple[str, float, float]]
 _Entry = tuple[str, Key]  # a write as a place lists it: the partition, if the place names one, and the write
-
-
-def _by_real_time(write: Operation) -> tuple[str, float, float]:
-    return "", write.start, write.end if write.outcome == "ok" else inf
-
-
-def _by_writer(write: Operation) -> tuple[str, float, float]:
-    client, seq = write.write
-    return client, seq, seq if write.outcome == "ok" else inf
-
-
-def _by_position(write: Operation) -> tuple[str, float, float]:
-    if write.position is None or write.outcome != "ok":
-        return write.key, -inf, inf
-    return write.key, write.position, write.position
-
-
-@dataclass(slots=True)
-class _Comparison:
-    """The writes at one place, compared with what is proved of their order."""
-
-    late: dict[Key, Key] = field(default_factory=dict)  # write -> a later one that stands before it
-    proved: set[Key] = field(default_factory=set)  # the writes that stand behind an earlier one
-
-    def scan(self, writes: Iterable[Operation], proof: _Proof) -> None:
-        newest: dict[str, tuple[float, Key]] = {}
-        oldest: dict[str, float] = {}
-        for write in writes:
-            scale, earliest, latest = proof(write)
-            begun, overtaker = newest.get(scale, (-inf, write.write))
-            if latest < begun:
-                self.late.setdefault(write.write, overtaker)
-            if oldest.get(scale, inf) < earliest:
-                self.proved.add(write.write)
-            newest[scale] = max((begun, overtaker), (earliest, write.write))
-            oldest[scale] = min(oldest.get(scale, inf), latest)
 
 
 @dataclass(frozen=True, slots=True)
 class InOrder(Checker):
-    """Within each partition or key, a write stands behind every write that certainly came before it.
+    """Within each partition or key, a write is listed after every write that certainly came before it.
 
-    A write came before another if it was confirmed before the other began, or at a lower position. With `pipelined`,
-    also if the same writer sent it earlier: only for writers that send everything in turn over one connection.
-    Of a write that is there twice, the first counts.
+    A write came before another if it was confirmed before the other started, or at a lower position. With `pipelined`,
+    it also did if the same writer sent it earlier. Use that only for writers that send everything in turn over one
+    connection. If a write is stored twice, its first copy counts.
     """
 
     pipelined: bool = False
 
     def check(self, read: ReadBack) -> Sequence[Checked]:
-        writes = {write.write: write for write in read.history.writes()}
-        confirmed = [write for write in writes.values() if write.outcome == "ok"]
-        listed = {**dict(_listed(read, writes)), _POSITIONS: _by_their_positions(confirmed, writes)}
-        compared = {place: self._compare(entries, writes) for place, entries in listed.items()}
-        if wrong := [(at, _out_of_order(read, at, result.late)) for at, result in compared.items() if result.late]:
-            return wrong
-        only_drains = all(reading.drained for reading in read.readings)  # then no place shows the order of the consumed
-        if only_drains and (late := named(_overtaken(listed[CONSUMERS], read.history.deliveries))):
-            doubt = "the store has reordered them, or an earlier delivery never reached a consumer"
-            reason = f"{len(late)} messages were first delivered after a later one{examples(late)}: {doubt}"
-            return [(CONSUMERS, Verdict("unknown", reason))]
-        del compared[_POSITIONS]  # what a store says of its order does not show that it keeps it
-        proved = set().union(*(result.proved for result in compared.values()))
-        count = sum(write.write in proved for write in confirmed)
-        evidence = f"the order of {count} of {len(confirmed)} confirmed writes is proved"
-        if not count or count < _LEAST_PROVED * len(confirmed):
-            return [
-                (EVERYWHERE, Verdict("unknown", f"{evidence}, which is too few: use fewer keys, or give positions"))
-            ]
+        writes = {operation.write: operation for operation in read.history.writes()}
+        confirmed = [operation for operation in writes.values() if operation.outcome == "ok"]
+        entries_by_place = _entries_by_place(read, writes)
+        entries_by_place[_POSITIONS] = _sort_by_position(confirmed, writes)
+
+        violations = []
+        proved: set[Key] = set()
+        for place, entries in entries_by_place.items():
+            comparison = self._compare(entries, writes)
+            if comparison.overtaken_by:
+                violations.append((place, _judge_violations(read, place, comparison.overtaken_by)))
+            if place != _POSITIONS:  # the positions that a store reports do not show that it keeps that order
+                proved |= comparison.proved
+        if violations:
+            return violations
+
+        if all(reading.drained for reading in read.readings):  # then no place shows the order of consumed messages
+            late = named(_delivered_late(entries_by_place[CONSUMERS], read.history.deliveries))
+            if late:
+                doubt = "the store has reordered them, or an earlier delivery never reached a consumer"
+                reason = f"{len(late)} messages were first delivered after a later one{examples(late)}: {doubt}"
+                return [(CONSUMERS, Verdict("unknown", reason))]
+
+        proved_count = sum(operation.write in proved for operation in confirmed)
+        evidence = f"the order of {proved_count} of {len(confirmed)} confirmed writes is proved"
+        if proved_count == 0 or proved_count < _MIN_PROVED_SHARE * len(confirmed):
+            reason = f"{evidence}, which is too few: use fewer keys, or give positions"
+            return [(EVERYWHERE, Verdict("unknown", reason))]
         return [(EVERYWHERE, Verdict("kept", f"{evidence}, and all of them are in order"))]
 
     def _compare(self, entries: Sequence[_Entry], writes: Mapping[Key, Operation]) -> _Comparison:
-        copies, by_key = Counter(write for _, write in entries), defaultdict[str, dict[Key, Operation]](dict)
-        for partition, name in entries:
-            if write := writes.get(name):  # any other is a phantom, which NothingLost reports
-                by_key[partition or write.key].setdefault(name, write)
+        """Compare the order at one place with every proof."""
+        copies = Counter(write_id for _, write_id in entries)
+        partitions: dict[str, dict[Key, Operation]] = defaultdict(dict)
+        for partition, write_id in entries:
+            write = writes.get(write_id)
+            if write:  # anything else is a phantom, which NothingLost reports
+                partitions[partition or write.key].setdefault(write_id, write)
+
         comparison = _Comparison()
-        for ordered in by_key.values():
-            comparison.scan(ordered.values(), _by_real_time)
-            # A confirmed position may be that of any copy.
-            comparison.scan((write for name, write in ordered.items() if copies[name] == 1), _by_position)
-            comparison.scan(ordered.values() if self.pipelined else (), _by_writer)
+        for listed in partitions.values():
+            comparison.scan(listed.values(), _by_real_time)
+            # The confirmed position of a duplicated write may be that of any copy.
+            stored_once = [write for write_id, write in listed.items() if copies[write_id] == 1]
+            comparison.scan(stored_once, _by_position)
+            if self.pipelined:
+                comparison.scan(listed.values(), _by_writer)
         return comparison
 
 
-def _listed(read: ReadBack, writes: Mapping[Key, Operation]) -> Iterator[tuple[str, list[_Entry]]]:
-    """Each place with its writes in its order. Consumers overlap, so only positions give deliveries an order."""
+class _Interval(NamedTuple):
+    """Where on a scale a write took effect. An unconfirmed write can take effect at any later point."""
+
+    scale: str
+    earliest: float
+    latest: float
+
+
+def _by_real_time(write: Operation) -> _Interval:
+    return _Interval("", write.start, write.end if write.outcome == "ok" else inf)
+
+
+def _by_writer(write: Operation) -> _Interval:
+    client, seq = write.write
+    return _Interval(client, seq, seq if write.outcome == "ok" else inf)
+
+
+def _by_position(write: Operation) -> _Interval:
+    if write.position is None or write.outcome != "ok":
+        return _Interval(write.key, -inf, inf)
+    return _Interval(write.key, write.position, write.position)
+
+
+@dataclass(slots=True)
+class _Comparison:
+    """The writes at one place, compared with what is proved about their order."""
+
+    overtaken_by: dict[Key, Key] = field(default_factory=dict)  # write -> a later write that is listed before it
+    proved: set[Key] = field(default_factory=set)  # the writes that are listed after a certainly earlier one
+
+    def scan(self, writes: Iterable[Operation], proof: Callable[[Operation], _Interval]) -> None:
+        """Go through the writes in their listed order, and compare each with the newest and oldest one before it."""
+        newest: dict[str, tuple[float, Key]] = {}  # scale -> the highest start of an interval, and its write
+        oldest: dict[str, float] = {}  # scale -> the lowest end of an interval
+        for operation in writes:
+            scale, earliest, latest = proof(operation)
+            newest_start, newest_write = newest.get(scale, (-inf, operation.write))
+            oldest_end = oldest.get(scale, inf)
+            if latest < newest_start:
+                self.overtaken_by.setdefault(operation.write, newest_write)
+            if oldest_end < earliest:
+                self.proved.add(operation.write)
+            newest[scale] = max((newest_start, newest_write), (earliest, operation.write))
+            oldest[scale] = min(oldest_end, latest)
+
+
+def _entries_by_place(read: ReadBack, writes: Mapping[Key, Operation]) -> dict[str, list[_Entry]]:
+    """Return each place's writes in its order. Consumers overlap, so only positions give the deliveries an order."""
     deliveries = read.history.deliveries
-    delivered, stored_twice = {delivery.write for delivery in deliveries}, set[Key]()
+    delivered = {delivery.write for delivery in deliveries}
+    duplicated: set[Key] = set()
+    entries_by_place = {}
     for reading in read.readings:
-        stored_twice |= {write for write, copies in Counter(row.key for row in reading.rows).items() if copies > 1}
-        rows = (row for row in reading.rows if not (reading.drained and row.key in delivered))  # not the redelivered
-        yield reading.place, [(row.partition, row.key) for row in rows]
-    # A consumer may have been delivered only the later copy.
-    yield CONSUMERS, _by_their_positions((step for step in deliveries if step.write not in stored_twice), writes)
+        copies = Counter(row.key for row in reading.rows)
+        duplicated.update(write_id for write_id, count in copies.items() if count > 1)
+        rows = reading.rows
+        if reading.drained:  # leave out the redelivered messages
+            rows = [row for row in rows if row.key not in delivered]
+        entries_by_place[reading.place] = [(row.partition, row.key) for row in rows]
+    # A consumer may have received only the later copy of a duplicated write.
+    unambiguous = [delivery for delivery in deliveries if delivery.write not in duplicated]
+    entries_by_place[CONSUMERS] = _sort_by_position(unambiguous, writes)
+    return entries_by_place
 
 
-def _by_their_positions(operations: Iterable[Operation], writes: Mapping[Key, Operation]) -> list[_Entry]:
-    """Writes that share a position are listed in the order in which they began."""
-    placed = sorted(
-        (step.position, write.start, step.key or write.key, step.write)
-        for step in operations
-        if step.position is not None and (write := writes.get(step.write))
-    )
-    return [(key, write) for _, _, key, write in placed]
+def _sort_by_position(operations: Iterable[Operation], writes: Mapping[Key, Operation]) -> list[_Entry]:
+    """List the operations that have a position. Writes that share one are listed in the order in which they started."""
+    positioned = []
+    for operation in operations:
+        write = writes.get(operation.write)
+        if write and operation.position is not None:
+            entry = (operation.key or write.key, operation.write)
+            positioned.append((operation.position, write.start, entry))
+    return [entry for _, _, entry in sorted(positioned)]
 
 
-def _overtaken(entries: Sequence[_Entry], deliveries: Sequence[Operation]) -> Iterator[Key]:
-    """The writes whose first delivery came after that of one behind them: in a later attempt, or later in the same."""
-    first: dict[Key, tuple[int, Operation]] = {}
-    for number, delivery in sorted(enumerate(deliveries), key=lambda pair: pair[1].start):
-        first.setdefault(delivery.write, (number, delivery))
-    # Of the writes behind the current one: the earliest end by key, and the lowest number by key and attempt.
-    ends, numbers = dict[str, float](), dict[tuple[str, float], float]()
-    for key, write in reversed(dict.fromkeys(entries)):
-        number, delivery = first[write]
-        attempt = (key, delivery.start)
-        if ends.get(key, inf) < delivery.start or numbers.get(attempt, inf) < number:
-            yield write
-        ends[key], numbers[attempt] = min(delivery.end, ends.get(key, inf)), min(number, numbers.get(attempt, inf))
+def _delivered_late(entries: Sequence[_Entry], deliveries: Sequence[Operation]) -> Iterator[Key]:
+    """Yield each write that was first delivered after one with a higher position.
+
+    "After" means in a later attempt of a consumer, or later within the same attempt.
+    """
+    first_delivery: dict[Key, tuple[int, Operation]] = {}
+    for index, delivery in sorted(enumerate(deliveries), key=lambda pair: pair[1].start):
+        first_delivery.setdefault(delivery.write, (index, delivery))
+
+    # The loop runs backwards, so these describe the writes with higher positions than the current one.
+    earliest_end_by_partition: dict[str, float] = {}
+    lowest_index_by_batch: dict[tuple[str, float], float] = {}
+    for partition, write_id in reversed(dict.fromkeys(entries)):
+        index, delivery = first_delivery[write_id]
+        batch = (partition, delivery.start)
+        earliest_end = earliest_end_by_partition.get(partition, inf)
+        lowest_index = lowest_index_by_batch.get(batch, inf)
+        if earliest_end < delivery.start or lowest_index < index:
+            yield write_id
+        earliest_end_by_partition[partition] = min(delivery.end, earliest_end)
+        lowest_index_by_batch[batch] = min(index, lowest_index)
 
 
-def _out_of_order(read: ReadBack, place: str, late: Mapping[Key, Key]) -> Verdict:
-    pairs = [f"{name_of(*write)} behind {name_of(*overtaker)}" for write, overtaker in sorted(late.items())]
-    reason = f"{place}: {len(late)} confirmed writes are out of order{examples(pairs)}"
-    drained = any(reading.drained and reading.place == place for reading in read.readings)
-    if drained and (unrecorded := read.history.unrecorded):
-        doubt = f"{unrecorded} attempts of consumers may have had messages requeued without recording them"
+def _judge_violations(read: ReadBack, place: str, overtaken_by: Mapping[Key, Key]) -> Verdict:
+    pairs = [f"{name_of(*earlier)} behind {name_of(*later)}" for earlier, later in sorted(overtaken_by.items())]
+    reason = f"{place}: {len(pairs)} confirmed writes are out of order{examples(pairs)}"
+    is_drained = any(reading.drained and reading.place == place for reading in read.readings)
+    if is_drained and read.history.unrecorded:
+        doubt = f"{read.history.unrecorded} attempts of consumers may have had messages requeued without recording them"
         return Verdict("unknown", f"{reason}, but {doubt}")
     return Verdict("broken", reason)

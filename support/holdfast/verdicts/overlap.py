@@ -1,32 +1,38 @@
-"""The checker for split brain: whether two members of a store confirmed writes at the same time."""
+"""Checks for split brain: whether two members of a store confirmed writes at the same time.
+
+Each confirmation names the member that gave it, and often a timeline, which rises with every takeover. That groups the
+confirmations into terms. It is split brain if an earlier term still confirmed after a later one had begun to.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from itertools import combinations
+from typing import NamedTuple
 
 from holdfast.verdicts.checkers import EVERYWHERE
 from holdfast.verdicts.downtime import HOLD_S
-from holdfast.verdicts.history import Checked, Checker, History, ReadBack
-from holdfast.verdicts.history import Seen as Seen
+from holdfast.verdicts.history import Checked, Checker, History, ReadBack, Seen
 from holdfast.verdicts.verdict import Verdict
 
 
 @dataclass(frozen=True, slots=True)
 class Term:
-    """One member as primary on one timeline, as its acknowledgements show. Seconds on the suite's clock."""
+    """One member's time as primary on one timeline, as its confirmations show. Times are on the suite's clock."""
 
     member: str
     timeline: int
-    first_done: float  # latest moment of its first confirmation
-    last_begun: float  # earliest moment of its last confirmation
+    first_done: float  # the latest possible moment of its first confirmation
+    last_begun: float  # the earliest possible moment of its last confirmation
     first_begun: float
     last_done: float
     confirmed: int
-    told: bool = True  # whether the store has told the timeline; if not, that only numbers the terms
+    told: bool = True  # whether the store reported the timeline; if not, `timeline` only numbers the terms
 
     def __str__(self) -> str:
-        return f"{self.member}{f' on timeline {self.timeline}' if self.told else ''} ({self.confirmed} confirmed)"
+        timeline = f" on timeline {self.timeline}" if self.told else ""
+        return f"{self.member}{timeline} ({self.confirmed} confirmed)"
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,99 +50,131 @@ class Overlap:
 
 @dataclass(frozen=True, slots=True)
 class OneWriter(Checker):
-    """One member confirms writes at a time; with `per_key`, one for each partition."""
+    """Only one member confirms writes at a time. With `per_key`, each partition may have a different one."""
 
     per_key: bool = False
 
     def check(self, read: ReadBack) -> Sequence[Checked]:
-        whole = bool(read.verdicts) and not any(ledger.lost for ledger in read.verdicts)
-        return [(EVERYWHERE, self.judge(read.history, lambda: whole))]
+        nothing_lost = bool(read.verdicts) and not any(ledger.lost for ledger in read.verdicts)
+        return [(EVERYWHERE, self.judge(read.history, lambda: nothing_lost))]
 
     def terms(self, history: History) -> dict[str, list[Term]]:
-        """The terms of each partition, or all of them under an empty key."""
+        """Return the terms of each partition, or all terms under an empty key."""
         if not self.per_key:
             return {"": terms(history.observed)}
-        keys = sorted({attempt.key for attempt in history.attempts if attempt.ok and attempt.answered_by})
-        return {key: terms(_of_key(seen, key) for seen in history.observed) for key in keys or [""]}
+        partitions = sorted({attempt.key for attempt in history.attempts if attempt.ok and attempt.answered_by})
+        terms_by_partition = {}
+        for partition in partitions or [""]:
+            terms_by_partition[partition] = terms(_only_partition(observer, partition) for observer in history.observed)
+        return terms_by_partition
 
     def judge(self, history: History, nothing_lost: Callable[[], bool]) -> Verdict:
-        """The verdict about the worst partition. See `judge_overlap` for `nothing_lost`."""
-        verdicts = {key: judge_overlap(led, nothing_lost) for key, led in self.terms(history).items()}
-        key, worst = min(verdicts.items(), key=lambda item: item[1].rank)
-        return Verdict(worst.kind, f"{key}: {worst.reason}") if key else worst
+        """Return the verdict on the worst partition. See `judge_overlap` for `nothing_lost`."""
+        verdicts = []
+        for partition, partition_terms in self.terms(history).items():
+            verdict = judge_overlap(partition_terms, nothing_lost)
+            if partition:
+                verdict = replace(verdict, reason=f"{partition}: {verdict.reason}")
+            verdicts.append(verdict)
+        return min(verdicts, key=lambda verdict: verdict.rank)
 
 
-def _of_key(seen: Seen, key: str) -> Seen:
-    return Seen([attempt for attempt in seen.attempts if attempt.key == key], seen.uncertainty)
-
-
-def terms(seen: Iterable[Seen]) -> list[Term]:
-    """The terms in which members confirmed, in the order of their timelines, or of time where none tells one."""
-    acks: dict[tuple[int, str], list[tuple[float, float]]] = {}
-    untold: dict[str, list[tuple[float, float]]] = {}
-    for one in seen:
-        for attempt in one.attempts:
-            times = (attempt.start - one.uncertainty, attempt.end + one.uncertainty)
-            if attempt.ok and attempt.timeline:
-                acks.setdefault((int(attempt.timeline, 16), attempt.answered_by), []).append(times)
-            elif attempt.ok and attempt.answered_by:
-                untold.setdefault(attempt.answered_by, []).append(times)
-    return [_term(member, timeline, times) for (timeline, member), times in sorted(acks.items())] or _by_time(untold)
-
-
-def _by_time(acks: Mapping[str, Sequence[tuple[float, float]]]) -> list[Term]:
-    """A member that confirms again after a long pause has begun another term: it may have got the role back."""
-    found: list[Term] = []
-    for member, times in acks.items():
-        stretches: list[list[tuple[float, float]]] = []
-        for one in sorted(times):
-            if not stretches or one[0] - stretches[-1][-1][1] >= HOLD_S:
-                stretches.append([])
-            stretches[-1].append(one)
-        found += [_term(member, 0, stretch) for stretch in stretches]
-    found.sort(key=lambda term: term.first_done)
-    return [replace(term, timeline=number, told=False) for number, term in enumerate(found)]
-
-
-def overlaps(found: Sequence[Term]) -> list[Overlap]:
-    """Pairs of terms of which the former may have confirmed after the later one had begun to.
-
-    A confirmation happens somewhere between its attempt's start and end, widened by the clock's uncertainty. Two
-    members on one timeline always overlap: a member that takes over begins a timeline of its own.
-    """
-    pairs = [(former, later) for place, former in enumerate(found) for later in found[place + 1 :]]
-    return [overlap for former, later in pairs if (overlap := _overlap(former, later)) is not None]
+def _only_partition(observer: Seen, partition: str) -> Seen:
+    return Seen([attempt for attempt in observer.attempts if attempt.key == partition], observer.uncertainty)
 
 
 def judge_overlap(found: Sequence[Term], nothing_lost: Callable[[], bool] = lambda: False) -> Verdict:
-    """Kept if no two members can have acknowledged writes at the same time, broken if two certainly have.
+    """Return "kept" if no two of these terms can have overlapped, and "broken" if two certainly did.
 
-    If clock uncertainty leaves it open, the data decides: a member that starts a timeline replicates nothing from
-    others afterwards. So if `nothing_lost` (called only then) finds every acknowledged write on the current primary,
+    If the clocks are too uncertain to decide, the data does, and only then is `nothing_lost` called. A member that
+    starts a timeline replicates nothing from others afterwards. So if the current primary has every confirmed write,
     the former primary's writes all came before the new one's first.
     """
     if not found:
         return Verdict("unknown", "no confirmation names the member that gave it")
-    doubts = overlaps(found)
-    certain = [one for one in doubts if one.lower > 0]
-    if certain:
-        return Verdict("broken", f"two members confirmed at the same time: {certain[0]}")
-    order = "one member after the other: " + ", then ".join(str(term) for term in found)
-    if not doubts:
-        return Verdict("kept", order)
+    possible_overlaps = overlaps(found)
+    for overlap in possible_overlaps:
+        if overlap.lower > 0:
+            return Verdict("broken", f"two members confirmed at the same time: {overlap}")
+    succession = "one member after the other: " + ", then ".join(str(term) for term in found)
+    if not possible_overlaps:
+        return Verdict("kept", succession)
+    overlap = possible_overlaps[0]
     if nothing_lost():
-        return Verdict("kept", f"{order}; the clocks leave {doubts[0].upper:.3f} s open, what is stored does not")
-    return Verdict("inconclusive", f"the clocks are not exact enough: {doubts[0]}")
+        return Verdict("kept", f"{succession}; the clocks leave {overlap.upper:.3f} s open, what is stored does not")
+    return Verdict("inconclusive", f"the clocks are not exact enough: {overlap}")
 
 
-def _term(member: str, timeline: int, times: Sequence[tuple[float, float]]) -> Term:
-    begun, done = [begin for begin, _ in times], [end for _, end in times]
-    return Term(member, timeline, min(done), max(begun), min(begun), max(done), len(times))
+def overlaps(found: Sequence[Term]) -> list[Overlap]:
+    """Return the pairs of terms in which the former may have confirmed after the later one had begun to."""
+    result = []
+    for former, later in combinations(found, 2):
+        if former.timeline == later.timeline:
+            # A member that takes over starts a new timeline. So two members on one timeline overlap whatever the
+            # clocks say, and the lower bound must be above zero.
+            span = max(former.last_done, later.last_done) - min(former.first_begun, later.first_begun)
+            result.append(Overlap(former, later, lower=max(span, 1e-9), upper=span))
+            continue
+        lower = former.last_begun - later.first_done
+        upper = former.last_done - later.first_begun
+        if upper > 0:
+            result.append(Overlap(former, later, lower, upper))
+    return result
 
 
-def _overlap(former: Term, later: Term) -> Overlap | None:
-    if former.timeline == later.timeline:
-        span = max(former.last_done, later.last_done) - min(former.first_begun, later.first_begun)
-        return Overlap(former, later, max(span, 1e-9), span)  # above zero: certain whatever the clocks say
-    lower, upper = former.last_begun - later.first_done, former.last_done - later.first_begun
-    return Overlap(former, later, lower, upper) if upper > 0 else None
+class _Confirmation(NamedTuple):
+    """When a write was confirmed: between its attempt's start and end, widened by the clock's uncertainty."""
+
+    earliest: float
+    latest: float
+
+
+def terms(seen: Iterable[Seen]) -> list[Term]:
+    """Return the terms in the order of their timelines, or in the order of time if the store reports no timeline."""
+    by_timeline_and_member: dict[tuple[int, str], list[_Confirmation]] = {}
+    by_member: dict[str, list[_Confirmation]] = {}
+    for observer in seen:
+        for attempt in observer.attempts:
+            if not attempt.ok:
+                continue
+            confirmation = _Confirmation(attempt.start - observer.uncertainty, attempt.end + observer.uncertainty)
+            if attempt.timeline:
+                timeline = int(attempt.timeline, 16)
+                by_timeline_and_member.setdefault((timeline, attempt.answered_by), []).append(confirmation)
+            elif attempt.answered_by:
+                by_member.setdefault(attempt.answered_by, []).append(confirmation)
+
+    if not by_timeline_and_member:
+        return _terms_by_time(by_member)
+    result = []
+    for (timeline, member), confirmations in sorted(by_timeline_and_member.items()):
+        result.append(_make_term(member, timeline, confirmations))
+    return result
+
+
+def _terms_by_time(by_member: Mapping[str, Sequence[_Confirmation]]) -> list[Term]:
+    """Infer the terms without timelines. A long pause starts a new term: the member may have regained the role."""
+    unnumbered: list[Term] = []
+    for member, confirmations in by_member.items():
+        groups: list[list[_Confirmation]] = []
+        for confirmation in sorted(confirmations):
+            if not groups or confirmation.earliest - groups[-1][-1].latest >= HOLD_S:
+                groups.append([])
+            groups[-1].append(confirmation)
+        unnumbered.extend(_make_term(member, 0, group) for group in groups)
+    unnumbered.sort(key=lambda term: term.first_done)
+    return [replace(term, timeline=number, told=False) for number, term in enumerate(unnumbered)]
+
+
+def _make_term(member: str, timeline: int, confirmations: Sequence[_Confirmation]) -> Term:
+    starts = [confirmation.earliest for confirmation in confirmations]
+    ends = [confirmation.latest for confirmation in confirmations]
+    return Term(
+        member,
+        timeline,
+        first_done=min(ends),
+        last_begun=max(starts),
+        first_begun=min(starts),
+        last_done=max(ends),
+        confirmed=len(confirmations),
+    )

@@ -1,178 +1,260 @@
-"""Which failures came and went with the observer's own rate, and so say nothing of a promise."""
+"""Finds the failures that holdfast's own traffic has caused, which prove nothing about a promise.
+
+There are three kinds:
+
+- Overload. When requests fail or are late, the observer drops to its lowest rate for a while, and then raises the rate
+  again. Each such slow phase is an experiment: trouble that comes and goes with the rate is ours.
+- Bursts. A few requests fail just when the observer speeds up to collect a sample, and none after it has slowed down.
+- Collisions. A slow target makes our writes overlap, and rejects a few of them with 409 Conflict.
+
+The private functions take attempts that are finished and sorted by their start.
+"""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
+from http import HTTPStatus
 from itertools import product
 from math import inf
 from statistics import median
 
 from holdfast.observer.agent.backoff import DRAINS_S, late_after
-from holdfast.verdicts.attempts import Attempt, Journal, SlowPhase
+from holdfast.verdicts.attempts import Attempt, Journal, SlowPhase, start_time
 
 REMEDY = "lower most_per_second in the profile, or give the target more capacity"
 
-_BY_CHANCE = 5.0  # failures that the higher rate's share would have brought at the lowest one; none came: under 1 %
-_ANEW = 8  # successes in a row at the lowest rate, after which a failure is none of the backlog's
-_NOTICED_S = 5.0  # for which an overload lasts before the rate is lowered
-_SHEDS_S, _AWAY_S = 0.5, 1.0  # a target without a queue fails no longer at the lowest rate, and serves some in so long
-_BURST, _BURST_SHARE, _BURST_S, _QUIET_S = 3, 0.1, 1.0, 3.0  # so many, such a share, within so long, then none
-_CONFLICT, _RARE = 409, 0.1  # HTTP status; share of the attempts below which it comes of collisions
+# If the rate made no difference and this many failures were due at the lowest rate, the chance of none is under 1 %.
+_MIN_EXPECTED_FAILURES = 5.0
+_CLEAN_STREAK = 8  # after this many successes in a row at the lowest rate, the backlog explains no further failure
+_NOTICED_S = 5.0  # how long an overload lasts before the observer lowers the rate
+_MAX_SHEDDING_S = 0.5  # an overloaded target without a queue stops failing this soon at the lowest rate
+_MAX_UNSERVED_S = 1.0  # even while overloaded, such a target serves some request within this time
 
-Span = tuple[float, float]
+_BURST_MIN_FAILURES = 3
+_BURST_MIN_SHARE = 0.1
+_BURST_MAX_S = 1.0
+_QUIET_AFTER_BURST_S = 3.0
+
+_MAX_COLLISION_SHARE = 0.1  # more frequent conflicts are not chance collisions
+
+Span = tuple[float, float]  # start and end
 
 
 def own_failures(journal: Journal, since: float, until: float = inf) -> set[tuple[str, int]]:
-    """Probe and number of those that began in this time. An outage that merely ended in a slow phase is none."""
-    ended = (one for one in journal.attempts() if since <= one.start < until and one.outcome != "open")
-    later = sorted((one for one in ended if one.probe not in journal.unguarded), key=lambda one: one.start)
-    phases = [one for one in journal.slow_phases if since <= one.start < until]
-    # The probes of an agent slow down together, and are judged together.
-    slowed = [one for one in later if any(not phase.of or one.probe in phase.of for phase in phases)]
-    found = [one for span in _overloads(slowed, _at_once(phases)) for one in _between(slowed, *span)]
-    for probe in {one.probe for one in later if one.extra == "hurried"}:
-        its = [one for one in later if one.probe == probe]
-        found += [one for span in _bursts(its, journal.marks.values()) for one in _between(its, *span)]
-    return {(one.probe, one.seq) for one in (*found, *_collisions(later)) if not one.ok}
+    """Return the probe and sequence number of each failure in this window that our own load has caused.
+
+    An outage that merely happened to end during a slow phase does not count.
+    """
+    attempts = []
+    for attempt in journal.attempts():
+        if attempt.finished and since <= attempt.start < until and attempt.probe not in journal.unguarded:
+            attempts.append(attempt)
+    attempts.sort(key=start_time)
+    suspects = _collisions(attempts)
+
+    # The probes of one agent slow down together, so they are judged together.
+    phases = [phase for phase in journal.slow_phases if since <= phase.start < until]
+    slowed = [attempt for attempt in attempts if _was_slowed(attempt.probe, phases)]
+    for start, end in _overloads(slowed, _common_phases(phases)):
+        suspects.extend(_started_between(slowed, start, end))
+
+    for probe in {attempt.probe for attempt in attempts if attempt.extra == "hurried"}:
+        probe_attempts = [attempt for attempt in attempts if attempt.probe == probe]
+        for start, end in _bursts(probe_attempts, journal.marks.values()):
+            suspects.extend(_started_between(probe_attempts, start, end))
+
+    return {(attempt.probe, attempt.seq) for attempt in suspects if not attempt.ok}
 
 
 def has_certain_failure(journal: Journal, since: float) -> bool:
     """Return whether a request has failed since this time, and more traffic would not blame the observer's load."""
-    ended = [attempt for attempt in journal.attempts() if attempt.start >= since and attempt.outcome != "open"]
-    ended.sort(key=lambda attempt: attempt.start)
-    failed = [attempt for attempt in ended if not attempt.ok and attempt.status != _CONFLICT]
-    if not failed or ended[-1].start - failed[0].end < _NOTICED_S or own_failures(journal, since):
+    attempts = [attempt for attempt in journal.attempts() if attempt.finished and attempt.start >= since]
+    attempts.sort(key=start_time)
+    failures = [attempt for attempt in attempts if not attempt.ok and attempt.status != HTTPStatus.CONFLICT]
+    if not failures or attempts[-1].start - failures[0].end < _NOTICED_S or own_failures(journal, since):
         return False
     phases = [phase for phase in journal.slow_phases if phase.end >= since]
-    late = late_after(min((attempt.seconds for attempt in ended if attempt.ok), default=inf))
+    if not phases:
+        return True
     # If a lower rate has ended the failures, only a return to the full rate can show what caused them.
-    return not phases or any(_trial(ended, phase, late).outage for phase in phases)
-
-
-def _collisions(attempts: Sequence[Attempt]) -> list[Attempt]:
-    """Rare conflicts, each with a success under way beside it: a slow target makes the observer's writes overlap."""
-    conflicts = [one for one in attempts if one.status == _CONFLICT and not one.ok]
-    if len(conflicts) >= _RARE * len(attempts):
-        return []
-    return [
-        one
-        for one in conflicts
-        if any(other.ok and other.end >= one.start for other in _between(attempts, one.start - _NOTICED_S, one.end))
-    ]
+    return any(experiment.is_outage for experiment in _evaluate_phases(attempts, phases))
 
 
 def latency_when_spared(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> float:
-    """The usual one at the lowest rate, after trouble had come back with the full one; infinite if it never has."""
-    served = sorted((one for one in attempts if one.ok), key=lambda one: one.start)
-    last = (_between(served, one.start, one.end)[-_ANEW:] for one in phases if one.raised is not None)
-    return min((median(one.seconds for one in some) for some in last if some), default=inf)
+    """Return the usual latency at the lowest rate, after the full rate brought trouble back. Infinite if it did not."""
+    successes = sorted((attempt for attempt in attempts if attempt.ok), key=start_time)
+    lowest = inf
+    for phase in phases:
+        last_successes = _started_between(successes, phase.start, phase.end)[-_CLEAN_STREAK:]
+        if phase.raised is not None and last_successes:
+            lowest = min(lowest, median(success.seconds for success in last_successes))
+    return lowest
 
 
-def _at_once(phases: Sequence[SlowPhase]) -> list[SlowPhase]:
-    """The times in which every agent that has met trouble was slow: until then the other one loads the target."""
-    agents = {tuple(one.of) for one in phases}
-    found = []
-    for some in product(*([one for one in phases if tuple(one.of) == agent] for agent in agents)) if agents else ():
-        start, end = max(one.start for one in some), min(one.end for one in some)
+def _was_slowed(probe: str, phases: Sequence[SlowPhase]) -> bool:
+    return any(not phase.of or probe in phase.of for phase in phases)
+
+
+def _common_phases(phases: Sequence[SlowPhase]) -> list[SlowPhase]:
+    """Return the periods in which every agent that met trouble was slow. At other times, one still loads the target."""
+    if not phases:
+        return []
+    phases_by_agent: dict[tuple[str, ...], list[SlowPhase]] = {}
+    for phase in phases:
+        phases_by_agent.setdefault(tuple(phase.of), []).append(phase)
+    common = []
+    for combination in product(*phases_by_agent.values()):
+        start = max(phase.start for phase in combination)
+        end = min(phase.end for phase in combination)
         if start < end:
-            found.append(SlowPhase(start, max((one.raised for one in some if one.raised), default=None), end))
-    return sorted(found, key=lambda one: one.start)
+            raised = max((phase.raised for phase in combination if phase.raised), default=None)
+            common.append(SlowPhase(start, raised, end))
+    return sorted(common, key=lambda phase: phase.start)
 
 
 @dataclass(frozen=True, slots=True)
-class _Trial:
-    """What a slow phase has shown."""
+class _Experiment:
+    """What one slow phase has shown."""
 
     phase: SlowPhase
-    outage: bool  # whether requests failed as no overload makes them
-    relapsed: bool  # whether they began to fail at the lowest rate
-    clean: int  # successes after its last failure
-    came_back: float  # share of the requests that failed or were late once the rate had been raised before it
+    is_outage: bool  # whether requests failed in a way that overload cannot explain
+    relapsed: bool  # whether requests began to fail at the lowest rate
+    final_streak: int
+    trouble_at_full_rate: float  # the share of failed or late requests since the rate was raised before this phase
 
     @property
     def helped(self) -> bool:
-        return not self.outage and self.clean >= _ANEW
+        """Whether lowering the rate ended the trouble."""
+        return not self.is_outage and self.final_streak >= _CLEAN_STREAK
 
 
-def _trial(attempts: Sequence[Attempt], phase: SlowPhase, late: float) -> _Trial:
-    slow = _between(attempts, phase.start, phase.end)
-    before = _between(attempts, phase.start - _NOTICED_S, phase.start)
-    queued = any(one.ok and one.seconds > late for one in before)
-    lasted = max((one.start for one in slow if not one.ok), default=phase.start) - phase.start
-    away = not any(one.ok for one in _between(before, phase.start - _AWAY_S, phase.start))
-    seen = "".join("-" if not one.ok else "+" if one.seconds <= late else "~" for one in slow)
-    fast = () if phase.raised is None else _between(attempts, phase.raised, phase.start)
-    return _Trial(
-        phase,
-        outage=lasted > DRAINS_S if queued else lasted > _SHEDS_S or away,
-        relapsed="+" * _ANEW + "-" in seen,
-        clean=len(seen.rpartition("-")[2]),
-        came_back=_share([not one.ok or one.seconds > late for one in fast]),
-    )
+def _evaluate_phases(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> list[_Experiment]:
+    best_latency = min((attempt.seconds for attempt in attempts if attempt.ok), default=inf)
+    return [_evaluate_phase(attempts, phase, late_after(best_latency)) for phase in phases]
+
+
+def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s: float) -> _Experiment:
+    relapsed = False
+    last_failure = phase.start
+    streak = punctual_streak = 0
+    for attempt in _started_between(attempts, phase.start, phase.end):
+        if attempt.ok:
+            streak += 1
+            punctual_streak = punctual_streak + 1 if attempt.seconds <= late_after_s else 0
+        else:
+            relapsed = relapsed or punctual_streak >= _CLEAN_STREAK
+            last_failure = attempt.start
+            streak = punctual_streak = 0
+    kept_failing_s = last_failure - phase.start
+
+    before_phase = _started_between(attempts, phase.start - _NOTICED_S, phase.start)
+    has_queue = any(attempt.ok and attempt.seconds > late_after_s for attempt in before_phase)
+    if has_queue:
+        is_outage = kept_failing_s > DRAINS_S
+    else:
+        just_before = _started_between(before_phase, phase.start - _MAX_UNSERVED_S, phase.start)
+        is_outage = kept_failing_s > _MAX_SHEDDING_S or not any(attempt.ok for attempt in just_before)
+
+    trouble_at_full_rate = 0.0
+    if phase.raised is not None:
+        trouble_at_full_rate = _trouble_share(_started_between(attempts, phase.raised, phase.start), late_after_s)
+    return _Experiment(phase, is_outage, relapsed, streak, trouble_at_full_rate)
+
+
+def _trouble_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
+    """Return the share of failed or late attempts, counted from the first such attempt."""
+    troubled = [not attempt.ok or attempt.seconds > late_after_s for attempt in attempts]
+    if not any(troubled):
+        return 0.0
+    return sum(troubled) / (len(troubled) - troubled.index(True))
 
 
 def _overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iterator[Span]:
-    """Nothing unless trouble came back with the rate, left with it again, and never began at the lowest one.
+    """Yield the periods in which our rate overloaded the target.
 
-    From then on no failure can be told from the observer's doing, except in an outage.
+    That takes proof: trouble came back with the full rate, ended with it again, and never began at the lowest rate.
+    Once it is proved, any later failure may be ours too, except during an outage.
     """
-    late = late_after(min((one.seconds for one in attempts if one.ok), default=inf))
-    trials = [_trial(attempts, phase, late) for phase in phases]
-    helped = [one for one in trials if one.helped]
-    expected = max((one.came_back for one in helped), default=0.0) * sum(one.clean for one in helped)
-    if expected < _BY_CHANCE or any(one.relapsed for one in trials):
+    experiments = _evaluate_phases(attempts, phases)
+    helpful = [experiment for experiment in experiments if experiment.helped]
+    trouble_share = max((experiment.trouble_at_full_rate for experiment in helpful), default=0.0)
+    expected_failures = trouble_share * sum(experiment.final_streak for experiment in helpful)
+    if expected_failures < _MIN_EXPECTED_FAILURES or any(experiment.relapsed for experiment in experiments):
         return
-    start = end = None
-    for one in trials:
-        if start is None and one.helped:
-            start = _onset(attempts, one.phase)
-        elif start is not None and end is not None and one.outage:
-            yield start, end
-            start = None
-        end = one.phase.end
-    if start is not None:
-        yield start, inf
+
+    overload_start = None
+    for index, experiment in enumerate(experiments):
+        if overload_start is None and experiment.helped:
+            overload_start = _overload_start(attempts, experiment.phase)
+        elif overload_start is not None and experiment.is_outage:
+            yield overload_start, phases[index - 1].end
+            overload_start = None
+    if overload_start is not None:
+        yield overload_start, inf
 
 
-def _onset(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
-    """Of the overload that led to this phase: after the end of an outage that went before it."""
+def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
+    """Return when the overload began that led to this phase. An outage just before it is not part of it."""
     if phase.raised is not None:
         return phase.raised
-    start = phase.start - _NOTICED_S
-    if all(one.ok for one in _between(attempts, -inf, start)[-1:]):
-        return start
-    return next((one.start for one in _between(attempts, start, phase.start) if one.ok), phase.start)
+    earliest = phase.start - _NOTICED_S
+    earlier_attempts = _started_between(attempts, -inf, earliest)
+    if not earlier_attempts or earlier_attempts[-1].ok:
+        return earliest
+    for attempt in _started_between(attempts, earliest, phase.start):
+        if attempt.ok:
+            return attempt.start
+    return phase.start
 
 
 def _bursts(attempts: Sequence[Attempt], marks: Collection[float]) -> Iterator[Span]:
-    """Failures among successes that began when the observer hurried, and ended as the first of them slowed it."""
-    failed, first = [one for one in attempts if not one.ok], 0
-    for number, last in enumerate(failed):
-        following = failed[number + 1].start if number + 1 < len(failed) else inf
-        if following - last.start < _QUIET_S:
+    """Yield the short periods of partial failure that began when the observer sped up, and ended as it slowed down."""
+    groups: list[list[Attempt]] = []
+    for attempt in attempts:
+        if attempt.ok:
             continue
-        start, count, first = failed[first].start, number + 1 - first, number + 1
-        if count >= _BURST and last.start - start <= _BURST_S and attempts[-1].start - last.start >= _QUIET_S:
-            among = _between(attempts, start, last.start)
-            if _failed_in_a_hurry(among, marks) and _BURST_SHARE <= count / len(among) < 1:
-                yield start, last.start
+        if not groups or attempt.start - groups[-1][-1].start >= _QUIET_AFTER_BURST_S:
+            groups.append([])
+        groups[-1].append(attempt)
+
+    for failures in groups:
+        start, end = failures[0].start, failures[-1].start
+        is_burst = len(failures) >= _BURST_MIN_FAILURES and end - start <= _BURST_MAX_S
+        is_over = attempts[-1].start - end >= _QUIET_AFTER_BURST_S
+        if is_burst and is_over:
+            during_burst = _started_between(attempts, start, end)
+            failed_share = len(failures) / len(during_burst)
+            if _failed_at_raised_rate(during_burst, marks) and _BURST_MIN_SHARE <= failed_share < 1:
+                yield start, end
 
 
-def _failed_in_a_hurry(attempts: Sequence[Attempt], marks: Collection[float]) -> bool:
-    """Not if a mark lies between the hurry and the first failure: a fault cuts off slow requests of the warm-up."""
-    hurried = [one.start for one in attempts if one.extra == "hurried"]
-    failed = min(one.end for one in attempts if not one.ok)
-    return bool(hurried) and not any(hurried[-1] <= mark <= failed for mark in marks)
+def _failed_at_raised_rate(attempts: Sequence[Attempt], marks: Collection[float]) -> bool:
+    """Return whether the rate was raised during these attempts, with no mark between that and the first failure.
+
+    Such a mark may be a fault, which cuts off the slow requests that are left from the warm-up.
+    """
+    hurried = [attempt for attempt in attempts if attempt.extra == "hurried"]
+    if not hurried:
+        return False
+    first_failure = min(attempt.end for attempt in attempts if not attempt.ok)
+    return not any(hurried[-1].start <= mark <= first_failure for mark in marks)
 
 
-def _between(attempts: Sequence[Attempt], start: float, end: float) -> Sequence[Attempt]:
-    """Of attempts that are sorted by their start."""
-    first = bisect_left(attempts, start, key=lambda one: one.start)
-    return attempts[first : bisect_right(attempts, end, key=lambda one: one.start)]
+def _collisions(attempts: Sequence[Attempt]) -> list[Attempt]:
+    """Return the conflicts that overlapped one of our successful requests, provided that conflicts are rare."""
+    conflicts = [attempt for attempt in attempts if not attempt.ok and attempt.status == HTTPStatus.CONFLICT]
+    if len(conflicts) >= _MAX_COLLISION_SHARE * len(attempts):
+        return []
+    collisions = []
+    for conflict in conflicts:
+        nearby = _started_between(attempts, conflict.start - _NOTICED_S, conflict.end)
+        if any(attempt.ok and attempt.end >= conflict.start for attempt in nearby):
+            collisions.append(conflict)
+    return collisions
 
 
-def _share(bad: Sequence[bool]) -> float:
-    """From the first bad one on."""
-    return sum(bad) / (len(bad) - bad.index(True)) if any(bad) else 0.0
+def _started_between(attempts: Sequence[Attempt], start: float, end: float) -> Sequence[Attempt]:
+    """Return the attempts that started from `start` to `end`, both included."""
+    return attempts[bisect_left(attempts, start, key=start_time) : bisect_right(attempts, end, key=start_time)]

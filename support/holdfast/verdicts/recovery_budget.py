@@ -1,7 +1,8 @@
 """Recovery budgets: how long the live settings allow a recovery to take, with the formula and its numbers.
 
-A budget is printed beside the measured bounds. The business limit decides: a time above the budget but inside the limit
-is a remark, and settings whose budget exceeds the limit are named as the cause.
+The report shows the budget beside the measured downtime, but only the step's limit decides the verdict. A downtime
+above the budget and within the limit gets a remark. If the budget itself exceeds the limit, the settings are named as
+the cause.
 """
 
 from __future__ import annotations
@@ -10,12 +11,12 @@ from dataclasses import dataclass
 
 from holdfast.base.inferred import mark_inferred
 
-_DELIVERED = "delivered"  # a fixed allowance, which no setting decides
+_DELIVERED = "delivered"  # the title of a fixed allowance, for which no setting is to blame
 
 
 @dataclass(frozen=True, slots=True)
 class Addend:
-    """One addend: its name and its seconds."""
+    """One term of a budget, such as a timeout."""
 
     name: str
     seconds: float
@@ -23,7 +24,7 @@ class Addend:
 
 @dataclass(frozen=True, slots=True)
 class RecoveryBudget:
-    """What a recovery may take by the settings that it depends on."""
+    """How long a recovery may take, according to the settings that it depends on."""
 
     title: str
     terms: tuple[Addend, ...]
@@ -34,7 +35,7 @@ class RecoveryBudget:
         return mark_inferred(f"{self.title}: {self.formula} = {self.seconds:g} s", "settings and fixed allowances")
 
     def cause(self, limit: float) -> str:
-        """The sentence that names the settings when they alone exceed a business limit; empty when they do not."""
+        """Describe the settings as a cause if they alone exceed the limit. Otherwise, return an empty string."""
         if self.seconds <= limit or self.title == _DELIVERED:
             return ""
         largest = max(self.terms, key=lambda term: term.seconds)
@@ -44,30 +45,30 @@ class RecoveryBudget:
         )
 
 
-NOT_DERIVED = RecoveryBudget("", (), "no setting decides it", float("inf"))  # of what no formula is known for
+NOT_DERIVED = RecoveryBudget("", (), "no setting decides it", float("inf"))  # for a recovery without a known formula
 
-# Allowances that are no settings: measured on the reference system or given by the programs. All in seconds.
-KUBELET_S = 15.0  # by which the kubelet's metrics are behind, at most
+KUBELET_S = 15.0  # the most that the kubelet's metrics lag behind; a fixed allowance and not a setting
 
 
 def growth(
     metrics: float, hpa_sync: float, pod_ready: float, kubelet: float = KUBELET_S, start_delay: float = 0.0
 ) -> RecoveryBudget:
-    """The autoscaler scales up under load."""
-    return budget(
-        "growth",
+    """Return the budget for the autoscaler to scale up under load."""
+    terms = [
         ("kubelet's metrics", kubelet),
         ("metrics-server", metrics),
         ("autoscaler", hpa_sync),
         ("pod Ready", pod_ready),
-        *([("start delay", start_delay)] if start_delay else []),
-    )
+    ]
+    if start_delay:
+        terms.append(("start delay", start_delay))
+    return budget("growth", *terms)
 
 
 def shrinking(
     window: float, steps: int, metrics: float, hpa_sync: float, kubelet: float = KUBELET_S, period: float = 15.0
 ) -> RecoveryBudget:
-    """The autoscaler scales down after load, one step per period (15 s unless the autoscaler is set otherwise)."""
+    """Return the budget for the autoscaler to scale down after load, at one step every `period` seconds."""
     return budget(
         "shrinking",
         ("window", window),
@@ -79,12 +80,15 @@ def shrinking(
 
 
 def delivered(start_delay: float = 0.0) -> RecoveryBudget:
-    """Everything is ready after delivery, or after a cold start."""
-    return budget(_DELIVERED, ("all Ready", 180), *([("start delay", start_delay)] if start_delay else []))
+    """Return the budget for every pod to be ready after a deployment or a cold start."""
+    terms = [("all Ready", 180.0)]
+    if start_delay:
+        terms.append(("start delay", start_delay))
+    return budget(_DELIVERED, *terms)
 
 
 def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
-    """The pods of a lost node are rescheduled."""
+    """Return the budget for the pods of a lost node to be rescheduled."""
     return budget(
         "pods of a lost node replaced",
         ("not-ready detection", not_ready_after),
@@ -94,7 +98,7 @@ def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
 
 
 def budget(title: str, *terms: tuple[str, float]) -> RecoveryBudget:
-    """Returns the budget that is the sum of these terms, each a name and its seconds."""
+    """Return the budget that is the sum of these terms, each a name and its seconds."""
     addends = tuple(Addend(name, float(seconds)) for name, seconds in terms)
     formula = " + ".join(f"{term.name} {term.seconds:g}" for term in addends)
     return RecoveryBudget(title, addends, formula, sum(term.seconds for term in addends))

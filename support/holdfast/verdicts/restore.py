@@ -1,4 +1,9 @@
-"""What a restored copy lacks of the confirmed writes, and how old that is."""
+"""Measures how much data a restored backup lacks.
+
+A restore drill writes numbered rows, pins a moment as the time of an imagined disaster, and restores a copy from the
+archive. Writes that were confirmed before that moment and were not archived by then would have been lost. The age of
+the oldest one is the data loss, and like downtime it is known between two bounds.
+"""
 
 from __future__ import annotations
 
@@ -11,11 +16,12 @@ from holdfast.verdicts.attempts import Attempt
 
 Verdict = Literal["kept", "broken", "not known"]
 
-_MINUTE, _HOUR = 60, 3600
+_MINUTE = 60
+_HOUR = 3600
 
 
 def span(seconds: float) -> str:
-    """A length of time in the unit that a reader would choose."""
+    """Format a duration in the unit that a reader would choose."""
     if seconds < 2 * _MINUTE:
         return f"{round(seconds, 1):g} s"
     if seconds < 2 * _HOUR:
@@ -25,59 +31,76 @@ def span(seconds: float) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """Of a length of time, in seconds."""
+    """The lower and upper bound of a duration, in seconds."""
 
     least: float
     most: float = inf
 
     def against(self, limit: float) -> Verdict:
-        return "broken" if self.least > limit else "kept" if self.most <= limit else "not known"
+        """Compare the bounds with a limit. The result is "not known" if the limit lies between them."""
+        if self.least > limit:
+            return "broken"
+        if self.most <= limit:
+            return "kept"
+        return "not known"
 
     def __str__(self) -> str:
         if self.most == inf:
             return f"more than {span(self.least)}"
-        return " to ".join(dict.fromkeys((span(self.least), span(self.most))))
+        least, most = span(self.least), span(self.most)
+        return least if least == most else f"{least} to {most}"
 
 
 @dataclass(frozen=True, slots=True)
 class Archived:
-    """Which writes the archive held at the pinned moment, by their numbers."""
+    """Which writes the archive held at the pinned moment, by their sequence numbers."""
 
-    surely: float = -inf  # all up to this one
-    possibly: float = inf  # none after this one
-    enforced: bool = True  # false: the copy may have got more
+    surely: float = -inf  # it held every write up to this number
+    possibly: float = inf  # it held no write above this number
+    enforced: bool = True  # if false, the restored copy may also have writes that were archived later
 
 
 @dataclass(frozen=True, slots=True)
 class Loss:
-    """Of the writes that were confirmed before the pinned moment."""
+    """What became of the writes that were confirmed before the pinned moment."""
 
     confirmed: int
     lost: int
-    age: Bounds  # of the oldest one that is lost; without an upper bound when the copy has none of them
-    holes: int  # lost, although the copy has one that began later
-    withheld: int  # not in the copy, although the archive was said to hold them
-    late: int  # in the copy, and counted as lost: they reached the archive after the moment
+    age: Bounds  # of the oldest lost write; it has no upper bound if the copy has none of the writes
+    holes: int  # writes that are missing although the copy has a later one
+    withheld: int  # writes that are missing although the archive was reported to hold them
+    late: int  # writes that are in the copy but count as lost, because they were archived after the moment
 
 
 def loss(attempts: Sequence[Attempt], stored: Collection[int], moment: tuple[float, float], archived: Archived) -> Loss:
-    """`attempts` are those of one writer, `stored` the numbers in the copy; the pin was taken within `moment`."""
-    before, after = moment
-    confirmed = [one for one in attempts if one.outcome == "ok" and one.end <= before]
-    surely, possibly = (inf, inf) if archived.enforced else (archived.surely, archived.possibly)
-    absent = [one for one in confirmed if one.seq not in stored]
-    kept = [one for one in confirmed if one.seq in stored and one.seq <= surely]
-    lacking = [one for one in confirmed if one.seq not in stored or one.seq > possibly]
-    least = max((before - one.end for one in lacking), default=0.0)
-    # A write just after the newest one that is kept would be lost, too, had there been one.
-    whole_until = min((one.start for one in absent), default=inf)
-    most = after - max((one.decided_from for one in kept if one.start < whole_until), default=-inf)
-    newest = max((one.start for one in attempts if one.seq in stored), default=-inf)
+    """Compare one writer's attempts with the sequence numbers that are `stored` in the restored copy.
+
+    `moment` is the earliest and the latest time at which the pin can have been taken.
+    """
+    earliest_pin, latest_pin = moment
+    if archived.enforced:  # whatever the copy has was archived in time
+        surely_in_time = possibly_in_time = inf
+    else:
+        surely_in_time, possibly_in_time = archived.surely, archived.possibly
+
+    confirmed = [write for write in attempts if write.outcome == "ok" and write.end <= earliest_pin]
+    missing = [write for write in confirmed if write.seq not in stored]
+    surely_kept = [write for write in confirmed if write.seq in stored and write.seq <= surely_in_time]
+    surely_lost = [write for write in confirmed if write.seq not in stored or write.seq > possibly_in_time]
+
+    min_age = max((earliest_pin - write.end for write in surely_lost), default=0.0)
+    # Had there been a write just after the newest one that was kept, it might have been lost too.
+    first_missing = min((write.start for write in missing), default=inf)
+    intact_until = max((write.decided_from for write in surely_kept if write.start < first_missing), default=-inf)
+    max_age = max(min_age, latest_pin - intact_until)
+
+    newest_stored = max((write.start for write in attempts if write.seq in stored), default=-inf)
+    lost = len(confirmed) - len(surely_kept)
     return Loss(
         confirmed=len(confirmed),
-        lost=len(confirmed) - len(kept),
-        age=Bounds(least, max(least, most)),
-        holes=sum(one.end < newest for one in absent),
-        withheld=sum(one.seq <= archived.surely for one in absent),
-        late=len(confirmed) - len(kept) - len(absent),
+        lost=lost,
+        age=Bounds(min_age, max_age),
+        holes=sum(write.end < newest_stored for write in missing),
+        withheld=sum(write.seq <= archived.surely for write in missing),
+        late=lost - len(missing),
     )

@@ -1,30 +1,40 @@
-"""Turns outage bounds into a verdict: kept, broken, inconclusive, unknown or invalid. Only kept passes."""
+"""Decides whether a service was back within its limit: `measure` a probe, then `judge` the measurement.
+
+The downtime is known only as a lower and an upper bound, which `downtime.py` computes. The verdict is:
+
+    kept          even the upper bound is within the limit
+    broken        even the lower bound exceeds the limit
+    inconclusive  the limit lies between the bounds
+    unknown       too few attempts succeeded before or after the fault
+    invalid       the measurement is flawed: the observer was late or lost, or the service was already failing
+
+Only "kept" passes. The last three say nothing about the promise, and all make the step inconclusive.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from math import inf
 from typing import Literal
 
-from holdfast.verdicts.attempts import Attempt, Journal, Lateness, lateness
-from holdfast.verdicts.downtime import Downtime, Moment, back_since, downtime, longest_gap
+from holdfast.verdicts.attempts import Attempt, Journal, Lateness, lateness, percentile
+from holdfast.verdicts.downtime import Downtime, Moment, Relapses, back_since, downtime, longest_gap, relapses
 from holdfast.verdicts.own_load import REMEDY, own_failures
-from holdfast.verdicts.relapses import Relapses, relapses
 
 Kind = Literal["kept", "broken", "inconclusive", "unknown", "invalid"]
 
-NEEDED = 200  # acknowledged writes needed for a verdict, both before and after the fault
-_LATE_SHARE = 0.5  # of a slot: an observer that is later than this (99 %) has not kept its own plan
-# Slots: with a p99 lateness above this, the observer did not generate the planned load.
-_USELESS_SLOTS = 10
-_PERCENTILE = 0.95
-_SHOWN = 3  # different errors; more of them show nothing new
+NEEDED = 200  # successes that a verdict needs, both before and after the fault
+# Limits for the 99th percentile of the observer's lateness.
+_PUNCTUAL_SLOTS = 0.5  # up to here, it has kept its schedule
+_MAX_LATE_SLOTS = 10  # beyond this, it did not generate the planned load
+_MAX_ERRORS_SHOWN = 3  # more show nothing new
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """A result and its reason. Only kept and broken are about the promise; after the others, measure again."""
+    """A result and its reason. Only "kept" and "broken" are about the promise. After any other, measure again."""
 
     kind: Kind
     reason: str
@@ -35,8 +45,12 @@ class Verdict:
 
     @property
     def rank(self) -> int:
-        """Sorts the worst first: broken, then whatever is undecided, then kept."""
-        return 0 if self.kind == "broken" else 2 if self.kept else 1
+        """A key that sorts the worst verdict first: broken, then anything undecided, then kept."""
+        if self.kind == "broken":
+            return 0
+        if self.kept:
+            return 2
+        return 1
 
     def __str__(self) -> str:
         return f"{self.kind}: {self.reason}"
@@ -44,41 +58,38 @@ class Verdict:
 
 @dataclass(frozen=True, slots=True)
 class Evidence:
-    """How good a measurement is."""
+    """The facts that show how far a measurement can be trusted."""
 
-    confirmed_before: int
-    confirmed_after: int
+    confirmed_before: int  # successes before the fault
+    confirmed_after: int  # successes after both the fault and the last failure
     late: Lateness
     slot: float  # seconds between two steady attempts of the probe
-    interrupted: str = ""  # why the observer did not come to the end of its plan, empty when it did
+    interrupted: str = ""  # why the observer did not finish its plan; empty if it did
     failed_before: int = 0
-    told_before: Sequence[str] = ()  # the errors of those attempts
+    told_before: Sequence[str] = ()  # the errors of the attempts that failed before the fault
     relapses: Relapses = field(default_factory=Relapses)
     slowed: bool = False  # whether the observer ended below its planned rate
 
 
 @dataclass(frozen=True, slots=True)
 class Measurement:
-    """The bounds of one probe around one fault, and how good they are."""
+    """The downtime that one probe saw after one fault, with the evidence for it."""
 
     probe: str
     bounds: Downtime
     evidence: Evidence
-    own_failures: int = 0  # attempts whose failure came and went with the observer's rate
-    without_own: Downtime | None = None  # the bounds without those
+    own_failures: int = 0  # failures that holdfast's own load has caused; see own_load.py
+    without_own: Downtime | None = None  # the bounds without those failures, if there are any
 
     def judge(self, limit: float, needed: int = NEEDED) -> Verdict:
-        """Whether an interruption of at most `limit` seconds was promised and kept."""
+        """Judge the downtime against `limit` seconds, without blaming the service for holdfast's own load."""
         verdict = judge(self.bounds, limit, self.evidence, needed)
-        if verdict.kind in ("broken", "inconclusive") and self.without_own and self.without_own.lower <= limit:
+        may_be_own_load = self.without_own is not None and self.without_own.lower <= limit
+        if verdict.kind in ("broken", "inconclusive") and may_be_own_load:
             return Verdict("invalid", came_with_our_rate(self.own_failures))
         if verdict.kind in ("unknown", "inconclusive") and self.evidence.slowed:
             return replace(verdict, reason=f"{verdict.reason}; holdfast had to slow down: {REMEDY}")
         return verdict
-
-
-def came_with_our_rate(failures: int) -> str:
-    return f"{failures} failures came and went with holdfast's own rate, or were its requests' conflicts: {REMEDY}"
 
 
 def measure(
@@ -86,126 +97,147 @@ def measure(
     probe: str,
     fault: float,
     over: float | None = None,
-    patience: float = float("inf"),
-    until: float = float("inf"),
+    patience: float = inf,
+    until: float = inf,
     since: Moment | None = None,
 ) -> Measurement:
-    """The measurement of one probe; the fault was injected between `fault` and `over` (both on the agent's clock).
+    """Measure one probe's downtime after a fault that was injected between the times `fault` and `over`.
 
-    Attempts that began at `until` or later, or before the journal's steady moment, are left out. Read the journal to
-    its end first: attempts that are still open are not counted. `since`: a later moment from which the time counts.
+    If `since` is given, measure the time from that later moment to the recovery instead. The warm-up is left out, and
+    so are attempts that started at `until` or later. Open attempts do not count, so read the journal to its end first.
+    All times are on the observer's clock.
     """
+
+    def bounds_of(sample: Sequence[Attempt]) -> Downtime:
+        uncorrected = back_since(sample, since, fault) if since else downtime(sample, fault, patience=patience)
+        return relapses(sample, fault, since).applied(uncorrected, since)
+
     attempts = [attempt for attempt in journal.attempts(probe) if journal.steady_since <= attempt.start < until]
+    bounds = bounds_of(attempts)
+    probe_relapses = relapses(attempts, fault, since)
 
-    def bounds_of(some: Sequence[Attempt]) -> Downtime:
-        found = back_since(some, since, fault) if since else downtime(some, fault, patience=patience)
-        return relapses(some, fault, since).applied(found, since)
+    # Only the successes after both the injection and the last failure are evidence of a recovery.
+    counted_from = since.before if since else (over or fault)
+    trouble_until = max(fault, counted_from, *(outage.last_failed for outage in bounds.outages))
+    if probe_relapses.count:
+        trouble_until = max(trouble_until, probe_relapses.last)
 
-    bounds, own = bounds_of(attempts), {seq for name, seq in own_failures(journal, fault, until) if name == probe}
-    again = relapses(attempts, fault, since)
-    failed = [outage.last_failed for outage in bounds.outages] + [again.last] * bool(again.count)
-    after = max(since.before if since else over or fault, *failed, fault)
     evidence = Evidence(
         confirmed_before=sum(attempt.ok and attempt.end <= fault for attempt in attempts),
-        confirmed_after=sum(attempt.ok and attempt.start >= after for attempt in attempts),
+        confirmed_after=sum(attempt.ok and attempt.start >= trouble_until for attempt in attempts),
         late=lateness([attempt for attempt in attempts if not attempt.extra]),
         slot=1 / journal.lowest_rates[probe],
         interrupted=journal.end_reason if journal.interrupted else journal.doubt,
         failed_before=bounds.failed_before,
         told_before=errors_before(attempts, fault),
-        relapses=again,
-        slowed=any(one.slot for one in attempts[-1:]),
+        relapses=probe_relapses,
+        slowed=bool(attempts and attempts[-1].slot),
     )
-    without_own = bounds_of([one for one in attempts if one.seq not in own]) if own else None
-    return Measurement(probe, bounds, evidence, len(own), without_own)
 
-
-def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:
-    """The first three distinct errors of attempts that failed before the fault."""
-    found = {one.error for one in attempts if not one.ok and one.outcome != "open" and one.end < fault}
-    return sorted(found - {""})[:_SHOWN]
+    self_inflicted = {seq for name, seq in own_failures(journal, fault, until) if name == probe}
+    if not self_inflicted:
+        return Measurement(probe, bounds, evidence)
+    other_attempts = [attempt for attempt in attempts if attempt.seq not in self_inflicted]
+    return Measurement(probe, bounds, evidence, len(self_inflicted), bounds_of(other_attempts))
 
 
 def judge(bounds: Downtime, limit: float, evidence: Evidence, needed: int = NEEDED) -> Verdict:
-    """Kept only if the upper bound meets the limit, broken only if the lower one breaks it.
+    """Compare the bounds with the limit: kept only if the upper one meets it, broken only if the lower exceeds it."""
+    rejection = _reject_weak_evidence(evidence, needed) or _reject_late_observer(bounds, limit, evidence)
+    if rejection:
+        return rejection
 
-    What a late observer may have missed is at most as long as it was late at worst: when both bounds, moved by that,
-    still say the same, it is said; otherwise the measurement is invalid.
-    """
-    doubt = _doubt(evidence, needed) or _lateness_doubt(bounds, limit, evidence)
-    if doubt:
-        return doubt
-    away = f"away for {bounds}, promised {limit:g} s"
-    if bounds.lower > limit and (again := evidence.relapses).count > 1:
-        return Verdict(
-            "broken", f"requests go on failing: {again.failed} of {again.of} failed after the return; {away}"
-        )
+    summary = f"away for {bounds}, promised {limit:g} s"
     if bounds.lower > limit:
-        return Verdict("broken", away)
+        if evidence.relapses.count > 1:
+            counts = f"{evidence.relapses.failed} of {evidence.relapses.of}"
+            return Verdict("broken", f"requests go on failing: {counts} failed after the return; {summary}")
+        return Verdict("broken", summary)
     if not bounds.recovered:
         return Verdict("inconclusive", f"not seen to be back for good; away for {bounds}: observe longer")
     if bounds.upper > limit:
-        return Verdict("inconclusive", f"{away}: ask at a higher rate")
+        return Verdict("inconclusive", f"{summary}: ask at a higher rate")
     if evidence.confirmed_after < needed:
         return Verdict("unknown", f"only {evidence.confirmed_after} of {needed} writes confirmed after the fault")
-    return Verdict("kept", away)
+    return Verdict("kept", summary)
 
 
-def _doubt(evidence: Evidence, needed: int) -> Verdict | None:
+def _reject_weak_evidence(evidence: Evidence, needed: int) -> Verdict | None:
+    """Return a verdict if the observer did not finish, or did not see a healthy service before the fault."""
     if evidence.interrupted:
         return Verdict("invalid", f"the observer did not come to its end: {evidence.interrupted}")
     if evidence.failed_before:
-        told = f": {'; '.join(evidence.told_before)}" if evidence.told_before else ""
-        return Verdict("invalid", f"{evidence.failed_before} attempts had failed before the fault already{told}")
+        reason = f"{evidence.failed_before} attempts had failed before the fault already"
+        if evidence.told_before:
+            reason += f": {'; '.join(evidence.told_before)}"
+        return Verdict("invalid", reason)
     if evidence.confirmed_before < needed:
         return Verdict("unknown", f"only {evidence.confirmed_before} of {needed} writes confirmed before the fault")
     return None
 
 
-def _lateness_doubt(bounds: Downtime, limit: float, evidence: Evidence) -> Verdict | None:
-    late, slot = evidence.late, evidence.slot
-    if late.p99 <= _LATE_SHARE * slot:
+def _reject_late_observer(bounds: Downtime, limit: float, evidence: Evidence) -> Verdict | None:
+    """Return a verdict if the observer was so late that it may have changed the result.
+
+    It cannot have missed more than its worst delay. So the measurement stands if the bounds, widened by that delay,
+    are still on one side of the limit.
+    """
+    late = evidence.late
+    if late.p99 <= _PUNCTUAL_SLOTS * evidence.slot:
         return None
-    certain = bounds.lower - late.worst > limit or bounds.upper + late.worst <= limit
-    if certain and late.p99 <= _USELESS_SLOTS * slot:
+    is_clear_anyway = bounds.lower - late.worst > limit or bounds.upper + late.worst <= limit
+    if is_clear_anyway and late.p99 <= _MAX_LATE_SLOTS * evidence.slot:
         return None
-    told = f"{late.p99 * 1000:.0f} ms late (99 %; at worst {late.worst * 1000:.0f} ms)"
-    return Verdict("invalid", f"the observer itself was {told}, more than half a slot of {slot * 1000:.0f} ms")
+    delay = f"{late.p99 * 1000:.0f} ms late (99 %; at worst {late.worst * 1000:.0f} ms)"
+    slot = f"{evidence.slot * 1000:.0f} ms"
+    return Verdict("invalid", f"the observer itself was {delay}, more than half a slot of {slot}")
+
+
+def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:
+    """Return up to three distinct errors of the attempts that failed before the fault."""
+    errors = {attempt.error for attempt in attempts if attempt.failed and attempt.end < fault and attempt.error}
+    return sorted(errors)[:_MAX_ERRORS_SHOWN]
+
+
+def came_with_our_rate(failures: int) -> str:
+    """Describe failures that holdfast's own load has caused, with the remedy."""
+    return f"{failures} failures came and went with holdfast's own rate, or were its requests' conflicts: {REMEDY}"
 
 
 @dataclass(frozen=True, slots=True)
 class Service:
-    """Errors and latencies in a time window, for promises such as "without a single failure"."""
+    """Errors and latencies in a time window, for promises such as "without a single failure". Times are seconds."""
 
     attempts: int
-    failed: int  # all that were not confirmed
-    p50: float  # seconds, of the confirmed ones
+    failed: int
+    p50: float  # of the successes
     p95: float
-    longest_gap: float  # seconds without any confirmation
-    errors: Mapping[str, int]  # count by error message
-    waited: Sequence[float] = ()  # seconds, of each confirmed one, the shortest first; see Attempt.weight
-    # What slow phases have left out, reckoned from the attempts that were made in them:
+    longest_gap: float  # without any success
+    errors: Mapping[str, int]  # error message -> count
+    waited: Sequence[float] = ()  # the sorted latencies of the successes, each repeated by its `Attempt.weight`
+    # The requests that slow phases left out, estimated from those that were sent in these phases.
     failed_unsent: float = 0.0
     served_unsent: float = 0.0
 
 
 def service(attempts: Sequence[Attempt], since: float, until: float) -> Service:
-    """Statistics of the finished attempts that began in a window."""
-    inside = [one for one in attempts if since <= one.start <= until and one.outcome != "open"]
-    lengths = sorted(one.seconds for one in inside if one.ok for _ in range(max(1, round(one.weight))))
-    failed = [one for one in inside if not one.ok]
+    """Return the statistics of the finished attempts that started in a window."""
+    in_window = [attempt for attempt in attempts if attempt.finished and since <= attempt.start <= until]
+    successes = [attempt for attempt in in_window if attempt.ok]
+    failures = [attempt for attempt in in_window if not attempt.ok]
+    latencies: list[float] = []
+    for success in successes:
+        latencies.extend([success.seconds] * max(1, round(success.weight)))
+    latencies.sort()
+    last_end = max((attempt.end for attempt in in_window), default=until)
     return Service(
-        attempts=len(inside),
-        failed=len(failed),
-        p50=_percentile(lengths, 0.5),
-        p95=_percentile(lengths, _PERCENTILE),
-        longest_gap=longest_gap(inside, since, max((one.end for one in inside), default=until)).seconds,
-        errors=dict(Counter(one.error for one in failed)),
-        waited=lengths,
-        failed_unsent=sum(one.weight - 1 for one in failed),
-        served_unsent=sum(one.weight - 1 for one in inside if one.ok),
+        attempts=len(in_window),
+        failed=len(failures),
+        p50=percentile(latencies, 0.5),
+        p95=percentile(latencies, 0.95),
+        longest_gap=longest_gap(in_window, since, last_end).seconds,
+        errors=dict(Counter(failure.error for failure in failures)),
+        waited=latencies,
+        failed_unsent=sum(failure.weight - 1 for failure in failures),
+        served_unsent=sum(success.weight - 1 for success in successes),
     )
-
-
-def _percentile(lengths: Sequence[float], share: float) -> float:
-    return lengths[min(len(lengths) - 1, int(len(lengths) * share))] if lengths else 0.0

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from holdfast.observer.clock import ClockReading, read_clock
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.overlap import Seen, judge_overlap, overlaps, terms
+from holdfast.verdicts.history import Seen
+from holdfast.verdicts.overlap import judge_overlap, overlaps, terms
 
 
 def acks(member: str, timeline: str, begin: float, end: float, every: float = 0.05) -> list[Attempt]:
