@@ -1,4 +1,10 @@
-"""Reads a store's writes back from its places, and has its checkers judge them against the history."""
+"""Checks that the data that a store has confirmed is still there. Start with `confirmed_data`.
+
+1. Stop the writers, once enough writes were confirmed after the fault.
+2. Read the scenario's writes, called the ledger, back from every place. A place is a member of the store, unless the
+   store names other places, such as its queues.
+3. Let the store's checkers compare them with what the writers were told. That part is in `holdfast.verdicts`.
+"""
 
 from __future__ import annotations
 
@@ -8,10 +14,12 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from functools import partial
 
+from holdfast.base.errors import Broken, Unknown, explanation_of
+from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Unknown, eventually
+from holdfast.base.waiting import eventually
 from holdfast.clients.sql import QuestionFailed
-from holdfast.failover.base import BaseStore, ReadPlace, any_store_of
+from holdfast.failover.base import BaseStore, any_store_of, places_to_read, read_member
 from holdfast.failover.failover import Failover
 from holdfast.failover.led import LedStore
 from holdfast.profiles.stores import DATABASE
@@ -23,144 +31,267 @@ from holdfast.scenario.injection.injector import comeback_of
 from holdfast.scenario.judging import lost_writes
 from holdfast.scenario.judging.blame import about, blamed
 from holdfast.scenario.judging.comparison import Compared
+from holdfast.scenario.platform.store_abilities import ExplainsLostWrites, ReadPlace
 from holdfast.scenario.traffic import INSTANCES, Traffic
 from holdfast.scenario.world import PASSING, World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.checkers import EXACTLY_ONCE, judge
-from holdfast.verdicts.history import Checker, History, Reading, Seen
-from holdfast.verdicts.history import ReadBack as ReadBack
-from holdfast.verdicts.ledger import LedgerVerdict, StoredRow
+from holdfast.verdicts.history import Checker, History, ReadBack, Reading, Seen
+from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, client_of
 from holdfast.verdicts.overlap import OneWriter
 from holdfast.verdicts.verdict import NEEDED
 
-_WHOLE_S = 120.0  # seconds in which a former primary is promised to be back
+_REJOIN_LIMIT_S = 120.0  # a former primary is promised to be back within this time
+_READ_ERRORS = (QuestionFailed, Unknown)  # a read that fails with one of these is tried again
+
+
+def confirmed_data(world: World, noun: str = DATABASE) -> Compared:
+    """Read the ledger from every place of the store, and return what its checkers find wrong."""
+    incident = incident_of(world)
+    store = any_store_of(world.installation, noun)
+    checkers = tuple(store.checkers)
+    if isinstance(store, LedStore):  # a separate step checks such a store for split brain
+        checkers = tuple(checker for checker in checkers if not isinstance(checker, OneWriter))
+    read = read_stored(incident) if noun == DATABASE else read_everywhere(incident, noun)
+    return judged_by(checkers, incident, noun, read)
 
 
 def confirmed(noun: str) -> str:
-    """What features call the confirmed writes of such a store."""
+    """Return what features call the confirmed writes of this kind of store."""
     return f"data that the {noun} has confirmed"
 
 
+# Reading the ledger back. Each public function stops the writers first.
+
+
+def read_stored(incident: Incident) -> ReadBack:
+    """Read the ledger from the database and from the application's own list, and check the stored data for damage."""
+    read = read_everywhere(incident)
+    verdicts = list(read.verdicts)
+    listed_rows = _listed(incident)
+    if listed_rows is not None:
+        verdicts.extend(read_at(incident, "the customers' own list", lambda: listed_rows).verdicts)
+    return replace(read, verdicts=verdicts, damage=incident.system.damage())
+
+
+def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
+    """Read the ledger from the places that the store names, or else from every member once it has caught up.
+
+    Raise Broken if a member stays down. If an earlier step has already reported that, look for lost writes on the
+    primary alone, and raise Unknown if there are none.
+    """
+    traffic = incident.traffic
+    store = any_store_of(incident.system, noun)
+    comeback = comeback_of(incident.world)
+    _stop_writers(incident, store)
+    for probe in traffic.probes.required_writers:
+        if not any(attempt.start >= incident.in_effect for attempt in traffic.attempts(probe)):
+            raise Unknown(f"there were no {traffic.all_titles[probe]} after the fault: nothing is known")
+
+    if not comeback.overdue:
+        with comeback.awaited(_REJOIN_LIMIT_S):
+            return _read_all_places(incident, store, noun)
+    try:
+        return _read_all_places(incident, store, noun)
+    except (Broken, Unknown) as error:
+        if isinstance(store, LedStore) and not places_to_read(store, traffic):
+            with contextlib.suppress(*PASSING):
+                read = _read_leader(incident, store)
+                if any(place.lost for place in read.verdicts):
+                    return read
+        headline = f"not all of the {noun} could be read after it had not come back in time"
+        raise Unknown(Explanation(headline).followed_by(explanation_of(error))) from error
+
+
 def read_at_leader(incident: Incident) -> ReadBack:
-    """The ledger as the primary has it, or the store's own places, once enough was confirmed after the last failure."""
+    """Read the ledger from the primary, or from the places that the store names."""
     noun = incident.noun if isinstance(incident, Failover) else DATABASE
     store = any_store_of(incident.system, noun)
-    if store.read_places(incident.traffic):
+    if places_to_read(store, incident.traffic):
         return read_everywhere(incident, noun)
     return _read_leader(incident, store)
 
 
-def _read_leader(incident: Incident, store: BaseStore) -> ReadBack:
-    return _read(incident, [ReadPlace("the leader", lambda: store.stored(store.leading_pod(), incident.traffic))])
-
-
 def read_at(incident: Incident, place: str, rows: Callable[[], Iterable[StoredRow]]) -> ReadBack:
-    """The confirmed writes against what the system itself lists at one place, once enough were confirmed."""
-    return _read(incident, [ReadPlace(place, rows)], (incident.traffic.leading, INSTANCES))
-
-
-def read_stored(incident: Incident) -> ReadBack:
-    """The ledger on every member, and as the system itself lists it; and whether the stored data is sound."""
-    read, listed = read_everywhere(incident), _listed(incident)
-    own = [] if listed is None else read_at(incident, "the customers' own list", lambda: listed).verdicts
-    return replace(read, verdicts=[*read.verdicts, *own], damage=incident.system.damage())
+    """Compare the writes that went through the application with the rows that it lists at one place."""
+    return _read(incident, [ReadPlace(place, rows)], probes=(incident.traffic.leading, INSTANCES))
 
 
 def _listed(incident: Incident) -> Iterable[StoredRow] | None:
-    """The first list that can be read: an application is back in service a moment after its database."""
-    reason = "The system does not list what it has confirmed"
-    whatever: ComplaintMatcher[Iterable[StoredRow] | None] = without_complaints("a list", lambda _: [])
-    within = comeback_of(incident.world).patience(_WHOLE_S)
-    return eventually(lambda _: incident.traffic.listed(), whatever, within, reason, retrying=(Unknown,))
-
-
-def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
-    """The ledger at the store's own places, or else on every member once it has caught up.
-
-    Pods of a lost node may be evicted just when it is back: a terminating member is waited for once more, as long as
-    full redundancy is promised to take. Raises Broken when it stays away. Where that was known before, a loss is
-    still looked for at the primary; without one it raises Unknown.
-    """
-    store, comeback = any_store_of(incident.system, noun), comeback_of(incident.world)
-    _stop_writers(incident, store)
-    for probe in incident.traffic.must_write:
-        if not any(one.start >= incident.in_effect for one in incident.traffic.attempts(probe)):
-            raise Unknown(f"there were no {incident.traffic.all_titles[probe]} after the fault: nothing is known")
-    if not comeback.overdue:
-        with comeback.awaited(_WHOLE_S):
-            return _read_whole(incident, store, noun)
-    try:
-        return _read_whole(incident, store, noun)
-    except (Broken, Unknown) as unread:
-        if isinstance(store, LedStore) and not store.read_places(incident.traffic):
-            with contextlib.suppress(*PASSING):
-                read = _read_leader(incident, store)
-                if any(one.lost for one in read.verdicts):
-                    return read
-        raise Unknown(f"not all of the {noun} could be read after it had not come back in time\n{unread}") from unread
+    """Read the application's own list, with retries: an application is back a moment later than its database."""
+    headline = "The system does not list what it has confirmed"
+    anything: ComplaintMatcher[Iterable[StoredRow] | None] = without_complaints("a list", lambda _: [])
+    timeout = comeback_of(incident.world).patience(_REJOIN_LIMIT_S)
+    return eventually(lambda _: incident.traffic.listed(), anything, timeout, headline, retrying=(Unknown,))
 
 
 def _stop_writers(incident: Incident, store: BaseStore) -> None:
-    """They wait for no more confirmations of a store that is overdue and still away."""
-    traffic, comeback = incident.traffic, comeback_of(incident.world)
-    if writing := traffic.journal is None:
-        if isinstance(incident, Failover):
-            incident.see_through()
-        try:
-            if comeback.overdue and not incident.lasts:
-                store.await_return(incident.world)
-        except (Broken, Unknown):
-            traffic.stop_all()
+    """Stop the writers once they have enough confirmations, or at once if the store is overdue and still down."""
+    traffic = incident.traffic
+    comeback = comeback_of(incident.world)
+    if traffic.probes.stopped:
+        incident.stop_all()  # probes on other nodes may still be running
+        return
+
+    if isinstance(incident, Failover):
+        incident.see_through()
+    try:
+        if comeback.overdue and not incident.lasts:
+            store.await_return(incident.world)
+    except (Broken, Unknown):
+        traffic.stop_all()
     incident.stop_all()
-    if writing and not any(one.ok and one.start >= incident.in_effect for one in traffic.attempts(*traffic.writers)):
-        comeback.miss(_WHOLE_S)
+    if not any(write.ok and write.start >= incident.in_effect for write in traffic.attempts(*traffic.writers)):
+        comeback.miss(_REJOIN_LIMIT_S)
 
 
-def _read_whole(incident: Incident, store: BaseStore, noun: str) -> ReadBack:
-    if places := store.read_places(incident.traffic):
-        if incident.traffic.consumers and len(drains := [place.name for place in places if place.drains]) > 1:
-            raise Unknown(
-                f"it is not known from which of {', '.join(drains)} the consumers have taken a message\n"
-                "Remedy:    In the store's plugin, join them with ReadPlace.of_partitions, or start no consumers."
-            )
-        store.await_return(incident.world)
-        return _read(incident, [_kept(incident.traffic, place) for place in sorted(places, key=lambda at: at.drains)])
-    members = store.holding
-    complete: ComplaintMatcher[ReadBack] = without_complaints(
-        f"the ledger of {members} members",
-        lambda read: [] if len(read.verdicts) >= members else [f"only {len(read.verdicts)} of them could be read"],
-    )
-    reason, passing = f"Not every {noun} member is there to be read", (QuestionFailed, Unknown)
-    within = comeback_of(incident.world).patience(_WHOLE_S)
-    return eventually(lambda _: _read_members(incident, store), complete, within, reason, retrying=passing)
+def _read_leader(incident: Incident, store: BaseStore) -> ReadBack:
+    leader = ReadPlace("the leader", lambda: read_member(store, store.leading_pod(), incident.traffic))
+    return _read(incident, [leader])
 
 
-def _read_members(incident: Incident, store: BaseStore) -> ReadBack:
-    pods = store.caught_up_members(incident.world)
-    return _read(incident, [ReadPlace(pod.name, partial(store.stored, pod, incident.traffic)) for pod in pods])
+def _read_all_places(incident: Incident, store: BaseStore, noun: str) -> ReadBack:
+    places = places_to_read(store, incident.traffic)
+    if places:
+        return _read_named_places(incident, store, places)
+    return _read_all_members(incident, store, noun)
 
 
-def _kept(traffic: Traffic, place: ReadPlace) -> ReadPlace:
-    """Reads a place, and returns it with what was read. Raises Unknown when it cannot be read.
+def _read_all_members(incident: Incident, store: BaseStore, noun: str) -> ReadBack:
+    """Read every member that holds data, and retry for as long as full redundancy is promised to take.
 
-    A drain is read once in a scenario: a second try would miss what the first has removed, and call that lost.
+    The pods of a lost node may be evicted just as the node comes back, so a member can disappear a second time.
     """
-    if not place.drains:
-        whatever: ComplaintMatcher[list[StoredRow]] = without_complaints("its writes", lambda _: [])
-        reason, passing = f"{place.name} cannot be read", (QuestionFailed, Unknown)
-        try:
-            rows = eventually(lambda _: list(place.read()), whatever, _WHOLE_S, reason, retrying=passing)
-        except Broken as unread:  # the store is complete again, so the trouble may be ours
-            raise Unknown(str(unread)) from unread
-        return replace(place, read=lambda: rows)
-    if traffic.abandoned and traffic.consumers:
+    member_count = store.holding
+
+    def read_members() -> ReadBack:
+        pods = store.caught_up_members(incident.world)
+        places = [ReadPlace(pod.name, partial(read_member, store, pod, incident.traffic)) for pod in pods]
+        return _read(incident, places)
+
+    def complaints(read: ReadBack) -> list[str]:
+        if len(read.verdicts) < member_count:
+            return [f"only {len(read.verdicts)} of them could be read"]
+        return []
+
+    has_every_member = without_complaints(f"the ledger of {member_count} members", complaints)
+    headline = f"Not every {noun} member is there to be read"
+    timeout = comeback_of(incident.world).patience(_REJOIN_LIMIT_S)
+    return eventually(lambda _: read_members(), has_every_member, timeout, headline, retrying=_READ_ERRORS)
+
+
+def _read_named_places(incident: Incident, store: BaseStore, places: Sequence[ReadPlace]) -> ReadBack:
+    """Read the places that the store names, once it is healthy again. Raise Unknown if one cannot be read."""
+    drains = [place.name for place in places if place.drains]
+    if incident.traffic.spec.consumers and len(drains) > 1:
+        headline = f"it is not known from which of {', '.join(drains)} the consumers have taken a message"
+        remedy = "In the store's plugin, join them with ReadPlace.of_partitions, or start no consumers."
+        raise Unknown(Explanation(headline, remedies=[remedy]))
+    store.await_return(incident.world)
+    drains_last = sorted(places, key=lambda place: place.drains)  # because a drain removes what it reads
+    return _read(incident, [_prefetch(incident.traffic, place) for place in drains_last])
+
+
+def _prefetch(traffic: Traffic, place: ReadPlace) -> ReadPlace:
+    """Read a place now, and return a copy of it that serves those rows."""
+    rows = _drain_once(traffic, place) if place.drains else _read_with_retries(place)
+    return replace(place, read=lambda: rows)
+
+
+def _read_with_retries(place: ReadPlace) -> list[StoredRow]:
+    anything: ComplaintMatcher[list[StoredRow]] = without_complaints("its writes", lambda _: [])
+    headline = f"{place.name} cannot be read"
+    try:
+        return eventually(lambda _: list(place.read()), anything, _REJOIN_LIMIT_S, headline, retrying=_READ_ERRORS)
+    except Broken as error:  # the store is healthy again, so the trouble may be ours
+        raise Unknown(explanation_of(error)) from error
+
+
+def _drain_once(traffic: Traffic, place: ReadPlace) -> list[StoredRow]:
+    """Drain a place at most once in a scenario. A second try would miss what the first removed, and call it lost."""
+    if traffic.probes.abandoned and traffic.spec.consumers:
         raise Unknown(f"the observer was lost, so it is not known what its consumers have taken from {place.name}")
-    if place.name not in traffic.drained:
-        traffic.drained[place.name] = None
-        traffic.drained[place.name] = list(place.read())
-    if (drained := traffic.drained[place.name]) is None:
+    drained = traffic.results.drained
+    if place.name not in drained:
+        drained[place.name] = None  # stays if the next line raises
+        drained[place.name] = list(place.read())
+    rows = drained[place.name]
+    if rows is None:
         raise Unknown(f"draining {place.name} broke off, and what it had removed until then is not known")
-    return replace(place, read=lambda: drained)
+    return rows
+
+
+def _read(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str] = ()) -> ReadBack:
+    """Read these places, compare them with the writes of `probes` (by default, all writers), and attach the counts."""
+    traffic = incident.traffic
+    incident.stop_all()
+    attempts = traffic.attempts(*(probes or traffic.writers))
+    if isinstance(incident, Failover):
+        attempts = list(incident.promised(attempts))
+    consumers = [probe for probe in traffic.spec.consumers if probe not in traffic.writers]
+    if consumers:
+        attempts += traffic.attempts(*consumers)
+
+    readings = [Reading(place.name, traffic.known(place.read()), place.drains) for place in places]
+    if readings and not readings[0].drained:
+        _warn_of_unreplicated_losses(traffic, attempts, readings[0].rows)
+
+    # The attempts of other observers were converted to the main one's clock, which adds the errors of both clocks.
+    clock_errors = [traffic.run.clock.uncertainty + run.clock.uncertainty for run in traffic.probes.extra_runs]
+    history = History([Seen(attempts, max(clock_errors, default=0.0))], incident.fault, traffic.ledger)
+    read = ReadBack.of(history, readings)
+    attach_writes(read.verdicts)  # the report shows even a loss that the settings allow
+    lost_writes.attach_wrong(read.verdicts)
+    return replace(read, verdicts=[incident.tolerated(place) for place in read.verdicts])
+
+
+def _warn_of_unreplicated_losses(traffic: Traffic, attempts: Sequence[Attempt], rows: Sequence[StoredRow]) -> None:
+    """Add a caveat about missing writes that no replica had. They break no promise, but their clients were told OK."""
+    unreplicated = {(write.probe, write.seq) for write in attempts if write.outcome == "uncopied"}
+    if not unreplicated:
+        return
+    missing = unreplicated - {row.key for row in rows}
+    for probe, count in Counter(probe for probe, _ in missing).items():
+        title = traffic.all_titles.get(probe, probe)
+        attach_caveat(f"{count} writes ({title}) were accepted before a replica had them, and are gone.")
+
+
+# Judging what was read.
+
+
+def judged_by(checkers: Sequence[Checker], incident: Incident, noun: str, read: ReadBack) -> Compared:
+    """Return what these checkers find wrong, preceded by the causes that the store sees for it."""
+    store = any_store_of(incident.system, noun)
+    if checkers != EXACTLY_ONCE:  # the step's text does not say what else was checked
+        attach_text("What was checked", "\n".join(str(verdict) for _, verdict in judge(read, checkers)))
+    complaints = keeps_what_was_confirmed(incident, noun, checkers).complaints(read)
+    if not complaints:
+        return Compared(confirmed(noun), [])
+
+    causes: Sequence[str] = ()
+    if isinstance(store, ExplainsLostWrites):
+        causes = blamed(incident.world, about(store.name, store.why_lost(read.verdicts)))
+    worst = max(read.verdicts, key=lambda place: len(place.lost), default=None)
+    figure = f"{len(worst.lost)} of {worst.confirmed} missing" if worst and worst.lost else ""
+    return Compared(confirmed(noun), [*causes, *complaints, *_describe_losses_by_endpoint(incident, read)], figure)
+
+
+def keeps_what_was_confirmed(
+    incident: Incident, noun: str = DATABASE, checkers: Sequence[Checker] = EXACTLY_ONCE
+) -> ComplaintMatcher[ReadBack]:
+    """Match if the checkers find nothing wrong at any place of the store. Complaints use the incident's causes."""
+    traffic = incident.traffic
+    store = any_store_of(incident.system, noun)
+    return keeps_every_confirmed_write(
+        places=len(places_to_read(store, traffic)) or store.holding,
+        event=incident.missing,
+        causes=incident.why_missing(),
+        # An observer that was lost with its node cannot have recorded any write after the fault.
+        needed_after=0 if traffic.probes.abandoned else NEEDED,
+        what=traffic.spec.writes_noun,
+        place_lost=partial(lost_writes.of_store, incident),
+        checkers=checkers,
+    )
 
 
 def keeps_every_confirmed_write(
@@ -172,22 +303,27 @@ def keeps_every_confirmed_write(
     place_lost: Callable[[Sequence[LedgerVerdict]], Sequence[str]] = lambda _: (),
     checkers: Sequence[Checker] = EXACTLY_ONCE,
 ) -> ComplaintMatcher[ReadBack]:
-    """Matches when the checkers find nothing wrong at so many places at least.
+    """Match if the ledger was read at `places` places or more, and the checkers find nothing wrong.
 
-    `event` ends the sentence about what is lost, `causes` begin it. Raises Unknown when too few writes were confirmed
-    before or after the fault to say anything, or when the ledger was read at too few places.
+    The complaints start with `causes`. A loss reads "confirmed <what> <event>: 3", followed by the observations that
+    `place_lost` returns. The matcher raises Unknown if too few writes were confirmed or too few places were read.
     """
 
     def complaints(read: ReadBack) -> list[str]:
-        checked = judge(read, checkers, needed_after=needed_after)
-        broken = [verdict.reason for _, verdict in checked if verdict.kind == "broken"]
-        if broken or read.damage:
-            lost = max((len(ledger.lost) for ledger in read.verdicts if ledger.complaint in broken), default=0)
-            worst = [f"confirmed {what} {event}: {lost}", *place_lost(read.verdicts)] if lost else []
-            return [*causes, *worst, *broken, *read.damage]
-        place, verdict = checked[0]
-        if read.verdicts and not verdict.kept:
-            raise Unknown(f"{place}: {verdict}")
+        results = judge(read, checkers, needed_after=needed_after)
+        violations = [verdict.reason for _, verdict in results if verdict.kind == "broken"]
+        if violations or read.damage:
+            # Missing writes count as lost only at a place whose counts a checker has rejected.
+            rejected = [ledger for ledger in read.verdicts if ledger.complaint in violations]
+            lost_count = max((len(ledger.lost) for ledger in rejected), default=0)
+            losses = []
+            if lost_count:
+                losses = [f"confirmed {what} {event}: {lost_count}", *place_lost(read.verdicts)]
+            return [*causes, *losses, *violations, *read.damage]
+
+        worst_place, worst_verdict = results[0]
+        if read.verdicts and not worst_verdict.kept:
+            raise Unknown(f"{worst_place}: {worst_verdict}")
         if len(read.verdicts) < max(places, 1):
             raise Unknown(f"the ledger was read at {len(read.verdicts)} places instead of {places}")
         return []
@@ -195,67 +331,12 @@ def keeps_every_confirmed_write(
     return without_complaints("every confirmed write stored exactly once, as confirmed, and nothing else", complaints)
 
 
-def keeps_what_was_confirmed(
-    incident: Incident, noun: str = DATABASE, checkers: Sequence[Checker] = EXACTLY_ONCE
-) -> ComplaintMatcher[ReadBack]:
-    """The same at every place of the store, with this incident's wording and causes for missing writes.
-
-    An observer that was lost with its node has confirmed nothing after the fault, and need not have.
-    """
-    store, needed_after = any_store_of(incident.system, noun), 0 if incident.traffic.abandoned else NEEDED
-    places = len(store.read_places(incident.traffic)) or store.holding
-    told = (incident.missing, incident.why_missing(), needed_after, incident.traffic.written)
-    return keeps_every_confirmed_write(places, *told, partial(lost_writes.of_store, incident), checkers)
-
-
-def confirmed_data(world: World, noun: str = DATABASE) -> Compared:
-    """Everything that was confirmed, beside what every place has, as the store's checkers judge it."""
-    incident, store = incident_of(world), any_store_of(world.installation, noun)
-    led = isinstance(store, LedStore)  # then a sentence of its own asks for one writer
-    checkers = tuple(checker for checker in store.checkers if not (led and isinstance(checker, OneWriter)))
-    read = read_stored(incident) if noun == DATABASE else read_everywhere(incident, noun)
-    return judged_by(checkers, incident, noun, read)
-
-
-def judged_by(checkers: Sequence[Checker], incident: Incident, noun: str, read: ReadBack) -> Compared:
-    """What these checkers find wrong with what was read back, behind the causes that the store sees for it."""
-    store = any_store_of(incident.system, noun)
-    if checkers != EXACTLY_ONCE:  # the sentence does not say what else was checked
-        attach_text("What was checked", "\n".join(str(verdict) for _, verdict in judge(read, checkers)))
-    found = keeps_what_was_confirmed(incident, noun, checkers).complaints(read)
-    causes = blamed(incident.world, about(store.name, store.why_lost(read.verdicts))) if found else ()
-    worst = max(read.verdicts, key=lambda one: len(one.lost), default=None)
-    figure = f"{len(worst.lost)} of {worst.confirmed} missing" if found and worst and worst.lost else ""
-    return Compared(confirmed(noun), [*causes, *found, *(_lost_by_way(incident, read) if found else ())], figure)
-
-
-def _lost_by_way(incident: Incident, read: ReadBack) -> list[str]:
-    lost = Counter(name.rpartition("-")[0] for name in {name for one in read.verdicts for name in one.lost})
-    ways = incident.ways if isinstance(incident, Failover) and lost else ()
-    return [f"lost {incident.traffic.all_titles[probe]}: {lost[probe]}" for probe in ways]
-
-
-def _read(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str] = ()) -> ReadBack:
-    traffic = incident.traffic
-    incident.stop_all()
-    attempts = traffic.attempts(*(probes or traffic.writers))
-    attempts = list(incident.promised(attempts)) if isinstance(incident, Failover) else attempts
-    if consumers := [name for name in traffic.consumers if name not in traffic.writers]:
-        attempts += traffic.attempts(*consumers)
-    readings = [Reading(place.name, traffic.known(place.read()), place.drains) for place in places]
-    for reading in readings[:1]:
-        _tell_uncopied(traffic, () if reading.drained else attempts, reading.rows)
-    # The attempts of other observers were moved to the main one's clock, with the error of both.
-    errors = [traffic.run.clock.uncertainty + other.clock.uncertainty for other in traffic.others]
-    read = ReadBack.of(History([Seen(attempts, max(errors, default=0.0))], incident.fault, traffic.ledger), readings)
-    attach_writes(read.verdicts)  # also a loss that the settings allow
-    lost_writes.attach_wrong(read.verdicts)
-    return replace(read, verdicts=[incident.tolerated(ledger) for ledger in read.verdicts])
-
-
-def _tell_uncopied(traffic: Traffic, attempts: Sequence[Attempt], rows: Sequence[StoredRow]) -> None:
-    """Writes that no replica had break no promise when they are gone. But their clients were told OK."""
-    if uncopied := {(one.probe, one.seq) for one in attempts if one.outcome == "uncopied"}:
-        for probe, count in Counter(probe for probe, _ in uncopied - {row.key for row in rows}).items():
-            way = traffic.all_titles.get(probe, probe)
-            attach_caveat(f"{count} writes ({way}) were accepted before a replica had them, and are gone.")
+def _describe_losses_by_endpoint(incident: Incident, read: ReadBack) -> list[str]:
+    """Describe how many writes each endpoint has lost, if the writers use several."""
+    lost_names: set[str] = set()
+    for place in read.verdicts:
+        lost_names.update(place.lost)
+    if not lost_names or not isinstance(incident, Failover):
+        return []
+    lost_by_probe = Counter(client_of(name) for name in lost_names)
+    return [f"lost {incident.traffic.all_titles[probe]}: {lost_by_probe[probe]}" for probe in incident.ways]

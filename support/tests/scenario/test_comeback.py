@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.cleaning import raise_first
+from holdfast.base.explanation import Explanation
 from holdfast.base.limits import Limits
 from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
 from holdfast.checks import completeness
@@ -18,7 +19,7 @@ from holdfast.clients.sql import QuestionFailed
 from holdfast.failover import failover, ledger, split_brain
 from holdfast.faults.pods import PodDeleted
 from holdfast.scenario.injection import injector as fault_injection
-from holdfast.scenario.injection.injector import injector
+from holdfast.scenario.injection.injector import comeback_of, injector
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.stores.postgres import ledger as rows
 from holdfast.stores.postgres.kind import PostgresStore
@@ -232,6 +233,22 @@ def test_a_system_that_is_left_unhealthy_is_named_in_the_summary(story: Story, m
         story.clean_up()
     (caveat,) = caveats
     assert f"{SPACE} had NOT recovered" in caveat
+
+
+def test_a_shortened_wait_adds_the_earlier_time_and_keeps_the_observations(story: Story) -> None:
+    without_a_member(story)
+    story.time = 500.0
+
+    def wait(_: float) -> None:
+        raise Broken(Explanation("Not back.", observations=["db-0 is not ready", "no leader"], remedies=["Wait."]))
+
+    with pytest.raises(Broken) as broken:
+        comeback_of(story.world).demand_in_time(wait, 120)
+    explanation = broken.value.explanation
+    assert explanation.headline.startswith("Not back.")
+    assert "500 s" in explanation.headline
+    assert explanation.observations == ("db-0 is not ready", "no leader")
+    assert explanation.remedies == ("Wait.",)
 
 
 def test_a_loss_is_found_although_a_member_stays_away(story: Story) -> None:

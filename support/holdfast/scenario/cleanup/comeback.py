@@ -1,62 +1,82 @@
-"""A system's way back after its faults: the steps and the clean-up share one watch of it."""
+"""Tracks a system's recovery, so that the steps and the clean-up do not each wait for it from the beginning.
+
+That saves time in two cases:
+
+- The system does not come back. Once a step has seen it miss a limit, it is overdue. Later limits then count from the
+  end of the last fault, and not from the start of each wait.
+- The system comes back early. The clean-up requires it to stay healthy for some seconds. Health checks that were made
+  while a step was waiting for traffic count towards that time.
+
+Both apply only while holdfast changes nothing more, because a change gives the system something new to recover from.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from math import inf
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, throughout
+from holdfast.base.errors import Broken, explanation_of
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, throughout
 from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.cleanup.recovery import SystemHealth, is_full
 from holdfast.scenario.world import PASSING, World
 
-_LAST_LOOKS_S = 2.0  # for which a system is still looked at when its time is over
-_LOOK_S = 5.0  # seconds to check every component
-_PAUSE_S = 0.5  # between two looks, as in any wait whose polls are cheap
-_STALE_S = 5.0  # without a look, after which the earlier ones count no more
+_MIN_WAIT_S = 2.0  # even a system whose time is up is polled for this long
+_HEALTH_CHECK_TIMEOUT_S = 5.0
+_POLL_INTERVAL_S = 0.5  # as in any wait whose polls are cheap
+_STALE_AFTER_S = 5.0  # after this long without a health check, the earlier ones no longer count
 
 Look = Callable[[Deadline], SystemHealth]
 
 
 @dataclass(slots=True)
 class Comeback:
-    """What is known since holdfast has last done something to the system."""
+    """What is known about the system's recovery since holdfast last changed it."""
 
     world: World
-    overdue: float = 0.0  # the longest limit that the system was seen to miss since the last fault
-    _since: float = inf  # since when it has been left alone; infinite while a fault has yet to be reverted
-    _changes: int = 0  # that holdfast had made to it by then
-    _clean_ups: int = 0  # that had been registered at the last fault
-    _calm: float | None = None  # seconds for which every look has found it at full strength
-    _looked: float = -inf  # when the last look ended
+    overdue: float = 0.0  # the longest limit that the system has missed since the last fault; 0 if none
+    _left_alone_at: float = inf  # infinite while a fault has yet to be reverted
+    _changes_when_left_alone: int = 0
+    _clean_ups_at_fault: int = 0
+    _healthy_for_s: float | None = None  # None unless the latest health check passed
+    _last_check_at: float = -inf
 
     def strike(self) -> None:
-        """A fault begins: nothing that was seen before counts."""
-        self.overdue, self._since, self._calm = 0.0, inf, None
-        self._clean_ups = self.world.clean_ups.registered
+        """Record that a fault begins. Nothing that was observed earlier counts any more."""
+        self.overdue = 0.0
+        self._left_alone_at = inf
+        self._healthy_for_s = None
+        self._clean_ups_at_fault = self.world.clean_ups.registered
 
     def leave_alone(self) -> None:
-        """No fault is left that holdfast has to revert."""
-        self._since, self._changes, self._calm = SYSTEM_CLOCK.now(), self._count_changes(), None
+        """Record that holdfast has no fault left to revert."""
+        self._left_alone_at = SYSTEM_CLOCK.now()
+        self._changes_when_left_alone = self._count_changes()
+        self._healthy_for_s = None
 
-    @property
-    def _undisturbed(self) -> bool:
-        """A later change, or a clean-up that may be one, gives the system something new to recover from."""
-        now = (self._count_changes(), self.world.clean_ups.registered) if self._since < inf else None
-        return now == (self._changes, self._clean_ups)
+    def _is_undisturbed(self) -> bool:
+        """Return whether holdfast has since made no change, and registered no clean-up that may make one."""
+        return (
+            self._left_alone_at < inf
+            and self._count_changes() == self._changes_when_left_alone
+            and self.world.clean_ups.registered == self._clean_ups_at_fault
+        )
 
     def _count_changes(self) -> int:
-        return sum(not one.endswith(f" in {NAMESPACE}") for one in self.world.suite.cluster.mutations)
+        """Count the changes that this run has made to the cluster outside holdfast's own namespace."""
+        return sum(not mutation.endswith(f" in {NAMESPACE}") for mutation in self.world.suite.cluster.mutations)
+
+    # A system that does not come back.
 
     def miss(self, limit: float) -> None:
-        """The system was seen not to be back after so many seconds."""
+        """Record that the system was not back after `limit` seconds."""
         self.overdue = max(self.overdue, limit)
 
     @contextmanager
     def awaited(self, limit: float) -> Iterator[None]:
-        """The block waits for the system's return, and raises Broken when that has missed this limit."""
+        """Wrap a wait for the recovery. If it raises Broken, record that the system has missed this limit."""
         try:
             yield
         except Broken:
@@ -64,49 +84,67 @@ class Comeback:
             raise
 
     def left(self, limit: float) -> float:
-        """Seconds to wait for the return. Once a limit was missed, all count from the end of the last fault."""
-        if not (self.overdue and self._undisturbed):
+        """Return how long to wait for the recovery: the full limit, or what remains of it for an overdue system."""
+        if not self.overdue or not self._is_undisturbed():
             return limit
-        return min(limit, max(_LAST_LOOKS_S, limit - (SYSTEM_CLOCK.now() - self._since)))
+        elapsed = SYSTEM_CLOCK.now() - self._left_alone_at
+        return min(limit, max(_MIN_WAIT_S, limit - elapsed))
 
     def patience(self, seconds: float) -> float:
-        """The same for a wait that promises no time: it lasts no longer than the longest limit."""
-        return min(seconds, self.left(max(self.overdue, self.world.suite.limits.rejoin))) if self.overdue else seconds
+        """Shorten a timeout that is not a promise: for an overdue system, it ends when the longest limit does."""
+        if not self.overdue:
+            return seconds
+        longest_limit = max(self.overdue, self.world.suite.limits.rejoin)
+        return min(seconds, self.left(longest_limit))
 
     def demand_in_time(self, wait: Callable[[float], object], limit: float) -> None:
-        """If the system is overdue, calls `wait` with what is left of the limit. Raises what that raises."""
-        if (left := self.left(limit)) == limit:
+        """If the system is overdue, call `wait` with what remains of the limit. Otherwise, do nothing."""
+        remaining = self.left(limit)
+        if remaining == limit:
             return
-        spent = SYSTEM_CLOCK.now() - self._since
+        elapsed = SYSTEM_CLOCK.now() - self._left_alone_at
         try:
-            wait(left)
-        except Broken as broken:
-            first, *rest = str(broken).split("\n")
-            told = f"{first} It had had {spent:.0f} s since the failure before that."
-            raise Broken("\n".join([told, *rest]), broken.timeline) from broken
+            wait(remaining)
+        except Broken as error:
+            explanation = explanation_of(error)
+            headline = f"{explanation.headline} It had had {elapsed:.0f} s since the failure before that."
+            raise Broken(replace(explanation, headline=headline), error.timeline) from error
+
+    # A system that comes back early.
 
     def glance(self, look: Look) -> None:
-        """One look of the recovery check, if it is due, while a step waits for something else. It judges nothing."""
-        begun = SYSTEM_CLOCK.now()
-        if begun < self._looked + _PAUSE_S or not self._undisturbed:
+        """Make one health check, if one is due, while a step waits for something else. Its result fails no step."""
+        started_at = SYSTEM_CLOCK.now()
+        if started_at < self._last_check_at + _POLL_INTERVAL_S or not self._is_undisturbed():
             return
-        earlier, self._calm = self._calm_so_far(), None
+        healthy_for_s = self._take_healthy_time()
+        is_healthy = False
         with suppress(*PASSING):
-            if not look(Deadline(_LOOK_S)).problems:
-                # A pause counts only as far as it was due: looks that are further apart see less.
-                self._calm = 0.0 if earlier is None else earlier + _PAUSE_S + SYSTEM_CLOCK.now() - begun
-        self._looked = SYSTEM_CLOCK.now()
-
-    def _calm_so_far(self) -> float | None:
-        return self._calm if SYSTEM_CLOCK.now() - self._looked <= _STALE_S and self._undisturbed else None
+            is_healthy = not look(Deadline(_HEALTH_CHECK_TIMEOUT_S)).problems
+        if is_healthy and healthy_for_s is not None:
+            # Only the planned interval counts, and not the real one: checks that are further apart prove less.
+            self._healthy_for_s = healthy_for_s + _POLL_INTERVAL_S + SYSTEM_CLOCK.now() - started_at
+        elif is_healthy:
+            self._healthy_for_s = 0.0
+        self._last_check_at = SYSTEM_CLOCK.now()
 
     def stays_calm(self, look: Look, seconds: float) -> bool:
-        """Whether the glances and further looks, one at least, find full strength for so long. False without any."""
-        earlier, self._calm = self._calm_so_far(), None
-        if earlier is None:
+        """Return whether the system stays healthy for this long, counting the time that `glance` has covered.
+
+        At least one more check is made. Without a recent healthy glance, return False at once.
+        """
+        healthy_for_s = self._take_healthy_time()
+        if healthy_for_s is None:
             return False
         try:
-            throughout(look, is_full(), max(0.0, seconds - earlier), "Calm", clock=SYSTEM_CLOCK)
+            throughout(look, is_full(), max(0.0, seconds - healthy_for_s), "Calm", clock=SYSTEM_CLOCK)
         except (Broken, *PASSING):
             return False
         return True
+
+    def _take_healthy_time(self) -> float | None:
+        """Return how long the system has been healthy, or None if that is out of date, and reset that time."""
+        healthy_for_s = self._healthy_for_s
+        self._healthy_for_s = None
+        is_recent = SYSTEM_CLOCK.now() - self._last_check_at <= _STALE_AFTER_S
+        return healthy_for_s if is_recent and self._is_undisturbed() else None

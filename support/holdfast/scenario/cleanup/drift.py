@@ -12,66 +12,78 @@ from holdfast.scenario.platform.installation import Installation
 
 # Kinds that hold a system's settings. Not Secrets: their contents are not read here, and need their own permission.
 _KINDS = ("deployments", "statefulsets", "services", "horizontalpodautoscalers", "networkpolicies", "configmaps")
-_CONTENTS = ("spec", "data")  # what people set; what the platform notes stands in `status` and in annotations
+_CONTENTS = ("spec", "data")  # what people set; Kubernetes writes to `status` and to annotations
 
 Arrangement = Mapping[str, Mapping[str, Any]]  # "deployments orders" -> dotted name of a setting -> value
 
 
 def arrangement(system: Installation) -> Arrangement:
-    """Labels and settings of all objects of the system; replica counts only where no autoscaler sets them."""
-    bodies = {kind: system.cluster.list(kind, system.namespace) for kind in _KINDS}
-    scaled = {one["spec"]["scaleTargetRef"]["name"] for one in bodies["horizontalpodautoscalers"]}
-    found = {}
-    for kind, objects in bodies.items():
-        for body in (one for one in objects if system.owns(one["metadata"]["name"])):
+    """Read the labels and settings of the system's objects, without the replica counts that an autoscaler sets."""
+    objects_by_kind = {kind: system.cluster.list(kind, system.namespace) for kind in _KINDS}
+    autoscalers = objects_by_kind["horizontalpodautoscalers"]
+    autoscaled = {autoscaler["spec"]["scaleTargetRef"]["name"] for autoscaler in autoscalers}
+    settings_by_object = {}
+    for kind, objects in objects_by_kind.items():
+        for body in objects:
             name = body["metadata"]["name"]
+            if not system.owns(name):
+                continue
             if kind == "configmaps" and not (body.get("data") or body.get("binaryData")):
-                continue  # no settings: a failover manager makes such ones for its locks
-            settings = {"labels": body["metadata"].get("labels", {})}
-            settings |= {part: body[part] for part in _CONTENTS if part in body}
-            flat = dict(_flat("", settings))
-            if name in scaled:
-                flat.pop("spec.replicas", None)
-            found[f"{kind} {name}"] = flat
-    return found
+                continue  # a failover manager creates empty ConfigMaps for its locks
+            settings = dict(_flatten("labels", body["metadata"].get("labels", {})))
+            for section in _CONTENTS:
+                if section in body:
+                    settings.update(_flatten(section, body[section]))
+            if name in autoscaled:
+                settings.pop("spec.replicas", None)
+            settings_by_object[f"{kind} {name}"] = settings
+    return settings_by_object
 
 
 def surroundings(system: Installation) -> list[object]:
-    """Other objects that an operator may change to repair a system, as far as the profile's RBAC allows; no secret."""
-    profile, place = system.profile, system.namespace
+    """Read the other objects that someone may change to repair a system. The result has no Secret's contents.
+
+    It covers only the kinds that the profile's RBAC permissions allow.
+    """
     kinds = ["poddisruptionbudgets", "persistentvolumeclaims", "secrets"]
-    kinds += [*(["ingresses"] if profile.web else []), *(["resourcequotas", "limitranges"] if profile.quota else [])]
-    bodies = [body for kind in kinds for body in system.cluster.list(kind, place)]
-    for made in (one.operated for one in profile.entries.values() if one.operated):
-        with contextlib.suppress(NotFound):
-            bodies.append(system.cluster.get(f"{made.kind.lower()}s", made.name, place))
-    # A Secret has no `spec`: its resourceVersion shows a change.
-    return [(one["metadata"]["name"], one.get("spec") or one["metadata"].get("resourceVersion")) for one in bodies]
+    if system.profile.web:
+        kinds.append("ingresses")
+    if system.profile.quota:
+        kinds.extend(["resourcequotas", "limitranges"])
+    bodies: list[Mapping[str, Any]] = []
+    for kind in kinds:
+        bodies.extend(system.cluster.list(kind, system.namespace))
+    for entry in system.profile.entries.values():
+        resource = entry.operated
+        if resource:
+            with contextlib.suppress(NotFound):
+                bodies.append(system.cluster.get(f"{resource.kind.lower()}s", resource.name, system.namespace))
+    # A Secret has no `spec`, but its resourceVersion shows a change.
+    return [(body["metadata"]["name"], body.get("spec") or body["metadata"].get("resourceVersion")) for body in bodies]
 
 
 def is_as_before(before: Arrangement) -> ComplaintMatcher[Arrangement]:
-    """Matches when nothing was added, removed, or set differently; says what was, and never the values."""
+    """Match if nothing was added, removed or changed. A complaint names the setting, but never its value."""
 
     def complaints(now: Arrangement) -> list[str]:
-        gone = [f"{name} is gone" for name in before.keys() - now.keys()]
-        new = [f"{name} was not there before" for name in now.keys() - before.keys()]
-        changed = [
-            f"{name} has another {setting}"
-            for name in before.keys() & now.keys()
-            for setting in sorted(before[name].keys() | now[name].keys())
-            if before[name].get(setting) != now[name].get(setting)
-        ]
-        return sorted(gone + new + changed)
+        differences = [f"{name} is gone" for name in before.keys() - now.keys()]
+        differences.extend(f"{name} was not there before" for name in now.keys() - before.keys())
+        for name in before.keys() & now.keys():
+            for setting in before[name].keys() | now[name].keys():
+                if before[name].get(setting) != now[name].get(setting):
+                    differences.append(f"{name} has another {setting}")
+        return sorted(differences)
 
     return without_complaints("labels, settings and sizes as before the first fault", complaints)
 
 
-def _flat(path: str, value: Any) -> Iterator[tuple[str, Any]]:
+def _flatten(path: str, value: Any) -> Iterator[tuple[str, Any]]:
+    """Yield each leaf of a nested value with its path, such as `spec.ports[0].port`."""
     if isinstance(value, Mapping) and value:
-        for key, inner in value.items():
-            yield from _flat(f"{path}.{key}" if path else str(key), inner)
+        for key, child in value.items():
+            yield from _flatten(f"{path}.{key}", child)
     elif isinstance(value, Sequence) and not isinstance(value, str) and value:
-        for number, inner in enumerate(value):
-            yield from _flat(f"{path}[{number}]", inner)
+        for index, child in enumerate(value):
+            yield from _flatten(f"{path}[{index}]", child)
     else:
         yield path, value

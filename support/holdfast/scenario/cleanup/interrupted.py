@@ -7,39 +7,42 @@ from dataclasses import dataclass
 from math import inf
 
 from holdfast.base import interrupts
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.base.errors import ExitCode, Refusal, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.observer.run import ObserverError
 from holdfast.scenario.cleanup.recovery import SystemHealth
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
-_PATIENCE_S = 5.0  # from the first look that finds only the website unwell
+_MAX_WAIT_S = 5.0  # from the first check that finds only the website unhealthy
 
 
 def end_traffic(world: World) -> None:
-    """No further requests; those that hang can time out while the faults are reverted."""
+    """Stop sending requests, without waiting. Those that hang can time out while the faults are reverted."""
     traffic = world.find_traffic()
-    if traffic and traffic.journal is None:
-        with contextlib.suppress(ObserverError, Unknown):  # the clean-up waits for its end
+    if traffic and not traffic.probes.stopped:
+        with contextlib.suppress(ObserverError, Unknown):  # a later clean-up waits for the traffic to end
             traffic.run.stop(0.0)
 
 
 @dataclass(slots=True)
 class Impatience:
-    """Ends the wait for full strength. A store that recovers is waited for: test data is removed through it."""
+    """Ends the wait for a website's recovery. It still waits for the stores, because removing test data needs them."""
 
     system: Installation
-    _since: float = inf
+    _stores_healthy_since: float = inf
 
     def check(self, seen: SystemHealth, deadline: Deadline) -> SystemHealth:
-        """Returns what was seen. Raises Refusal when the wait is to end."""
-        system, now = self.system, SYSTEM_CLOCK.now()
-        if not (interrupts.is_stopping() and seen.problems and system.is_website):
+        """Return the health unchanged, or raise Refusal if the wait should end."""
+        now = SYSTEM_CLOCK.now()
+        if not (interrupts.is_stopping() and seen.problems and self.system.is_website):
             return seen
-        stores = (one for one in system.workloads if system.profile.kind_of(one.name))
-        self._since = inf if any(one.problems(deadline) for one in stores) else min(self._since, now)
-        if now - self._since >= _PATIENCE_S:
+        stores = [workload for workload in self.system.workloads if self.system.profile.kind_of(workload.name)]
+        if any(store.problems(deadline) for store in stores):
+            self._stores_healthy_since = inf
+            return seen
+        self._stores_healthy_since = min(self._stores_healthy_since, now)
+        if now - self._stores_healthy_since >= _MAX_WAIT_S:
             remedy = "`holdfast profile check` tells whether it has recovered."
             raise Refusal(f"the run was stopped before it had recovered: {seen}.", remedy, ExitCode.INTERRUPTED)
         return seen

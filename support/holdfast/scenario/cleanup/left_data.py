@@ -1,4 +1,7 @@
-"""What a scenario notes of its test data, so that it is named if it stays."""
+"""Keeps a record of a scenario's test data in the cluster, from before it is written until it has been removed.
+
+If the clean-up fails or the run is killed, the record remains, so that holdfast can report what was left behind.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ from holdfast.scenario.suite import ScenarioScope
 
 @dataclass(slots=True)
 class LeftData:
-    """The notes of one scenario."""
+    """The records of one scenario's test data."""
 
     world: ScenarioScope
     _notes: dict[Leftover, Note] = field(default_factory=dict)
@@ -30,33 +33,38 @@ class LeftData:
         return self.world.suite.faults.made is not None
 
     @property
-    def _places(self) -> list[str]:
-        """The store that is its subject: by its name in the profile, and by its noun, as its scenarios call it."""
-        store = self.world.suite.profile.stores.get(self.world.subject) if self.world.subject else None
-        return [f'the store "{name}"' for name in (self.world.subject, store.noun)] if store else []
+    def _store_places(self) -> list[str]:
+        """The two names that records can have for the store under test: its name in the profile, and its noun."""
+        name = self.world.subject
+        store = self.world.suite.profile.stores.get(name) if name else None
+        if not store:
+            return []
+        return [f'the store "{name}"', f'the store "{store.noun}"']
 
     def expect(self, leftover: Leftover, *, counted: bool = True) -> Share:
-        """Records one more in the cluster. Call it before the write, and before its removal is registered."""
-        suite, share = self.world.suite, Share(lambda: (1, 1))
-        if leftover.place in (places := self._places):
-            leftover = replace(leftover, place=places[0])
+        """Record one more item of test data. Call it before the write, and before registering the item's removal."""
+        suite = self.world.suite
+        store_places = self._store_places
+        if leftover.place in store_places:
+            leftover = replace(leftover, place=store_places[0])
         if leftover not in self._notes:
-            told = leftover.reworded(redact)
-            note = Note(suite.cluster, suite.profile.cluster.namespace, suite.run, told, counted=counted)
+            redacted = leftover.reworded(redact)
+            note = Note(suite.cluster, suite.profile.cluster.namespace, suite.run, redacted, counted=counted)
             self._notes[leftover] = note
-            self.world.clean_ups.add(f"note which {told.what} stay", lambda: self._close(note, leftover))
+            self.world.clean_ups.add(f"note which {redacted.what} stay", lambda: self._close(note, leftover))
+        share = Share(lambda: (1, 1))
         self._notes[leftover].shares.append(share)
         self.record()
         return share
 
     def _close(self, note: Note, leftover: Leftover) -> None:
         """Write the final count, and report what stays in this run's own results, unless it expires by itself."""
-        _try(note.close, leftover)
+        _write_or_warn(note.close, leftover)
         if note.record and not leftover.expires_s:
             attach_left_record(self.world.suite.profile.cluster.namespace, note.record)
 
     def recorded_runs(self) -> set[str]:
-        """Return the runs of which this cluster has a record for the profile's namespace. Raises ApiError."""
+        """Return the runs of which this cluster has a record for the profile's namespace. It may raise ApiError."""
         suite = self.world.suite
         return {*self.ended_runs, *leftovers.recorded_runs(suite.cluster.unrecorded(), suite.profile.cluster.namespace)}
 
@@ -65,12 +73,12 @@ class LeftData:
         self.spared[what] = why
 
     def record(self) -> None:
-        """Writes the counts that have changed now, not within the next seconds."""
+        """Write the changed counts now, without waiting for the next periodic update."""
         for leftover, note in self._notes.items():
-            _try(note.write, leftover)
+            _write_or_warn(note.write, leftover)
 
     def removed_by(self, name: str, remove: Callable[[], None], leftover: Leftover) -> None:
-        """Registers the clean-up of data that is not counted, and records that data until it has succeeded."""
+        """Register the clean-up of data that is not counted, and keep a record of the data until that succeeds."""
         share = self.expect(leftover, counted=False)
 
         def clean_up() -> None:
@@ -80,23 +88,27 @@ class LeftData:
         self.world.register(name, clean_up, keepable=True)
 
     def swept(self, what: str, older_s: float, runs: Collection[str] = (), *, prefix: str = "") -> None:
-        """Ends the notices of data that has just been removed: of that age, or of these runs.
+        """Delete the records of data that a sweep has just removed: older than `older_s` seconds, or of these runs.
 
-        Only those whose names begin with `prefix`; and where the subject is a store, none of another store.
+        Only data whose names start with `prefix` is affected. If a store is under test, other stores' records stay.
         """
-        suite, places = self.world.suite, self._places
-
-        def is_gone(one: Record) -> bool:
-            here = one.what == what and one.prefix.startswith(prefix) and (not places or one.place in places)
-            return here and (one.at < before or one.run in runs)
-
+        suite = self.world.suite
+        store_places = self._store_places
         cluster = suite.cluster.unrecorded()
-        before = cluster.now().timestamp() - older_s
-        with contextlib.suppress(ApiError):  # the notice stays, and says how to end it
-            leftovers.forget(cluster, suite.profile.cluster.namespace, is_gone, suite.run)
+        cutoff = cluster.now().timestamp() - older_s
+
+        def was_removed(record: Record) -> bool:
+            if record.what != what or not record.prefix.startswith(prefix):
+                return False
+            if store_places and record.place not in store_places:
+                return False
+            return record.at < cutoff or record.run in runs
+
+        with contextlib.suppress(ApiError):  # the record then stays, and its notice says how to delete it
+            leftovers.forget(cluster, suite.profile.cluster.namespace, was_removed, suite.run)
 
 
-def _try(write: Callable[[], None], leftover: Leftover) -> None:
+def _write_or_warn(write: Callable[[], None], leftover: Leftover) -> None:
     try:
         write()
     except NotFound:  # holdfast has no namespace here yet; the note is written as soon as it has

@@ -1,4 +1,4 @@
-"""Checks full recovery: what a system must regain by itself after every fault."""
+"""Checks what a system must achieve by itself after every fault: full health, and no restart of unrelated pods."""
 
 from __future__ import annotations
 
@@ -13,12 +13,14 @@ from holdfast.kube.workloads import failed_probes, last_timestamp
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, all_pods
 
-_UNANSWERED = re.compile(r"deadline exceeded|timed? ?out|connection re(fused|set)|EOF", re.IGNORECASE)
+# Phrases in the kubelet's events about a failed liveness probe.
+_RESTART_NOTICE = "will be restarted"
+_NO_RESPONSE = re.compile(r"deadline exceeded|timed? ?out|connection re(fused|set)|EOF", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
 class SystemHealth:
-    """What is wrong with all components at one moment."""
+    """The problems of all components at one moment."""
 
     problems: Sequence[str]
 
@@ -27,69 +29,78 @@ class SystemHealth:
 
 
 def read_strength(system: Installation, deadline: Deadline, before: Mapping[str, int] | None = None) -> SystemHealth:
-    """Every component anew; none may be larger than it was `before`."""
-    problems = [text for one in system.components for text in one.problems(deadline)]
-    return SystemHealth([*problems, *_grown(system, before or {})])
+    """Check every component. An autoscaled workload that has more replicas than `before` is a problem too."""
+    problems: list[str] = []
+    for component in system.components:
+        problems.extend(component.problems(deadline))
+    if before:
+        for name, replicas in sizes(system).items():
+            if replicas > before[name]:
+                workload = system.profile.entry(name).name
+                problems.append(f"{workload} is set to {replicas} replicas, {before[name]} before the fault")
+    return SystemHealth(problems)
 
 
 def sizes(system: Installation) -> dict[str, int]:
-    """The desired replicas of each autoscaled workload. Other replica counts are settings like any other."""
-    scaled = [name for name, entry in system.profile.entries.items() if entry.autoscaler]
-    return {name: system.parts.state(name).desired for name in scaled}
-
-
-def _grown(system: Installation, before: Mapping[str, int]) -> list[str]:
-    return [
-        f"{system.profile.entry(name).name} is set to {now} replicas, {before[name]} before the fault"
-        for name, now in (sizes(system) if before else {}).items()
-        if now > before[name]
-    ]
+    """Read the desired replicas of each autoscaled workload. `drift.py` checks the other replica counts."""
+    autoscaled = [name for name, entry in system.profile.entries.items() if entry.autoscaler]
+    return {name: system.parts.state(name).desired for name in autoscaled}
 
 
 def is_full() -> ComplaintMatcher[SystemHealth]:
-    return without_complaints("every component whole, with all its replicas", lambda seen: seen.problems)
+    """Match a system without problems."""
+    return without_complaints("every component whole, with all its replicas", lambda health: health.problems)
 
 
 @dataclass(slots=True)
 class Restarts:
-    """How often each pod had restarted before the first fault, and which of them a fault may have restarted."""
+    """How often each pod had restarted before the first fault, and which pods a fault may have restarted since."""
 
-    before: Mapping[str, tuple[str, str, int]]  # uid -> part, name and count
-    explained: set[str] = field(default_factory=set)  # names of pods that a fault has hit
-    since: str = ""  # when they were counted, as Kubernetes writes a time
+    before: Mapping[str, tuple[str, str, int]]  # pod UID -> workload, pod name and restart count
+    explained: set[str] = field(default_factory=set)  # names of the pods that a fault has hit
+    since: str = ""  # when the restarts were counted, as a Kubernetes timestamp
 
     def unexpected(self, system: Installation) -> list[str]:
-        """Pods that have restarted although no fault hit them, each with why."""
-        found = []
+        """Describe each pod that has restarted although no fault hit it, with the reason if that is known."""
+        descriptions = []
         for pod in all_pods(system):
-            _, name, count = self.before.get(pod.uid, ("", pod.name, 0))
-            if pod.restarts > count and name not in self.explained:
-                why = self._failed_liveness(system, pod) or pod.last_end
-                times = "once" if pod.restarts == count + 1 else f"{pod.restarts - count} times"
-                found.append(f"{name} has restarted {times}{f' ({why})' if why else ''}")
-        return found
+            _, name, count_before = self.before.get(pod.uid, ("", pod.name, 0))
+            restarts = pod.restarts - count_before
+            if restarts <= 0 or name in self.explained:
+                continue
+            times = "once" if restarts == 1 else f"{restarts} times"
+            description = f"{name} has restarted {times}"
+            reason = self._describe_liveness_failure(system, pod) or pod.last_end
+            if reason:
+                description += f" ({reason})"
+            descriptions.append(description)
+        return descriptions
 
-    def _failed_liveness(self, system: Installation, pod: Pod) -> str:
-        """What the kubelet says of a liveness probe that has failed since the fault; empty when that is not why."""
-        told = [
-            str(one["message"])
-            for one in failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
-            if last_timestamp(one) >= self.since
-        ]
-        hit = dict.fromkeys(part for part, name, _ in self.before.values() if name in self.explained)
-        if not hit or not any("will be restarted" in one for one in told):  # the kubelet's words for a failed probe
+    def _describe_liveness_failure(self, system: Installation, pod: Pod) -> str:
+        """Describe the failed liveness probe that restarted the pod after the fault. Empty if there was none."""
+        events = failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
+        messages = [str(event["message"]) for event in events if last_timestamp(event) >= self.since]
+        hit_workloads = dict.fromkeys(workload for workload, name, _ in self.before.values() if name in self.explained)
+        if not hit_workloads or not any(_RESTART_NOTICE in message for message in messages):
             return ""
-        answers = [one for one in told if "will be restarted" not in one]
-        refusals = [one for one in answers if not _UNANSWERED.search(one)]
-        answer = "".join((refusals or answers)[:1])
-        return f"its liveness probe failed after {' and '.join(map(the, hit))} was hit: {answer}"
+        probe_results = [message for message in messages if _RESTART_NOTICE not in message]
+        # An error response says more than a timeout or a refused connection, so it is preferred.
+        error_responses = [message for message in probe_results if not _NO_RESPONSE.search(message)]
+        candidates = error_responses or probe_results
+        result = candidates[0] if candidates else ""
+        targets = " and ".join(the(workload) for workload in hit_workloads)
+        return f"its liveness probe failed after {targets} was hit: {result}"
 
 
 def count_restarts(system: Installation) -> Restarts:
-    parts = {part: system.parts.pods(part) for part in system.profile.entries}
-    counts = {pod.uid: (part, pod.name, pod.restarts) for part, pods in parts.items() for pod in pods}
+    """Read every pod's restart count, to compare with after the faults."""
+    counts = {}
+    for workload in system.profile.entries:
+        for pod in system.parts.pods(workload):
+            counts[pod.uid] = (workload, pod.name, pod.restarts)
     return Restarts(counts, since=system.cluster.now().strftime("%Y-%m-%dT%H:%M:%S"))
 
 
 def none_unexpected() -> ComplaintMatcher[Sequence[str]]:
-    return without_complaints("no restart that no fault explains", lambda found: found)
+    """Match an empty result of `Restarts.unexpected`."""
+    return without_complaints("no restart that no fault explains", lambda restarts: restarts)
