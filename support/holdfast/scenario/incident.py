@@ -1,75 +1,83 @@
-"""One fault under traffic: when it came, what it hit, the downtime, and its causes."""
+"""An incident is one fault under traffic. The When step creates it, and the Then steps ask it for verdicts.
+
+For "customers are served again within 30 seconds", read `Incident.judge`.
+"""
 
 from __future__ import annotations
 
-import math
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from math import inf
 from typing import Self, cast
 
+from holdfast.base.errors import Unknown
 from holdfast.base.hosts import is_address
-from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.base.matchers import without_complaints
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Fault, Injection
 from holdfast.kube import ApiError
-from holdfast.scenario.injection.injector import Injector, after_a_loss, comeback_of, injector, warm_up
+from holdfast.scenario.injection.injector import comeback_of, injector, warm_up
 from holdfast.scenario.judging.blame import blamed
-from holdfast.scenario.judging.judgement import Figure as Figure
-from holdfast.scenario.judging.judgement import Judged as Judged
-from holdfast.scenario.judging.judgement import Judgement
-from holdfast.scenario.judging.judgement import keeps_the_promise as keeps_the_promise
-from holdfast.scenario.judging.measured_way import MeasuredWay
-from holdfast.scenario.judging.outage_chart import Scene
-from holdfast.scenario.judging.promised_return import PromisedReturn
+from holdfast.scenario.judging.judgement import Figure, Judged, Judgement, MeasuredWay, Scene
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.traffic.watch import PromisedReturn
 from holdfast.scenario.world import World
-from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.attempts import Attempt, end_time
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.ledger import LedgerVerdict
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
 from holdfast.verdicts.verdict import Measurement, Verdict, measure
 
-# Reaching for what was away costs a few seconds after the fault has ended; the traffic goes on until then.
-_AFTER_S = 2.0
-_LOOK_S = 5.0  # seconds to check every component
-_LEASE_S = 0.5  # seconds between two looks whether the run was halted
-_SHOWN = 2  # the most frequent answers, which show the pattern
+_GRACE_S = 2.0  # clients take a moment to reconnect after a fault has ended, so the traffic runs this much longer
+_HEALTH_CHECK_TIMEOUT_S = 5.0
+_HALT_POLL_INTERVAL_S = 0.5
+_MAX_ERRORS_SHOWN = 2  # the most frequent errors are enough to show the pattern
 
-# The features' words for recovery -> how a failure negates them.
+# How a feature says that customers are served -> how a failure says that they were not.
 BACK = {"can buy": "could not buy", "are served": "were not served"}
 
 
 @dataclass(slots=True)
 class Incident:
-    """What is known of one fault. Each kind of incident adds its own causes, measurements and probes."""
+    """Ties one fault to the traffic that observes it.
+
+    It knows when the fault began and ended, keeps the traffic running until there is enough evidence, and passes that
+    evidence on. The injector injects, `holdfast.verdicts` decides, and `Judgement` reports. A subclass, such as
+    `Failover`, overrides the hooks at the end to add the causes and figures of its kind of fault.
+
+    Times are on the observer's clock unless stated otherwise.
+    """
 
     world: World
     traffic: Traffic
-    leader: Pod | None  # the primary before the fault; None: there is none, or the fault was not about it
-    causes: Sequence[str] = field(default=(), kw_only=True)  # what was wrong already before the fault
-    hindrances: Sequence[str] = field(default=(), init=False)  # the same, where it explains only a long downtime
-    shows_late: bool = field(default=False, kw_only=True)  # whether clients may notice it only towards its end
+    leader: Pod | None  # the primary before the fault; None if there is none, or the fault does not involve it
+
+    # For explaining a broken promise.
+    causes: Sequence[str] = field(default=(), kw_only=True)  # what was already wrong before the fault
+    hindrances: Sequence[str] = field(default=(), init=False)  # earlier problems that explain only a long downtime
     missing: str = field(default="missing after failover", kw_only=True)  # the wording for lost writes
-    # Causes of downtime after the fault has ended; gets the promised seconds, and is called after them.
+    # Returns the causes of downtime after the fault has ended. It is called with the limit, once that has passed.
     aftermath: Callable[[float], Sequence[str]] = field(default=lambda _: (), kw_only=True)
-    ends_early: bool = field(default=False, init=False)  # whether the fault ends when its effect has been judged
-    given_up: bool = field(default=False, init=False)  # whether its downtime was judged too long, with no end seen
-    cut_short: float = field(default=math.inf, init=False)  # when holdfast ended it before its time, as `fault`
-    # Since `strike`:
+
+    # For deciding when a fault with a duration ends.
+    shows_late: bool = field(default=False, kw_only=True)  # whether clients may notice it only towards its end
+    ends_early: bool = field(default=False, init=False)  # whether it may end once its effect has been judged
+    given_up: bool = field(default=False, init=False)  # whether the limit was missed with no recovery in sight
+    cut_short: float = field(default=inf, init=False)  # when holdfast ended it early
+
+    # Set by `strike`.
     injection: Injection = field(init=False)
     hit: Sequence[Pod] = field(default=(), init=False)
-    bar: RecoveryBudget = field(init=False)  # what the live settings allow
-    instances: Mapping[str, Sequence[Pod]] = field(
-        default_factory=dict, init=False
-    )  # in service before, of each workload by its name
+    bar: RecoveryBudget = field(init=False)  # how long the live settings allow the recovery to take
+    instances: Mapping[str, Sequence[Pod]] = field(default_factory=dict, init=False)  # ready pods before, by workload
 
     @classmethod
     def of(cls, world: World) -> Self:
-        """The scenario's incident as one of this kind. Raises Unknown when it is another one, or there was none."""
+        """Return the scenario's incident. Raise Unknown if there is none, or if it is not of this class."""
         if not isinstance(world.incident, cls):
             raise Unknown(f"what was broken tells nothing of this: {world.incident.injection.fault.target}")
         return world.incident
@@ -78,105 +86,27 @@ class Incident:
     def system(self) -> Installation:
         return self.world.installation
 
-    @property
-    def fault(self) -> float:
-        """The moment before the fault, on the observer's clock."""
-        return self.traffic.run.marks[self.injection.before]
-
-    @property
-    def in_effect(self) -> float:
-        """The moment after the fault had been injected."""
-        return self.traffic.run.marks.get(self.injection.after, self.fault)
-
-    @property
-    def at(self) -> float:
-        """The moment before the fault, on the suite's clock."""
-        return self.traffic.run.to_suite_time(self.fault)
-
-    @property
-    def felt_until(self) -> float:
-        """When the fault had ended, and the last request that it made fail had begun."""
-        lasted = min(self.cut_short, self.in_effect + self.injection.fault.seconds)
-        ended = min(lasted, self.traffic.run.marks.get(self.injection.ended, math.inf))
-        failed = (one.start for one in self.traffic.attempts(*self.traffic.judged_probes) if not one.ok)
-        return max([ended, *failed])
+    # The When step.
 
     def strike(
         self, fault: Fault, bar: RecoveryBudget = NOT_DERIVED, hit: Sequence[Pod] = (), *, alongside: bool = False
     ) -> Self:
-        """Injects the fault under traffic. `hit`: the pods that are hit, if not the primary."""
-        system, ready = self.system, injector(self.world)
+        """Inject the fault under traffic. `hit` names the pods that it affects, and defaults to the primary."""
+        system = self.system
+        fault_injector = injector(self.world)
         self.bar = bar
         self.instances = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
         self.hit = hit or ([self.leader] if self.leader else [])
-        runs = [self.traffic.run, *self.traffic.others]
-        if system.subject:  # a system's own check of its health may act on it, such as close a circuit breaker
-            self.traffic.meanwhile = ready.glance
-        self.traffic.thicken()
-        self.injection = ready.inject(fault, runs, self.hit, alongside=alongside)
+        runs = self.traffic.probes.own_runs
+        # Check the health early only in general scenarios. A system plugin's own health check may have side
+        # effects, such as closing a circuit breaker.
+        if system.subject:
+            self.traffic.watch.on_recovered = fault_injector.glance
+        self.traffic.raise_rate_for_fault()
+        self.injection = fault_injector.inject(fault, runs, self.hit, alongside=alongside)
         return self
 
-    def left(self, limit: float) -> float:
-        """Seconds that are left of a time that began with the fault; 0 when it is over."""
-        return max(0.0, limit - (SYSTEM_CLOCK.now() - self.at))
-
-    def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
-        """Keeps the traffic running until a verdict has enough successes, or the promise is long over.
-
-        `since`: a later moment, where the verdict counts from it.
-        """
-        within = limit + self.world.suite.limits.settle
-        self.traffic.settle(since.before if since else self.in_effect, within, self.is_spent)
-
-    @property
-    def lasts(self) -> bool:
-        """Whether it is a fault with a duration that has not been ended."""
-        return bool(self.injection.fault.seconds) and self.injection in injector(self.world).open
-
-    def is_spent(self) -> bool:
-        """Whether the fault can do no more to the traffic: it is over, and every workload is whole again."""
-        if self.lasts:
-            return False
-        try:
-            return not any(one.problems(Deadline(_LOOK_S)) for one in self.system.workloads)
-        except (ApiError, QuestionFailed, Unknown):
-            return False
-
-    def stop_all(self, since: Moment | None = None) -> None:
-        """Stops all probes, as soon as enough was confirmed after the last failure, and after `since`."""
-        self.settle(self.world.suite.limits.settle, since)
-        self.traffic.fill_ledger(self.in_effect, self.world.suite.limits.settle)
-        self.traffic.stop_all()
-
-    def await_end(self) -> None:
-        """Waits, with the traffic running, until a self-expiring fault has ended; at once if it was ended already."""
-        ready = injector(self.world)
-        if self.injection not in ready.open:
-            return
-        ends = self.traffic.run.to_suite_time(self.in_effect) + self.injection.fault.seconds
-        if self.ends_early and (self.given_up or self.await_effect(ends - SYSTEM_CLOCK.now())):
-            self.cut_short = self.traffic.run.mark("cut short")
-        else:
-            wait_until(self.world, ends + _AFTER_S, "The fault does not end")
-        ready.end(self.injection, [self.traffic.run])
-
-    def await_effect(self, within: float) -> bool:
-        """Waits until a lasting fault has shown all that it does; False when only its whole duration can tell."""
-        del within
-        return False
-
-    def end(self) -> Moment:
-        """Waits for the end of the fault and returns its bounds. Raises Unknown when it was not observed."""
-        self.await_end()
-        seen_over = self.traffic.run.marks.get(self.injection.ended)
-        if seen_over is None:
-            raise Unknown("the end of the failure was not observed")
-        return Moment(min(self.cut_short, self.in_effect + self.injection.fault.seconds), seen_over)
-
-    def confirmed_after(self) -> list[Attempt]:
-        """Confirmed writes of every kind that began after the fault was in effect and name the confirming member."""
-        found = self.traffic.attempts(*self.traffic.writers)
-        return [one for one in found if one.ok and one.answered_by and one.start >= self.in_effect]
+    # The Then step.
 
     def judge(
         self,
@@ -186,113 +116,194 @@ class Incident:
         figures: Sequence[Figure] = (),
         after: str = "",
     ) -> Judged:
-        """Whether requests succeeded again `limit` seconds after the fault, or after a later moment of it.
+        """Decide whether the downtime was at most `limit` seconds at every endpoint. The worst endpoint decides.
 
-        Waits until that is decided, then measures every way in; the worst decides. A later moment has causes and
-        measurements of its own, given here; `after` names it in the report.
+        With `since`, the limit counts from that later moment, such as the end of the fault. The caller then supplies
+        the `causes` and `figures`, and `after` names the moment in the report.
         """
+        self._await_evidence(limit, since)
+        judgement = self._judge_endpoints(limit, since, after)
+        worst = judgement.worst.seen
+
+        self.given_up = judgement.verdict.kind == "broken" and not worst.bounds.recovered
+        if self.given_up:
+            comeback_of(self.world).miss(limit)  # so that later steps and the clean-up do not wait all over again
+
+        if since is None:
+            causes = self.explain(worst, limit)
+        causes = [*causes, *_describe_client_errors(self, worst, since)]
+
+        _add_report_details(self, judgement, figures, since)
+        self.traffic.results.conclusions.append(judgement.conclude)
+        return Judged(judgement.verdict, causes, judgement.figures())
+
+    def _await_evidence(self, limit: float, since: Moment | None) -> None:
+        """Keep the traffic running until the service is back for good, or has clearly missed the limit."""
         if self.shows_late:
             self.await_end()
-        self.traffic.promised = PromisedReturn(limit, self.fault, since)
+        self.traffic.watch.promised = PromisedReturn(limit, self.fault, since)
         try:
             self.settle(limit, since)
         finally:
-            self.traffic.promised = None
-        if self.ends_early and self.lasts:  # what is confirmed after its end is needed for the ledger
-            self.traffic.judge_so_far()
-        probes = (self.traffic.leading, *self.traffic.beside)
-        ways = [self.way(name, limit, since) for name in probes]
-        whole = [self.way(name, math.inf) for name in probes] if since else []
-        ways += () if since else self.other_ways(ways, limit)
-        after = after or ("a later moment" if since else "")
-        found = Judgement(self.traffic, limit, ways, whole, after, self.bar, self._scene()).without_lost()
-        seen = found.worst.seen
-        self.given_up = found.verdict.kind == "broken" and not seen.bounds.recovered
-        if self.given_up:
-            comeback_of(self.world).miss(limit)
-        why = [*(causes if since else self.explain(seen, limit)), *self._told(seen, since)]
-        own = self.figures(limit) if found.worst.valid and not since else ()
-        found.more = [("proof of the fault", self.injection.proof), *self._warming(), *figures, *own]
-        if self.leader:  # only after the store was asked for the figures: that tells whose an announced address is
-            found.scene = replace(found.scene, leader_after=self._confirming())
-        self.traffic.conclusions.append(found.conclude)
-        return Judged(found.verdict, why, found.figures())
+            self.traffic.watch.promised = None
+        if self.ends_early and self.lasts:
+            self.traffic.judge_so_far()  # the ledger still needs the writes that follow the end of the fault
+
+    def _judge_endpoints(self, limit: float, since: Moment | None, after: str) -> Judgement:
+        probes = self.traffic.endpoint_probes
+        endpoints = [self.way(probe, limit, since) for probe in probes]
+        if since is None:
+            endpoints.extend(self.other_ways(endpoints, limit))
+            total_downtimes = []
+        else:
+            total_downtimes = [self.way(probe, inf) for probe in probes]  # reported, but without a limit
+            after = after or "a later moment"
+        judgement = Judgement(self.traffic, limit, endpoints, total_downtimes, after, self.bar, _describe_scene(self))
+        return judgement.without_lost()
 
     def way(self, probe: str, limit: float, since: Moment | None = None) -> MeasuredWay:
-        """One probe's downtime with its verdict."""
-        seen, journal, until = self.measure(probe, since), self.traffic.observed(), self.traffic.settled_until
-        verdict = seen.judge(limit, self.traffic.needed) if since or limit == math.inf else self.decide(seen, limit)
-        ended = (one for one in journal.attempts(probe) if one.outcome != "open")
-        attempts = [one for one in ended if journal.steady_since <= one.start < until]
+        """Measure and judge the downtime at the endpoint that this probe uses."""
+        measurement = self.measure(probe, since)
+        journal = self.traffic.observed()
+        until = self.traffic.watch.settled_until
+        if since is None and limit < inf:
+            verdict = self.decide(measurement, limit)
+        else:  # a subclass's stricter rules apply only to a limit that counts from the fault
+            verdict = measurement.judge(limit, self.traffic.spec.min_successes)
 
-        def again(some: Sequence[Attempt]) -> Measurement:
-            return measure(journal.of(some), probe, self.fault, self.in_effect, since=since)
+        def measure_again(corrected: Sequence[Attempt]) -> Measurement:
+            return measure(journal.of(corrected), probe, self.fault, self.in_effect, since=since)
 
-        return MeasuredWay(self.traffic.all_titles.get(probe, probe), seen, verdict, attempts, self.fault, since, again)
+        finished = [attempt for attempt in journal.attempts(probe) if attempt.finished]
+        attempts = [attempt for attempt in finished if journal.steady_since <= attempt.start < until]
+        title = self.traffic.all_titles.get(probe, probe)
+        return MeasuredWay(title, measurement, verdict, attempts, self.fault, since, measure_again)
 
     def measure(self, probe: str, since: Moment | None = None) -> Measurement:
-        """The downtime of one probe; stops the traffic, unless it goes on."""
+        """Measure one probe's downtime. This stops the traffic, unless it is meant to continue after a verdict."""
         journal = self.traffic.observed()
-        until = self.traffic.settled_until
-        return measure(journal, probe, self.fault, self.in_effect, until=until, since=since)
+        return measure(journal, probe, self.fault, self.in_effect, until=self.traffic.watch.settled_until, since=since)
 
-    # What a kind of incident may add.
+    def confirmed_after(self) -> list[Attempt]:
+        """Return the successful writes that started after the fault took effect and name the member that answered."""
+        writes = self.traffic.attempts(*self.traffic.writers)
+        return [write for write in writes if write.ok and write.answered_by and write.start >= self.in_effect]
+
+    # The fault's timeline.
+
+    @property
+    def fault(self) -> float:
+        """The time just before the fault was injected."""
+        return self.traffic.run.marks[self.injection.before]
+
+    @property
+    def in_effect(self) -> float:
+        """The time just after the fault was injected."""
+        return self.traffic.run.marks.get(self.injection.after, self.fault)
+
+    @property
+    def at(self) -> float:
+        """The time just before the fault was injected, on the suite's clock."""
+        return self.traffic.run.to_suite_time(self.fault)
+
+    @property
+    def lasts(self) -> bool:
+        """Whether the fault has a duration and has not been ended yet."""
+        return bool(self.injection.fault.seconds) and self.injection in injector(self.world).open
+
+    @property
+    def felt_until(self) -> float:
+        """When the fault ended or the last failed request started, whichever is later."""
+        fault_end = min(self._due_end, self.traffic.run.marks.get(self.injection.ended, inf))
+        attempts = self.traffic.attempts(*self.traffic.judged_probes)
+        last_failure = max((attempt.start for attempt in attempts if not attempt.ok), default=-inf)
+        return max(fault_end, last_failure)
+
+    @property
+    def _due_end(self) -> float:
+        """When the fault's duration is over, or when holdfast cut it short."""
+        return min(self.cut_short, self.in_effect + self.injection.fault.seconds)
+
+    def left(self, limit: float) -> float:
+        """Return the seconds that remain of a limit that counts from the fault, or 0 if it has passed."""
+        return max(0.0, limit - (SYSTEM_CLOCK.now() - self.at))
+
+    # Waiting, while the traffic runs.
+
+    def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
+        """Wait for enough successes after the fault, or after `since`. Give up well after the limit has passed."""
+        start = since.before if since else self.in_effect
+        self.traffic.settle(start, limit + self.world.suite.limits.settle, self.is_spent)
+
+    def stop_all(self, since: Moment | None = None) -> None:
+        """Stop every probe, once enough writes were confirmed after the last failure and after `since`."""
+        timeout = self.world.suite.limits.settle
+        self.settle(timeout, since)
+        self.traffic.fill_ledger(self.in_effect, timeout)
+        self.traffic.stop_all()
+
+    def await_end(self) -> None:
+        """Wait for the fault's duration, or only for its effect if it may end early, and then end it."""
+        fault_injector = injector(self.world)
+        if self.injection not in fault_injector.open:
+            return
+        expires_at = self.traffic.run.to_suite_time(self.in_effect) + self.injection.fault.seconds
+        if self.ends_early and (self.given_up or self.await_effect(expires_at - SYSTEM_CLOCK.now())):
+            self.cut_short = self.traffic.run.mark("cut short")
+        else:
+            await_expiry(self.world, expires_at)
+        fault_injector.end(self.injection, [self.traffic.run])
+
+    def end(self) -> Moment:
+        """Wait for the fault to end, and return when it did. Raise Unknown if that was not observed."""
+        self.await_end()
+        observed_end = self.traffic.run.marks.get(self.injection.ended)
+        if observed_end is None:
+            raise Unknown("the end of the failure was not observed")
+        return Moment(self._due_end, observed_end)
+
+    # Hooks for subclasses.
+
+    def is_spent(self) -> bool:
+        """Return whether the fault can do no more harm: it is over, and every workload is healthy again."""
+        if self.lasts:
+            return False
+        try:
+            return not any(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)) for workload in self.system.workloads)
+        except (ApiError, QuestionFailed, Unknown):
+            return False
+
+    def await_effect(self, within: float) -> bool:
+        """Wait until a lasting fault has shown its full effect. Return False if that takes its whole duration."""
+        del within
+        return False
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
-        return seen.judge(limit, self.traffic.needed)
+        """Return the verdict on one endpoint's downtime."""
+        return seen.judge(limit, self.traffic.spec.min_successes)
 
     def other_ways(self, ways: Sequence[MeasuredWay], limit: float) -> Sequence[MeasuredWay]:
-        """Probes beside those of the traffic's ways in that must keep the limit, too."""
+        """Return further endpoints that must keep the limit, besides those of the traffic."""
         del ways, limit
         return ()
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """Why the downtime was too long, from what was observed beside it."""
+        """Return the causes to show if this downtime does not keep the limit."""
         del seen, limit
         return self.causes
 
-    def why_missing(self) -> Sequence[str]:
-        """Why confirmed writes may be missing after it."""
-        return self.causes
-
     def figures(self, limit: float) -> Sequence[Figure]:
+        """Return further rows for the report's table about the incident."""
         del limit
         return ()
 
+    def why_missing(self) -> Sequence[str]:
+        """Return the causes to show if confirmed writes are missing."""
+        return self.causes
+
     def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
-        """Without the lost writes that the promise allows."""
+        """Return the ledger's counts without the lost writes that the promise allows."""
         return verdict
-
-    def _told(self, seen: Measurement, since: Moment | None) -> list[str]:
-        worst = seen.bounds.worst
-        start = since.after if since else worst.last_good if worst else self.fault
-        attempts = self.traffic.attempts(seen.probe)
-        errors = Counter(one.error for one in attempts if not one.ok and one.start >= start)
-        told = " | ".join([text for text, _ in errors.most_common() if text][:_SHOWN])
-        return [*self.traffic.explain(set(errors)), *([f"{self.traffic.who} were told: {told}"] if told else [])]
-
-    def _warming(self) -> list[Figure]:
-        warming = self.traffic.observed().failed_unsteady(self.traffic.leading)
-        told = "; ".join(sorted({one.error for one in warming}))
-        return [("remark", f"{len(warming)} attempts failed while the customers warmed up: {told}")] if warming else []
-
-    def _lasted(self) -> float | None:
-        """Seconds of a fault with a duration; None for one that ends after this verdict, at a moment not yet known."""
-        if self.ends_early and self.lasts:
-            return None
-        return min(self.injection.fault.seconds, self.cut_short - self.fault) or None
-
-    def _confirming(self) -> str:
-        """The member that confirmed last; empty when only its address is known."""
-        last = max(self.confirmed_after(), key=lambda one: one.end, default=None)
-        return last.answered_by if last and not is_address(last.answered_by) else ""
-
-    def _scene(self) -> Scene:
-        fault = self.injection.fault
-        attempts = self.traffic.attempts(*{*self.traffic.judged_probes, *self.traffic.all_titles})
-        led = self.leader.name if self.leader else ""
-        ended = [one for one in attempts if one.outcome != "open"]
-        return Scene(f"{fault.target}: {fault.kind}", self.fault, self._lasted(), led, "", ended)
 
 
 @dataclass(slots=True)
@@ -300,13 +311,16 @@ class WorkloadIncident(Incident):
     """A fault in a workload, or in the calls to it, that involves no primary."""
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+        """Return what was wrong before the fault, followed by what is wrong with the workloads now."""
         del seen, limit
-        now = (text for one in self.system.workloads for text in one.problems(Deadline(_LOOK_S)))
-        return [*self.causes, *blamed(self.world, self.hindrances), *now]
+        causes = [*self.causes, *blamed(self.world, self.hindrances)]
+        for workload in self.system.workloads:
+            causes.extend(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)))
+        return causes
 
 
 def incident_of(world: World) -> Incident:
-    """The scenario's incident. Raises Unknown when nothing was broken under traffic."""
+    """Return the scenario's incident. Raise Unknown if no fault was injected under traffic."""
     return cast(Incident, world.incident)
 
 
@@ -318,15 +332,19 @@ def let_happen(
     alongside: bool = False,
     aftermath: Callable[[float], Sequence[str]] = lambda _: (),
 ) -> Injection:
-    """Injects a fault that hits these pods, or none, such as one in the calls between two services.
+    """Inject a fault that involves no primary. `hit` may be empty, as for a fault in the calls between two services.
 
-    Under traffic it becomes the scenario's incident, unless an earlier fault still lasts: then the downtime counts from
-    that one. `alongside`: the system need not be healthy.
+    Under traffic, it becomes the scenario's incident. But if an earlier fault still lasts, the downtime keeps counting
+    from that one. With `alongside`, the system need not be healthy first.
     """
-    traffic, ready, earlier = world.find_traffic(), injector(world), world.find_incident(Incident)
-    if traffic is None or (earlier and earlier.injection in ready.open and earlier.injection.fault.seconds):
-        runs = [traffic.run, *traffic.others] if traffic else []
-        return ready.inject(fault, runs, hit, alongside=alongside)
+    traffic = world.find_traffic()
+    fault_injector = injector(world)
+    if traffic is None:
+        return fault_injector.inject(fault, [], hit, alongside=alongside)
+    earlier = world.find_incident(Incident)
+    if earlier and earlier.injection in fault_injector.open and earlier.injection.fault.seconds:
+        return fault_injector.inject(fault, traffic.probes.own_runs, hit, alongside=alongside)
+
     warm_up(world)
     incident = WorkloadIncident(world, traffic, None, missing="missing after the failure", aftermath=aftermath)
     world.incident = incident.strike(fault, hit=hit, alongside=alongside)
@@ -334,51 +352,97 @@ def let_happen(
 
 
 def judge_after_end(incident: Incident, limit: float) -> Judged:
-    """Whether requests succeeded again for good `limit` seconds after the fault had ended.
-
-    Raises Unknown when its end was not observed.
-    """
+    """Decide whether the service was back `limit` seconds after the fault ended. Raise Unknown if no end was seen."""
     end = incident.end()
-    over = f"{round(end.after - incident.in_effect, 1):g} to {end.before - incident.in_effect:.1f} s after it had begun"
-    judged = incident.judge(limit, end, figures=[("failure over", over)], after="it had ended")
-    return judged if judged.verdict.kept else replace(judged, causes=[*incident.aftermath(limit), *judged.causes])
+    shortest = end.after - incident.in_effect
+    longest = end.before - incident.in_effect
+    duration = ("failure over", f"{round(shortest, 1):g} to {longest:.1f} s after it had begun")
+    judged = incident.judge(limit, end, figures=[duration], after="it had ended")
+    if judged.verdict.kept:
+        return judged
+    return replace(judged, causes=[*incident.aftermath(limit), *judged.causes])
 
 
-def end_failures(world: World) -> None:
-    """Ends all faults, once they have lasted as long as their steps say. Raises Unknown when none was injected."""
-    if incident := world.find_incident(Incident):
-        incident.await_end()
-    keep_durations(world)
-    after_a_loss(world).end_all()
+def await_expiry(world: World, expires_at: float) -> None:
+    """Wait until shortly after a fault expires. `expires_at` is on the suite's clock."""
+    wait_until(world, expires_at + _GRACE_S, "The fault does not end")
 
 
 def wait_until(world: World, moment: float, reason: str) -> None:
-    reached: ComplaintMatcher[float] = without_complaints(
-        "that moment", lambda now: [] if now >= moment else [f"{moment - now:.0f} s to go"]
-    )
-    left = max(0.0, moment - SYSTEM_CLOCK.now()) + _AFTER_S
+    """Wait until this time on the suite's clock. Unlike a sleep, the wait ends if the run is halted."""
+
+    def seconds_left() -> float:
+        return max(0.0, moment - SYSTEM_CLOCK.now())
+
+    def complaints(now: float) -> list[str]:
+        return [] if now >= moment else [f"{moment - now:.0f} s to go"]
 
     def pause(_: Deadline) -> None:
-        SYSTEM_CLOCK.sleep(min(_LEASE_S, max(0.0, moment - SYSTEM_CLOCK.now())))
+        SYSTEM_CLOCK.sleep(min(_HALT_POLL_INTERVAL_S, seconds_left()))
 
-    world.eventually(lambda _: SYSTEM_CLOCK.now(), reached, left, reason, pause=pause, must_take_it=True)
-
-
-def lasting(world: World, begin: Callable[[], object], *, up_to: bool = False) -> None:
-    """Begins a fault whose duration a step states. A green scenario waits for its end, unless it lasts `up_to` then."""
-    made = world.things.find(Injector)
-    before = list(made.open) if made else []
-    begin()
-    made, incident = world.things.find(Injector), world.find_incident(Incident)
-    begun = [one for one in made.open if one not in before] if made else []
-    if made and not up_to:
-        made.stated += begun
-    if incident and incident.injection in begun:
-        incident.ends_early = up_to
+    is_reached = without_complaints("that moment", complaints)
+    timeout = seconds_left() + _GRACE_S
+    world.eventually(lambda _: SYSTEM_CLOCK.now(), is_reached, timeout, reason, pause=pause, must_take_it=True)
 
 
-def keep_durations(world: World) -> None:
-    """Waits until every fault has lasted as long as its step says."""
-    made = world.things.find(Injector)
-    if made and (ends := [one.until for one in made.open if one in made.stated]):
-        wait_until(world, max(ends) + _AFTER_S, "The fault does not end")
+# What an incident adds to messages and to the report. Nothing below affects a verdict.
+
+
+def _describe_client_errors(incident: Incident, measurement: Measurement, since: Moment | None) -> list[str]:
+    """Return the causes that the system sees behind the clients' errors, and then the most frequent errors."""
+    if since:
+        start = since.after
+    elif measurement.bounds.worst:
+        start = measurement.bounds.worst.last_good
+    else:
+        start = incident.fault
+    traffic = incident.traffic
+    attempts = traffic.attempts(measurement.probe)
+    error_counts = Counter(attempt.error for attempt in attempts if not attempt.ok and attempt.start >= start)
+
+    descriptions = list(traffic.explain(set(error_counts)))
+    errors = [error for error, _ in error_counts.most_common() if error]
+    if errors:
+        descriptions.append(f"{traffic.spec.clients_noun} were told: {' | '.join(errors[:_MAX_ERRORS_SHOWN])}")
+    return descriptions
+
+
+def _describe_scene(incident: Incident) -> Scene:
+    """Collect what the chart shows of the fault and the traffic."""
+    traffic = incident.traffic
+    fault = incident.injection.fault
+    attempts = traffic.attempts(*{*traffic.judged_probes, *traffic.all_titles})
+    if incident.ends_early and incident.lasts:
+        duration = None  # the fault will end after this verdict, at a time that is not known yet
+    else:
+        duration = min(fault.seconds, incident.cut_short - incident.fault) or None
+    return Scene(
+        fault=f"{fault.target}: {fault.kind}",
+        at=incident.fault,
+        lasted=duration,
+        leader_before=incident.leader.name if incident.leader else "",
+        leader_after="",
+        attempts=[attempt for attempt in attempts if attempt.finished],
+    )
+
+
+def _add_report_details(
+    incident: Incident, judgement: Judgement, step_figures: Sequence[Figure], since: Moment | None
+) -> None:
+    """Give the judgement its further figures, and the name of the new primary."""
+    incident_figures: Sequence[Figure] = ()
+    if judgement.worst.valid and since is None:
+        incident_figures = incident.figures(judgement.limit)
+
+    figures = [("proof of the fault", incident.injection.proof)]
+    warm_up_failures = incident.traffic.observed().failed_unsteady(incident.traffic.leading)
+    if warm_up_failures:
+        errors = "; ".join(sorted({attempt.error for attempt in warm_up_failures}))
+        figures.append(("remark", f"{len(warm_up_failures)} attempts failed while the customers warmed up: {errors}"))
+    judgement.more = [*figures, *step_figures, *incident_figures]
+
+    # This must follow `incident.figures`, which queries the store and so learns which pod has an announced address.
+    if incident.leader:
+        last_write = max(incident.confirmed_after(), key=end_time, default=None)
+        if last_write and not is_address(last_write.answered_by):
+            judgement.scene = replace(judgement.scene, leader_after=last_write.answered_by)

@@ -6,7 +6,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.failover.failover import Failover
-from holdfast.scenario import incident
+from holdfast.scenario import durations, incident
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.world import World
 from support.tests.controls.customers import INJECTION, POD, attempts, customers
@@ -35,7 +35,7 @@ def frozen(up_to, judged=True):
         world.incident.injection = replace(INJECTION, until=90.0)
         made.open.append(world.incident.injection)
 
-    incident.lasting(world, begin, up_to=up_to)
+    durations.lasting(world, begin, up_to=up_to)
     return world, made
 
 
@@ -49,7 +49,7 @@ def test_a_step_that_needs_the_end_waits_for_it_unless_it_may_come_early(waited,
 
 @pytest.mark.parametrize(("up_to", "waits"), [(False, [92.0]), (True, [])])
 def test_the_end_of_a_scenario_keeps_a_stated_duration(waited, up_to, waits):
-    incident.keep_durations(frozen(up_to)[0])
+    durations.keep_durations(frozen(up_to)[0])
     assert waited == waits
 
 

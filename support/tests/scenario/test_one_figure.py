@@ -223,9 +223,13 @@ def test_the_budget_of_a_store_does_not_cover_a_proxy(report, proxied, covered):
 
 def test_a_failure_says_each_thing_once():
     sales = [replace(one, error=f"error {one.seq % 2}") if not one.ok else one for one in attempts(SALES, 44)]
-    with pytest.raises(Broken, match=r"Seen: +customers were told: error 0 . error 1\n") as broken:
+    with pytest.raises(Broken) as broken:
         demand_writes(crash(sales), "cache", 30)
-    assert str(broken.value).count("away for") == 1
+    explanation = broken.value.explanation
+    (observation,) = explanation.observations
+    assert observation.endswith("error 0 | error 1")
+    assert "43.85" in explanation.headline
+    assert str(explanation).count("43.85") == 1
 
 
 @pytest.mark.parametrize(("learned", "shown"), [({"192.0.2.7": "db-1"}, "db-1"), ({}, "")])

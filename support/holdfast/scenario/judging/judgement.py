@@ -1,77 +1,93 @@
-"""A step's verdict on the downtime, and its figures for the report.
+"""A step's verdict on downtime, and what the report shows of it.
 
-They are published at the end of the scenario, since a later step may find that confirmed writes were lost.
+Clients may reach a service through several endpoints, such as a Service and a connection pooler. Each has its own
+measurement and verdict, a `MeasuredWay`. A `Judgement` takes the worst of them. The step receives that verdict as a
+`Judged`, and asserts it with `keeps_the_promise`.
+
+The figures are published only when the scenario ends. A later step may find that confirmed writes were lost, and these
+then count as failures, which can make the downtime longer.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf, isfinite
 
+from holdfast.base.errors import Unknown
+from holdfast.base.explanation import Explanation, complaint_text
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.report.attach import attach_svg, attach_table
 from holdfast.report.caveats import attach_caveat
-from holdfast.report.charts import failover_chart
+from holdfast.report.charts import FAIL, LOST, OK, Bounds, ChartPoint, ChartSeries, FailoverChart, Span, failover_chart
 from holdfast.report.earlier_step import EarlierStep
 from holdfast.report.outages import PublishedOutage
-from holdfast.scenario.judging.measured_way import MeasuredWay, verdict_of, worst_first
-from holdfast.scenario.judging.outage_chart import Scene, chart_of
 from holdfast.scenario.judging.outages import failures
-from holdfast.scenario.traffic import Told, Traffic
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.traffic.results import ReportedOutages
+from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.downtime import Moment, longest_gap
 from holdfast.verdicts.recovery_budget import NOT_DERIVED, RecoveryBudget
-from holdfast.verdicts.verdict import Verdict
+from holdfast.verdicts.verdict import Measurement, Verdict
 
-Figure = tuple[str, str]  # name and value
+Figure = tuple[str, str]  # a row of the report's table: name and value
+
+# One broken endpoint breaks the promise, whatever the others show. Short of that, a good one must not hide a doubt.
+_WORST_FIRST = ("broken", "invalid", "unknown", "inconclusive", "kept")
 
 
 @dataclass(frozen=True, slots=True)
 class Judged:
-    """A verdict with its explanation: causes seen in the live system first, then the measurements."""
+    """A verdict, with the causes that were observed in the live system and the figures that were measured."""
 
     verdict: Verdict
     causes: Sequence[str] = ()
     figures: Sequence[Figure] = ()
 
     def attach(self, name: str) -> Judged:
-        """Attaches the measurements to the running step, and returns itself."""
+        """Attach the figures to the running step as a table, and return `self`."""
         attach_table(name, ["figure", "value"], [("verdict", str(self.verdict)), *self.figures])
         return self
 
 
 def keeps_the_promise(promise: str, *, figure_told: bool = False) -> ComplaintMatcher[Judged]:
-    """Matches a verdict "kept". Raises Unknown for a measurement that can say neither kept nor broken.
+    """Return a matcher that accepts the verdict "kept", rejects "broken", and raises Unknown for any other.
 
-    `figure_told`: the failure's first line has the verdict's reason, so causes need not repeat it.
+    Set `figure_told` if the failure's headline has the verdict's reason, so that the observations need not repeat it.
     """
 
     def complaints(judged: Judged) -> list[str]:
         if judged.verdict.kept:
             return []
         if judged.verdict.kind != "broken":
-            raise Unknown(f"{promise}: {judged.verdict}; {'; '.join(judged.causes)}".rstrip("; "))
-        return [*judged.causes] if figure_told and judged.causes else [*judged.causes, judged.verdict.reason]
+            causes = "; ".join(complaint_text(cause) for cause in judged.causes)
+            raise Unknown(f"{promise}: {judged.verdict}; {causes}".rstrip("; "))
+        if figure_told and judged.causes:
+            return list(judged.causes)
+        return [*judged.causes, judged.verdict.reason]
 
     return without_complaints(promise, complaints)
 
 
 @dataclass(slots=True)
 class Judgement:
-    """The ways in against one limit."""
+    """The downtime at every endpoint, compared with one step's limit."""
 
     traffic: Traffic
     limit: float
-    ways: Sequence[MeasuredWay]
-    whole: Sequence[MeasuredWay]  # counted from the fault, where `ways` count from a later moment
-    after: str  # that moment, such as "the cache was back"
+    ways: Sequence[MeasuredWay]  # one for each endpoint
+    # If the limit counts from a later moment than the fault:
+    whole: Sequence[MeasuredWay]  # the total downtime at each endpoint
+    after: str  # the name of that moment, such as "the cache was back"
+    # For the report:
     bar: RecoveryBudget
     scene: Scene
-    more: Sequence[Figure] = ()  # beside those of the measurement
+    more: Sequence[Figure] = ()  # figures besides those of the measurement
     step: EarlierStep = field(default_factory=EarlierStep)
 
     @property
     def verdict(self) -> Verdict:
+        """The step's verdict, which is that of the worst endpoint."""
         return verdict_of(self.ways)
 
     @property
@@ -80,86 +96,294 @@ class Judgement:
 
     @property
     def allowed(self) -> float:
-        """The budget of the worst way in seconds; infinite behind a proxy, which adds a time of its own."""
-        return inf if self.worst.seen.probe in self.traffic.proxied else self.bar.seconds
+        """The worst endpoint's recovery budget in seconds. Infinite behind a proxy, which adds an unknown delay."""
+        if self.worst.seen.probe in self.traffic.spec.proxied_probes:
+            return inf
+        return self.bar.seconds
 
     def without_lost(self) -> Judgement:
-        """With the writes that are known to be lost as failures."""
-        ways = [one.without_lost(self.traffic, self.limit) for one in self.ways]
-        return replace(self, ways=ways, whole=[one.without_lost(self.traffic, inf) for one in self.whole])
+        """Return a copy in which the writes that are known to be lost count as failures."""
+        return replace(
+            self,
+            ways=[endpoint.without_lost(self.traffic, self.limit) for endpoint in self.ways],
+            whole=[endpoint.without_lost(self.traffic, inf) for endpoint in self.whole],
+        )
 
     def figures(self) -> list[Figure]:
-        """For the engineer. A measurement that says nothing has no bounds here."""
-        worst, several = self.worst, len(self.ways) > 1
-        bounds, evidence = worst.seen.bounds, worst.seen.evidence
-        late = f"{evidence.late.p99 * 1000:.0f} ms; {evidence.late.worst * 1000:.0f} ms"  # milliseconds
-        found = [
-            (f"{one.title if several else self.traffic.who} away", self._length(one)) for one in worst_first(self.ways)
-        ]
-        covers = "; for the store alone, without the time that a proxy takes" if self.traffic.proxied else ""
-        found += [
-            ("promised", f"{self.limit:g} s"),
-            *([("bar", f"{self.bar}{covers}")] if self.bar is not NOT_DERIVED else []),
-            ("confirmed before / after", f"{evidence.confirmed_before} / {evidence.confirmed_after}"),
-            ("failed attempts", str(sum(one.failures for one in bounds.outages))),
-            *([("of these, confirmed and then lost", str(worst.lost))] if worst.lost else []),
-            ("observer late (99 %; at worst)", late),
-        ]
-        if worst.verdict.kept and bounds.lower > self.allowed:
-            found.append(("remark", "slower than its settings allow, inside the promise"))
-        return [*found, *self.more]
+        """Return the rows of the report's table about the incident."""
+        return [*_downtime_figures(self), *_evidence_figures(self), *self.more]
 
-    def _length(self, way: MeasuredWay) -> str:
-        if not way.valid:
-            return f"not measured: {way.verdict.reason}"
-        return str(way.seen.bounds) if self.worst.valid else "not measured"
-
-    def conclude(self) -> Told:
-        """Attaches outages, figures and chart to its step, and corrects what lost writes have made untrue there."""
+    def conclude(self) -> ReportedOutages:
+        """Judge again with all that is known at the end of the scenario, and publish the result in its step."""
         final = self.without_lost()
-        if self.traffic.invalid and final.worst.valid:
-            spoilt = Verdict("invalid", "the traffic was found faulty afterwards")
-            final = replace(final, ways=[replace(one, verdict=spoilt) for one in final.ways])
-        self._correct(final)
-        valid = [one for one in worst_first(final.ways) if one.valid and final.worst.valid]
-        whole = [one for way in valid for one in final.whole if one.title == way.title]
+        if self.traffic.results.invalid and final.worst.valid:
+            invalid = Verdict("invalid", "the traffic was found faulty afterwards")
+            final = replace(final, ways=[replace(endpoint, verdict=invalid) for endpoint in final.ways])
+        if final.verdict != self.verdict and any(endpoint.lost for endpoint in final.ways):
+            self._correct_step(final.verdict)
         with self.step.attaching():
-            for one in valid:
-                final._outage(one).attach()
-                if final.verdict.kept and (told := one.relapses):
-                    attach_caveat(told)
-            for one in whole:
-                replace(final._outage(one), promised=None, risk="", after="", in_a_row=0).attach()
-            attach_svg("What customers got", failover_chart(chart_of(final, valid, whole)))
-            Judged(final.verdict, (), final.figures()).attach("Figures of the incident")
-        times = {one.seen.probe: one.times for one in whole or valid}
-        silent = [one.seen.probe for one in self.ways] if valid else self.traffic.judged_probes
-        return {**dict.fromkeys(silent, ((-inf, inf),)), **times}
+            return _publish(final)
 
-    def _correct(self, final: Judgement) -> None:
-        if final.verdict == self.verdict or not any(one.lost for one in final.ways):
+    def _correct_step(self, verdict: Verdict) -> None:
+        """Give the finished step the verdict that lost writes have led to."""
+        self.step.reword(self.verdict.reason, verdict.reason)
+        if verdict.kept:
             return
-        self.step.reword(self.verdict.reason, final.verdict.reason)
-        if not final.verdict.kept:
-            broken = final.verdict.kind == "broken"
-            how = "were not served again in time" if broken else "may not have been served again in time"
-            told = f"Counting the lost writes, {self.traffic.who} {how}: {final.verdict.reason}."
-            self.step.take_back(told, broken=broken)
+        broken = verdict.kind == "broken"
+        outcome = "were not served again in time" if broken else "may not have been served again in time"
+        headline = f"Counting the lost writes, {self.traffic.spec.clients_noun} {outcome}: {verdict.reason}."
+        self.step.take_back(Explanation(headline), broken=broken)
 
-    def _outage(self, way: MeasuredWay) -> PublishedOutage:
-        bounds, (in_a_row, held) = way.seen.bounds, way.streak
-        start = way.since.after if way.since else way.fault
-        return PublishedOutage(
-            who=way.title,
-            least=bounds.lower,
-            most=bounds.upper if bounds.recovered else None,
-            promised=float(self.limit),  # a step gives a number that knows its words
-            tried=sum(one.start >= start for one in way.attempts),
-            risk="" if way.since or not isfinite(self.bar.seconds) else self.bar.cause(self.limit),
-            after=self.after,
-            one_of_several=len(self.ways) > 1,
-            in_a_row=in_a_row if way.verdict.kept else 0,
-            held=held,
-            lost=way.lost,
-            failed=failures(way.attempts, way.fault),
-        )
+
+def verdict_of(ways: Sequence[MeasuredWay]) -> Verdict:
+    """Return the verdict of the worst endpoint. If there are several endpoints, its reason names that one."""
+    worst = worst_first(ways)[0]
+    if len(ways) == 1:
+        return worst.verdict
+    return replace(worst.verdict, reason=f"{worst.title}: {worst.verdict.reason}")
+
+
+def worst_first(ways: Sequence[MeasuredWay]) -> list[MeasuredWay]:
+    """Sort the endpoints by their verdict, then by whether they recovered, then by the bound that decided it."""
+
+    def rank(endpoint: MeasuredWay) -> tuple[int, bool, float]:
+        bounds = endpoint.seen.bounds
+        deciding_bound = bounds.lower if endpoint.verdict.kind == "broken" else bounds.upper
+        return _WORST_FIRST.index(endpoint.verdict.kind), bounds.recovered, -deciding_bound
+
+    return sorted(ways, key=rank)
+
+
+@dataclass(frozen=True, slots=True)
+class MeasuredWay:
+    """The downtime at one endpoint, and the verdict on it. Times are on the clock of the attempts."""
+
+    title: str
+    seen: Measurement
+    verdict: Verdict
+    attempts: Sequence[Attempt]
+    fault: float
+    since: Moment | None = None  # a later moment from which the limit counts
+    measure: Callable[[Sequence[Attempt]], Measurement] | None = None  # repeats the measurement after a loss of writes
+    lost: int = 0  # writes that count as failed although they were confirmed
+
+    @property
+    def valid(self) -> bool:
+        """Whether the measurement is good enough for its bounds to be shown."""
+        return self.verdict.kind not in ("invalid", "unknown")
+
+    def without_lost(self, traffic: Traffic, limit: float) -> MeasuredWay:
+        """Measure and judge again with lost writes as failures. Writes before the fault are not part of its outage."""
+        attempts = []
+        newly_lost = 0
+        for attempt in self.attempts:
+            corrected = traffic.in_the_end(attempt) if attempt.end > self.fault else attempt
+            attempts.append(corrected)
+            if attempt.ok and not corrected.ok:
+                newly_lost += 1
+        if not newly_lost or not self.valid or self.measure is None:
+            return self
+        measurement = self.measure(attempts)
+        verdict = measurement.judge(limit, needed=0)  # the first verdict has checked the size of the sample
+        return replace(self, seen=measurement, verdict=verdict, attempts=attempts, lost=self.lost + newly_lost)
+
+    @property
+    def streak(self) -> tuple[int, float]:
+        """The number of successes after the last failure, and the seconds that they span."""
+        starts = sorted(attempt.start for attempt in self.attempts if attempt.ok)
+        count = min(len(starts), self.seen.evidence.confirmed_after)
+        if count == 0:
+            return 0, 0.0
+        return count, starts[-1] - starts[-count]
+
+    @property
+    def relapses(self) -> str:
+        """A caveat for a passed step about the failures after the recovery. Empty if there were none."""
+        relapses = self.seen.evidence.relapses
+        if not relapses.count:
+            return ""
+        last = f"the last {relapses.last - self.fault:.0f} s after the fault"
+        if relapses.error:
+            last += f" ({relapses.error})"
+        caveat = f"{self.title}: {relapses.failed} more failed after the service had returned, {last}."
+        if self.since and relapses.last > self.since.before:
+            caveat += " The time after the return counts until that one."
+        return caveat
+
+    @property
+    def times(self) -> tuple[tuple[float, float], tuple[float, float]]:
+        """The periods that the lower and the upper bound measure. Without a recovery, the second never ends."""
+        bounds = self.seen.bounds
+        if self.since:
+            upper_start = self.since.after
+            lower_start = self.since.before
+        else:
+            upper_start = self._upper_bound_start()
+            lower_start = bounds.worst.first_failed if bounds.worst else upper_start
+        upper_end = upper_start + bounds.upper if bounds.recovered else inf
+        return (lower_start, lower_start + bounds.lower), (upper_start, upper_end)
+
+    def _upper_bound_start(self) -> float:
+        """Return when the upper bound begins. The chart draws the limit from there too."""
+        bounds = self.seen.bounds
+        if not bounds.recovered:
+            return bounds.worst.first_failed if bounds.worst else self.fault
+        widest = max(bounds.outages, key=lambda outage: outage.upper, default=None)
+        if widest and widest.upper >= bounds.upper:
+            return widest.last_good
+        # No outage is that long, so the bound comes from a pause between two successes.
+        last_success = max((attempt.end for attempt in self.attempts if attempt.ok), default=self.fault)
+        pause = longest_gap(self.attempts, self.fault, max(last_success, self.fault))
+        return pause.end - bounds.upper
+
+
+# What the report shows of a judgement. Nothing below affects a verdict.
+
+
+def _publish(judgement: Judgement) -> ReportedOutages:
+    """Attach the outages, the chart and the figures. Return the periods that `outages.py` must not list again."""
+    endpoints = []
+    if judgement.worst.valid:
+        endpoints = [endpoint for endpoint in worst_first(judgement.ways) if endpoint.valid]
+    totals: list[MeasuredWay] = []
+    for endpoint in endpoints:
+        _describe_outage(judgement, endpoint).attach()
+        if judgement.verdict.kept and endpoint.relapses:
+            attach_caveat(endpoint.relapses)
+        totals.extend(total for total in judgement.whole if total.title == endpoint.title)
+    for total in totals:
+        replace(_describe_outage(judgement, total), promised=None, risk="", after="", in_a_row=0).attach()
+    attach_svg("What customers got", failover_chart(chart_of(judgement, endpoints, totals)))
+    Judged(judgement.verdict, figures=judgement.figures()).attach("Figures of the incident")
+
+    # A probe without a valid measurement counts as reported for all time, so that no outage of it is ever listed.
+    probes = [endpoint.seen.probe for endpoint in judgement.ways] if endpoints else judgement.traffic.judged_probes
+    reported: dict[str, Sequence[tuple[float, float]]] = dict.fromkeys(probes, ((-inf, inf),))
+    for endpoint in totals or endpoints:
+        reported[endpoint.seen.probe] = endpoint.times
+    return reported
+
+
+def _describe_outage(judgement: Judgement, endpoint: MeasuredWay) -> PublishedOutage:
+    bounds = endpoint.seen.bounds
+    streak_length, streak_seconds = endpoint.streak
+    start = endpoint.since.after if endpoint.since else endpoint.fault
+    budget_applies = endpoint.since is None and isfinite(judgement.bar.seconds)
+    return PublishedOutage(
+        who=endpoint.title,
+        least=bounds.lower,
+        most=bounds.upper if bounds.recovered else None,
+        promised=float(judgement.limit),  # a step passes a Duration, which would print as the feature's words
+        tried=sum(attempt.start >= start for attempt in endpoint.attempts),
+        risk=judgement.bar.cause(judgement.limit) if budget_applies else "",
+        after=judgement.after,
+        one_of_several=len(judgement.ways) > 1,
+        in_a_row=streak_length if endpoint.verdict.kept else 0,
+        held=streak_seconds,
+        lost=endpoint.lost,
+        failed=failures(endpoint.attempts, endpoint.fault),
+    )
+
+
+def _downtime_figures(judgement: Judgement) -> list[Figure]:
+    """Return each endpoint's downtime, the limit and the budget. A measurement that proves nothing shows no bounds."""
+    figures = []
+    for endpoint in worst_first(judgement.ways):
+        if not endpoint.valid:
+            downtime = f"not measured: {endpoint.verdict.reason}"
+        elif not judgement.worst.valid:
+            downtime = "not measured"
+        else:
+            downtime = str(endpoint.seen.bounds)
+        name = endpoint.title if len(judgement.ways) > 1 else judgement.traffic.spec.clients_noun
+        figures.append((f"{name} away", downtime))
+    figures.append(("promised", f"{judgement.limit:g} s"))
+    if judgement.bar is not NOT_DERIVED:
+        budget = str(judgement.bar)
+        if judgement.traffic.spec.proxied_probes:
+            budget += "; for the store alone, without the time that a proxy takes"
+        figures.append(("bar", budget))
+    return figures
+
+
+def _evidence_figures(judgement: Judgement) -> list[Figure]:
+    """Return the counts behind the worst endpoint's verdict."""
+    worst = judgement.worst
+    evidence = worst.seen.evidence
+    figures = [
+        ("confirmed before / after", f"{evidence.confirmed_before} / {evidence.confirmed_after}"),
+        ("failed attempts", str(sum(outage.failures for outage in worst.seen.bounds.outages))),
+    ]
+    if worst.lost:
+        figures.append(("of these, confirmed and then lost", str(worst.lost)))
+    lateness = f"{evidence.late.p99 * 1000:.0f} ms; {evidence.late.worst * 1000:.0f} ms"
+    figures.append(("observer late (99 %; at worst)", lateness))
+    if worst.verdict.kept and worst.seen.bounds.lower > judgement.allowed:
+        figures.append(("remark", "slower than its settings allow, inside the promise"))
+    return figures
+
+
+@dataclass(frozen=True, slots=True)
+class Scene:
+    """What the chart shows around the bounds: the fault and the traffic, as they were known at the verdict."""
+
+    fault: str
+    at: float  # on the observer's clock
+    lasted: float | None  # seconds
+    leader_before: str
+    leader_after: str
+    attempts: Sequence[Attempt]  # of every probe
+
+
+def chart_of(judged: Judgement, ways: Sequence[MeasuredWay], whole: Sequence[MeasuredWay]) -> FailoverChart:
+    """Describe the chart. `ways` are the endpoints whose bounds it shows, and `whole` their total downtimes."""
+    worst = judged.worst
+    after = f" after {judged.after}" if judged.after else ""
+    title = f"{worst.title}{after}: {worst.verdict.reason}" if ways else f"not measured: {judged.verdict.reason}"
+    shows_budget = bool(ways) and worst.since is None and isfinite(judged.allowed)
+    return FailoverChart(
+        title=title[:1].upper() + title[1:],
+        series=_chart_series(judged),
+        fault=judged.scene.fault,
+        fault_until=judged.scene.lasted,
+        bounds=_chart_bounds(judged, ways, after) + _chart_bounds(judged, whole, " in all"),
+        limit=judged.limit if ways else None,
+        bar=judged.allowed if shows_budget else None,
+        leader_before=judged.scene.leader_before,
+        leader_after=judged.scene.leader_after,
+        marks=[(worst.since.before - worst.fault, judged.after)] if worst.since else (),
+        answer_limit=judged.traffic.results.response_limit_s,
+    )
+
+
+def _chart_series(judgement: Judgement) -> list[ChartSeries]:
+    """Return one series for each probe that has attempts, starting with the judged endpoints."""
+    titles = {endpoint.seen.probe: endpoint.title for endpoint in judgement.ways}
+    for probe, title in judgement.traffic.all_titles.items():
+        titles.setdefault(probe, title)
+    series = []
+    for probe, title in titles.items():
+        points = [_chart_point(judgement, attempt) for attempt in judgement.scene.attempts if attempt.probe == probe]
+        if points:
+            series.append(ChartSeries(title, points))
+    return series
+
+
+def _chart_point(judgement: Judgement, attempt: Attempt) -> ChartPoint:
+    """Show an attempt as its client saw it: a write that got an error has failed, even if it was stored."""
+    if not attempt.ok:
+        outcome = FAIL
+    elif judgement.traffic.in_the_end(attempt).ok:
+        outcome = OK
+    else:
+        outcome = LOST
+    return ChartPoint(attempt.planned - judgement.scene.at, outcome, attempt.seconds)
+
+
+def _chart_bounds(judgement: Judgement, endpoints: Iterable[MeasuredWay], suffix: str) -> list[Bounds]:
+    bounds = []
+    for endpoint in endpoints:
+        name = endpoint.title if len(judgement.ways) > 1 else "away"
+        lower, upper = (Span(start - endpoint.fault, end - endpoint.fault) for start, end in endpoint.times)
+        bounds.append(Bounds(name + suffix, lower, upper, str(endpoint.seen.bounds)))
+    return bounds

@@ -1,86 +1,117 @@
-"""Writes that were confirmed and then lost: when that was, what they were answered, and that they are no successes."""
+"""Records and describes the writes that were confirmed and then lost.
+
+Such a write looked like a success when earlier steps judged the downtime or the error rate. Once a read-back has found
+it missing, it counts as a failure, and those steps are judged again at the end of the scenario.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown, explanation_of
+from holdfast.base.explanation import Explanation
 from holdfast.report.attach import attach_text
 from holdfast.report.earlier_step import EarlierStep
 from holdfast.report.redaction import redact
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.traffic import Told, Traffic
+from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.traffic.results import ReportedOutages
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import LedgerVerdict, name_of
 
-_SHOWN = 160  # characters of an answer
+_MAX_RESPONSE_LENGTH = 160
 
 
 def note(traffic: Traffic, lost: Sequence[Attempt]) -> None:
-    """From here on the outage and the error rate count them as failed."""
-    traffic.lost |= {(one.probe, one.seq) for one in lost}
-
-
-def attach_wrong(places: Sequence[LedgerVerdict]) -> None:
-    """Attaches every count and the names of the wrong writes, if there are any."""
-    if not all(one.clean for one in places):
-        attach_text("Wrong writes", "\n".join(one.listing() for one in places))
-
-
-def placed(lost: Sequence[Attempt], fault: float, over: float) -> str:
-    """How many were confirmed before a fault, during it and after it. `over`: when it had ended."""
-    phases: dict[str, list[float]] = {"before the fault": [], "during the fault": [], "after the fault": []}
-    for one in lost:
-        when = "before" if one.end <= fault else "during" if one.start <= over else "after"
-        phases[f"{when} the fault"].append(one.end - fault)
-    told = [f"{len(times)} {when} ({_range(times)})" for when, times in phases.items() if times]
-    return f"lost writes were confirmed: {', '.join(told)}"
-
-
-def _range(times: Sequence[float]) -> str:
-    first, last = f"{min(times):+.1f}", f"{max(times):+.1f}"
-    return f"at {first} s" if first == last else f"{first} to {last} s"
-
-
-def answered(name: str, write: Attempt, answer: str = "") -> str:
-    """What the client of one write was told. `answer`: its text, where the probe has kept that."""
-    words = redact(" ".join(answer.split())) or (f"status {write.status}" if write.status else "success")
-    words = words if len(words) <= _SHOWN else f"{words[: _SHOWN - 3]}..."
-    by = " through ".join(filter(None, (write.answered_by, write.instance)))
-    return f"{name} was answered{f' by {by}' if by else ''} with {words}"
+    """Record these writes as lost, so that outages and error rates count them as failures from now on."""
+    traffic.results.lost_writes.update((write.probe, write.seq) for write in lost)
 
 
 def of_store(incident: Incident, verdicts: Sequence[LedgerVerdict]) -> list[str]:
-    """Describes what the worst place lacks. Only what the first one lacks, the primary, is lost to the clients."""
-    if not any(one.lost for one in verdicts):
+    """Record the writes that a store has lost, and return observations about the place that lacks the most.
+
+    The first place is the primary. Only the writes that it lacks are lost to the clients, so only these are recorded.
+    """
+    if not any(place.lost for place in verdicts):
         return []
-    traffic, names = incident.traffic, set(max(verdicts, key=lambda one: len(one.lost)).lost)
-    writes = {name_of(one.probe, one.seq): one for one in traffic.attempts(*traffic.writers)}
+    traffic = incident.traffic
+    writes = {name_of(write.probe, write.seq): write for write in traffic.attempts(*traffic.writers)}
     note(traffic, [writes[name] for name in verdicts[0].lost if name in writes])
-    lost = [one for name, one in writes.items() if name in names]
+
+    worst_place = max(verdicts, key=lambda place: len(place.lost))
+    lost_names = set(worst_place.lost)
+    lost = [write for name, write in writes.items() if name in lost_names]
     if not lost:
         return []
     return [placed(lost, incident.fault, incident.felt_until), answered("for example, one", lost[0])]
 
 
-def judge_again_after_a_loss(traffic: Traffic, demand: Callable[[], None]) -> None:
-    """Runs a check of the traffic, and once more at the scenario's end if writes have turned out lost since."""
-    step, known, said = EarlierStep(), len(traffic.lost), list[str]()
+def attach_wrong(places: Sequence[LedgerVerdict]) -> None:
+    """Attach every count and the names of the wrong writes, if there are any."""
+    if not all(place.clean for place in places):
+        attach_text("Wrong writes", "\n".join(place.listing() for place in places))
 
-    def again() -> Told:
-        try:
-            if len(traffic.lost) > known:
+
+def placed(lost: Sequence[Attempt], fault: float, over: float) -> str:
+    """Describe how many lost writes were confirmed before, during and after a fault that lasted until `over`."""
+    offsets_by_phase: dict[str, list[float]] = {"before": [], "during": [], "after": []}
+    for write in lost:
+        if write.end <= fault:
+            phase = "before"
+        elif write.start <= over:
+            phase = "during"
+        else:
+            phase = "after"
+        offsets_by_phase[phase].append(write.end - fault)
+    counts = []
+    for phase, offsets in offsets_by_phase.items():
+        if offsets:
+            counts.append(f"{len(offsets)} {phase} the fault ({_format_range(offsets)})")
+    return f"lost writes were confirmed: {', '.join(counts)}"
+
+
+def _format_range(offsets: Sequence[float]) -> str:
+    first = f"{min(offsets):+.1f}"
+    last = f"{max(offsets):+.1f}"
+    return f"at {first} s" if first == last else f"{first} to {last} s"
+
+
+def answered(name: str, write: Attempt, answer: str = "") -> str:
+    """Describe the response to a write. `answer` is its text, if the probe has kept that."""
+    response = redact(" ".join(answer.split()))
+    if not response:
+        response = f"status {write.status}" if write.status else "success"
+    if len(response) > _MAX_RESPONSE_LENGTH:
+        response = f"{response[: _MAX_RESPONSE_LENGTH - 3]}..."
+    responders = [responder for responder in (write.answered_by, write.instance) if responder]
+    if responders:
+        return f"{name} was answered by {' through '.join(responders)} with {response}"
+    return f"{name} was answered with {response}"
+
+
+def judge_again_after_a_loss(traffic: Traffic, demand: Callable[[], None]) -> None:
+    """Run the check `demand` now, and again at the end of the scenario if more writes have turned out to be lost.
+
+    A check that raises Unknown now is not repeated: it stays inconclusive.
+    """
+    step = EarlierStep()
+    lost_so_far = len(traffic.results.lost_writes)
+    first_failure: Explanation | None = None
+
+    def check_again() -> ReportedOutages:
+        if len(traffic.results.lost_writes) > lost_so_far:
+            try:
                 demand()
-        except (Broken, Unknown) as error:
-            step.take_back(str(error), broken=isinstance(error, Broken))
-            for old, new in zip(said, str(error).splitlines(), strict=False):
-                step.reword(old, new)
+            except (Broken, Unknown) as error:
+                step.take_back(explanation_of(error), broken=isinstance(error, Broken))
+                if first_failure is not None:
+                    step.replace_explanation(first_failure, error.explanation)
         return {}
 
     try:
         demand()
-    except Broken as broken:
-        said += str(broken).splitlines()
-        traffic.conclusions.append(again)
+    except Broken as error:
+        first_failure = error.explanation
+        traffic.results.conclusions.append(check_again)
         raise
-    traffic.conclusions.append(again)  # what is unknown stays so
+    traffic.results.conclusions.append(check_again)
