@@ -11,11 +11,11 @@ from holdfast.base.waiting import Deadline, Unknown
 from holdfast.failover.access import access_denied, together
 from holdfast.failover.outside import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.observer.plan import ProbePlan, StoreProbe
+from holdfast.observer.plan import LONGEST_S, ProbePlan, StoreProbe
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits
-from holdfast.scenario.traffic import DIRECT, LONGEST_S, Traffic, new_ledger
+from holdfast.scenario.traffic import DIRECT, Traffic, new_ledger
 from holdfast.scenario.traffic.spec import WritersSpec
 from holdfast.stores.redis import authentication, keys, memory, rules, writer
 from holdfast.stores.redis.answering import Answering, facts_of

@@ -161,7 +161,7 @@ class Drill:
         at = world.installation.cluster.now()
         self._sample()
         traffic.stop()
-        traffic.invalid = True  # its marks are of no fault, so it has no downtime to publish
+        traffic.results.invalid = True  # its marks are of no fault, so it has no downtime to publish
         if pin.missing or not (pin.wal or pin.taken):
             causes = [*pin.missing, *pin.behind, *([self.cycle.setting] * (self.cycle.seconds > self.restore.rpo_s))]
             if not causes:

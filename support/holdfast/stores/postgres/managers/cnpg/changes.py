@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from holdfast.discovery.workload import DeclaredWorkload
 from holdfast.findings import rules as general
 from holdfast.findings.change import Change
@@ -18,40 +20,37 @@ _PROBE = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold": 3}
 
 
 def of_cluster(one: DeclaredWorkload, server: Json, body: Json) -> Changes:
-    """`body`: the Cluster."""
+    """Return the fixes of the database whose Cluster object is `body`."""
 
-    def patched(rule: Rule, text: str, spec: Json) -> Change:
+    def patch_cluster(rule: Rule, text: str, spec: Json) -> Change:
         command = patch(one.around.name, f"clusters.postgresql.cnpg.io/{one.name}", {"spec": spec}, "merge")
         text += f" In the Cluster {one.name}, that is {setting_names({'spec': spec})}."
         kept = change_at_source(one, rule, text, {"spec": spec}, body, recipe=rule.code)
         return kept or Change(text, command, recipe=rule.code)
 
-    def synchronous(finding: Finding) -> list[Change]:
+    def make_synchronous(finding: Finding) -> list[Change]:
         text = "Let a commit wait for one replica (CloudNativePG 1.24)."
         spec: Json = {"postgresql": {"synchronous": {"method": "any", "number": 1}}}
         if one.size < 3:
             text += " Run 3 instances, also in the profile: with 2, writes would stop with either."
-        return [patched(finding.rule, text, spec | ({"instances": 3} if one.size < 3 else {}))]
+        return [patch_cluster(finding.rule, text, spec | ({"instances": 3} if one.size < 3 else {}))]
 
-    def quick(finding: Finding) -> list[Change]:
+    def shorten_failover(finding: Finding) -> list[Change]:
         text = "Let the operator give up on a silent primary after 8 s (CloudNativePG 1.25). This replaces its pods."
-        return [patched(finding.rule, text, {"failoverDelay": 0, "probes": {"readiness": _PROBE}})]
+        return [patch_cluster(finding.rule, text, {"failoverDelay": 0, "probes": {"readiness": _PROBE}})]
 
-    def three(finding: Finding) -> list[Change]:
-        return [patched(finding.rule, "Run 3 instances.", {"instances": 3}), in_profile(one.name, "replicas: 3")]
+    def run_three_instances(finding: Finding) -> list[Change]:
+        return [patch_cluster(finding.rule, "Run 3 instances.", {"instances": 3}), in_profile(one.name, "replicas: 3")]
+
+    def set_parameters(rule: Rule, text: str, parameters: Mapping[str, str]) -> Change:
+        # The operator rejects `fsync`, which it keeps on.
+        accepted = {name: value for name, value in parameters.items() if name != "fsync"}
+        return patch_cluster(rule, text, {"postgresql": {"parameters": accepted}})
 
     volume = (body["spec"].get("walStorage") or body["spec"].get("storage") or {}).get("size", "")
     return {
-        **rules.fixes_for(
-            one,
-            server,
-            # The operator refuses `fsync`, which it keeps on.
-            lambda rule, text, values: patched(
-                rule, text, {"postgresql": {"parameters": {key: values[key] for key in values if key != "fsync"}}}
-            ),
-            volume,
-        ),
-        rules.ASYNCHRONOUS: synchronous,
-        general.SLOW_FAILOVER: quick,
-        general.SINGLE_REPLICA: three,
+        **rules.fixes_for(one, server, set_parameters, volume),
+        rules.ASYNCHRONOUS: make_synchronous,
+        general.SLOW_FAILOVER: shorten_failover,
+        general.SINGLE_REPLICA: run_three_instances,
     }
