@@ -1,3 +1,0 @@
-"""Moved to `holdfast.scenario.judging.judgement`."""
-
-from holdfast.scenario.judging.judgement import *  # noqa: F403

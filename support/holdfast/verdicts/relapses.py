@@ -1,3 +1,0 @@
-"""Moved to `holdfast.verdicts.downtime`."""
-
-from holdfast.verdicts.downtime import *  # noqa: F403
