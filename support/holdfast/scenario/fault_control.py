@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from holdfast.faults.base import Fault, Injection
-from holdfast.scenario.incident import end_failures
+from holdfast.scenario.durations import end_failures
 from holdfast.scenario.injection.injector import after_a_loss, fault_lasts, injector
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World

@@ -16,8 +16,8 @@ from holdfast.checks.web import request_logs
 from holdfast.clients import answers
 from holdfast.clients.http import Answer
 from holdfast.failover import ledger
-from holdfast.scenario.incident import Judged, keeps_the_promise
 from holdfast.scenario.judging import comparison
+from holdfast.scenario.judging.judgement import Judged, keeps_the_promise
 from holdfast.scenario.platform.installation import Versions
 from holdfast.stores.postgres import replication_at_rest
 from holdfast.verdicts.ledger import LedgerVerdict
