@@ -55,7 +55,8 @@ from holdfast.runner.tags import needs, promise_ids, waived
 from holdfast.runner.versions import versions_of
 from holdfast.scenario.cleanup import interrupted
 from holdfast.scenario.cleanup.drift import arrangement, surroundings
-from holdfast.scenario.incident import Incident, keep_durations
+from holdfast.scenario.durations import keep_durations
+from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import fault_lasts, find_injector, unexplained_restarts
 from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
