@@ -21,7 +21,7 @@ from holdfast.checks import dependencies, silence
 from holdfast.checks.calls import proxy_faults
 from holdfast.runner.grammar import given, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.incident import lasting
+from holdfast.scenario.durations import lasting
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.hits import Hits, calls_to, hits_of
 from holdfast.scenario.injection.victim import Victim, hits_of_words

@@ -28,7 +28,7 @@ from holdfast.scenario.injection.injector import affected_by_loss_of, injector, 
 from holdfast.scenario.injection.lost_nodes import node_lost
 from holdfast.scenario.injection.victim import VictimAction
 from holdfast.scenario.judging.blame import blamed
-from holdfast.scenario.judging.measured_way import MeasuredWay
+from holdfast.scenario.judging.judgement import MeasuredWay
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PartState, Pod, Workload
 from holdfast.scenario.traffic import THROUGH, Traffic

@@ -7,7 +7,7 @@ from contextlib import suppress
 from datetime import datetime, timedelta
 
 from holdfast.base.errors import Broken, ExitCode, Refusal, unsafe_target
-from holdfast.base.explanation import Advice, Explanation, complaint_text
+from holdfast.base.explanation import Advice, Explanation, complaint_text, findings_among
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import FaultRunner
@@ -151,5 +151,7 @@ def require_settled_components(world: World) -> None:
 
 def _unhealthy(reason: str, problems: Sequence[str], to_fix: Sequence[Finding] = ()) -> Refusal:
     summary = "; ".join(complaint_text(problem) for problem in problems) or "it comes and goes"
-    explanation = Explanation(f"{reason}: {summary}.", advice=Advice(changes_of(to_fix)))
+    explanation = Explanation(
+        f"{reason}: {summary}.", findings=findings_among(problems), advice=Advice(changes_of(to_fix))
+    )
     return unsafe_target(explanation, "Mend that, then run it again.")

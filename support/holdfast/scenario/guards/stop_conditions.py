@@ -227,7 +227,7 @@ class _Sample:
     """The value of one series in a query's result."""
 
     value: float
-    labels: str = ""  # ready to append to a message, such as ' for {job="shop"}'
+    labels: str = ""  # ready to append to a message, such as ' for {job="api"}'
 
 
 def _evaluate_query(name: str, condition: StopCondition, response: HttpAnswer) -> ConditionReading:

@@ -7,6 +7,7 @@ Every fault of a step goes through `Injector.inject`. That runs the checks which
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from math import inf
 
@@ -57,8 +58,8 @@ def injector(world: World) -> Injector:
     Raise Refusal if the scenario is not tagged as disruptive, or if no fault is safe now. Raise Broken if the system's
     settings mean that none ever will be.
     """
-    if existing := find_injector(world):
-        return existing
+    with suppress(Unknown):  # raised if there is none yet
+        return world.things.get(Injector)
     preconditions.require_disruptive_tag(world)
     system = world.installation
     runner = world.suite.faults().runner
