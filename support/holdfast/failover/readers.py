@@ -133,9 +133,9 @@ def _longest_pause(incident: Incident, limit: float, sent_after: float) -> Pause
     writes = traffic.attempts(*traffic.writers)
     reads = traffic.attempts(*traffic.spec.consumers)
     for write in writes:
-        if write.probe == traffic.leading and not write.ok and write.outcome != "open":
+        if write.probe == traffic.leading and write.failed:
             sent_after = max(sent_after, write.start)
-    observed_until = max((read.start for read in reads if read.outcome != "open"), default=incident.fault)
+    observed_until = max((read.start for read in reads if read.finished), default=incident.fault)
     history = History([Seen([*writes, *reads], 0.0)], incident.fault, traffic.ledger)
     pauses = deliveries.pauses(history, sent_after, observed_until)
     if not pauses:

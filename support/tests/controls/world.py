@@ -20,6 +20,7 @@ from holdfast.scenario.cleanup.comeback import Comeback
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import Injector
 from holdfast.scenario.traffic import Traffic
+from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.redis.kind import RedisStore
@@ -27,8 +28,8 @@ from holdfast.stores.redis.view import agrees_on_one_master
 from holdfast.verdicts.checkers import EXACTLY_ONCE
 from holdfast.verdicts.verdict import NEEDED
 from holdfast_examples.bud_stack.tests.fake_platform import FakePlatform
+from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
 from holdfast_examples.jewelry_shop.binding.settings import Own
-from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from support.tests.controls.control import THING, Later
 from support.tests.controls.table import CONTROLS
 from support.tests.fakes.shop_profile import SHOP
@@ -88,6 +89,7 @@ class ControlWorld:
         self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
         self.traffic: Any = MagicMock(name="traffic")
         self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=NEEDED)))
+        self.incident.traffic.spec = TrafficSpec()
         self.incident.__class__, self.incident.system = PostgresFailover, self.installation
         self.incident.store, self.incident.world = self.installation.database, self
         self.blamed_findings: list[Any] = []

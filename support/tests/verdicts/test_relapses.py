@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.scenario.judging.measured_way import MeasuredWay
+from holdfast.scenario.judging.judgement import MeasuredWay
 from holdfast.scenario.traffic import Traffic, Writers
 from holdfast.scenario.traffic.watch import PromisedReturn, Watch
 from holdfast.verdicts.attempts import Attempt, Journal

@@ -25,7 +25,7 @@ from holdfast.observer.run import ProbeRun
 from holdfast.scenario.platform.workloads import Target, Workload
 from holdfast.scenario.traffic.compat import ReleasedTraffic
 from holdfast.scenario.traffic.probes import Probes
-from holdfast.scenario.traffic.results import ReportedOutages, TrafficResults
+from holdfast.scenario.traffic.results import TrafficResults
 from holdfast.scenario.traffic.slow_traffic import describe_slowdown
 from holdfast.scenario.traffic.spec import TrafficSpec, WritersSpec
 from holdfast.scenario.traffic.watch import Watch

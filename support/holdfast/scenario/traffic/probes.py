@@ -88,7 +88,7 @@ class Probes:
         return [
             attempt
             for attempt in attempts
-            if attempt.start >= journal.steady_since and attempt.outcome != "open" and attempt.probe not in unguarded
+            if attempt.start >= journal.steady_since and attempt.finished and attempt.probe not in unguarded
         ]
 
     def _on_main_clock(self, run: ProbeRun, attempts: Sequence[Attempt]) -> list[Attempt]:

@@ -20,8 +20,7 @@ from holdfast.scenario.traffic import slow_traffic
 from holdfast.scenario.traffic.probes import Probes
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.verdicts.attempts import Attempt, Journal, Row, newest_row
-from holdfast.verdicts.downtime import HOLD_S, Moment, back_since, downtime
-from holdfast.verdicts.relapses import Relapses, relapses
+from holdfast.verdicts.downtime import HOLD_S, Moment, Relapses, back_since, downtime, relapses
 
 FULL_STRENGTH_S = 120.0  # the system must be healthy again this soon after every fault, whatever the scenario says
 
@@ -286,7 +285,7 @@ class PromisedReturn:
         if not soon:
             threshold = max(threshold, FULL_STRENGTH_S)
         late_attempts = (attempt for attempt in attempts if attempt.start - self.fault > threshold)
-        if all(attempt.ok or attempt.outcome == "open" for attempt in late_attempts):
+        if not any(attempt.failed for attempt in late_attempts):
             return False
         if any(phase.raised is not None and phase.start >= self.fault for phase in journal.slow_phases):
             return False  # the observer is still finding out whether its own rate is the cause
