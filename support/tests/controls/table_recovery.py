@@ -55,7 +55,7 @@ ON_THE_LOST_ONE = replace(STATE, pods=[replace(POD, node="n9")])
 # ---------------------------------------------------------------- full strength
 
 WHOLE, HALF = SystemHealth([]), SystemHealth(["redis-0 has 0 online replicas instead of 2"])
-AS_BEFORE: dict[str, Any] = {"fault_injection.arrangement": {}}
+AS_BEFORE: dict[str, Any] = {"injector.arrangement": {}}
 PAUSED = {"deployments django": {"spec.paused": True}}
 
 
@@ -153,18 +153,16 @@ CONTROLS: dict[str, Control] = {
         {"installation.parts.bodies": [_MOVABLE]},
     ),
     "customers of a lost machine": thing(lost_node(), lost_node(away=45.0)),
-    "strength after a loss": strong("fault_injection.read_strength", WHOLE, HALF),
+    "strength after a loss": strong("injector.read_strength", WHOLE, HALF),
     "restarts after a loss": Control(
         THING,
         lambda: breaker_over(POD),
         lambda: breaker_over(RESTARTED),
         (),
-        AS_BEFORE | {"fault_injection.read_strength": WHOLE},
+        AS_BEFORE | {"injector.read_strength": WHOLE},
     ),
-    "settings after a loss": strong(
-        "fault_injection.arrangement", {}, PAUSED, **{"fault_injection.read_strength": WHOLE}
-    ),
-    "settings alone": strong("fault_injection.arrangement", {}, PAUSED),
+    "settings after a loss": strong("injector.arrangement", {}, PAUSED, **{"injector.read_strength": WHOLE}),
+    "settings alone": strong("injector.arrangement", {}, PAUSED),
     "recovery from two failures": thing(second_failure(15.0), second_failure(75.0), SECOND),
     "refusals until then": thing(
         failover(attempts(SALES, 5.0)), failover(attempts(SALES, 5.0, error="upstream connect error"))
