@@ -6,11 +6,11 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
-from holdfast.failover.ledger import ReadBack
 from holdfast.faults.base import Injection
 from holdfast.stores.redis.durability import ServerLoss
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast.verdicts.attempts import Attempt
+from holdfast.verdicts.history import ReadBack
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import LEDGER
 from support.tests.checks.test_views import CACHE
 from support.tests.controls.control import THING, Control, thing

@@ -9,7 +9,7 @@ from holdfast.base.waiting import Broken, Unknown
 from holdfast.checks import dependencies
 from holdfast.failover.outside import Identity
 from holdfast.failover.provider import ProviderFailover
-from holdfast.scenario.incident import Judged
+from holdfast.scenario.judging.judgement import Judged
 from holdfast.scenario.traffic import DIRECT, OUTSIDE, Writers
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Verdict

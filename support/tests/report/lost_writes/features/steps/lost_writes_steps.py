@@ -5,7 +5,7 @@ from behave import given, then, when
 from holdfast.base.expect import expect
 from holdfast.base.waiting import Broken
 from holdfast.checks import turned_away
-from holdfast.scenario.incident import keeps_the_promise
+from holdfast.scenario.judging.judgement import keeps_the_promise
 from holdfast.scenario.world import World
 from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.customers import FAULT, attempts
