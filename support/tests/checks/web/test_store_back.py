@@ -10,7 +10,8 @@ from holdfast.checks import dependencies
 from holdfast.failover.outside import Identity
 from holdfast.failover.provider import ProviderFailover
 from holdfast.scenario.judging.judgement import Judged
-from holdfast.scenario.traffic import DIRECT, OUTSIDE, Writers
+from holdfast.scenario.traffic import DIRECT, OUTSIDE, Traffic, Writers
+from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Verdict
 from support.tests.controls.control import fake
@@ -32,7 +33,8 @@ def test_the_website_is_not_blamed_for_the_way_from_outside(inside, outside, cau
     world, kinds = MagicMock(), {"looks": inside, OUTSIDE: outside}
     world.things.get.return_value.noun = "database"
     incident = world.incident
-    incident.fault, incident.traffic = 0.0, SimpleNamespace(leading="looks", beside=[OUTSIDE])
+    incident.fault = 0.0
+    incident.traffic = Traffic(ended([]), "", "looks", spec=TrafficSpec(peer_probes=[OUTSIDE]))
     incident.judge.return_value = Judged(Verdict("broken", "away"), ["told"])
     incident.way = lambda probe, *_: SimpleNamespace(verdict=Verdict(kinds[probe], ""))
     incident.measure.return_value.evidence.relapses.count = 0
