@@ -13,10 +13,8 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.waiting import Unknown, mismatch
 from holdfast.checks import cold_start, served
 from holdfast.kube.workloads import is_on_claim
-from holdfast.scenario.judging.blame import Blamed
 from holdfast.scenario.platform.installation import Clients
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.world import Things
 from holdfast.stores.postgres import budgets, leadership, rejoin
 from holdfast.stores.postgres.failover import PostgresFailover, late_although_writable, why_late
 from holdfast.stores.postgres.settings import failover_settings
@@ -188,7 +186,7 @@ def test_failures_before_the_fault_are_told() -> None:
 
 def test_the_lease_is_not_blamed_for_what_does_not_wait_for_it() -> None:
     settings = failover_settings({"ttl": 20, "loop_wait": 2}, Clients())
-    world = SimpleNamespace(things=Things(), installation=SimpleNamespace(database=SimpleNamespace(name="orders")))
+    world = SimpleNamespace(blamed_findings=[], installation=SimpleNamespace(database=SimpleNamespace(name="orders")))
     story = PostgresFailover(*cast("tuple[Any, Any, Any, Any]", (world, None, None, None)), settings)
     story.bar = budgets.planned_handover()
     assert story.blame(5) == []
@@ -199,7 +197,7 @@ def test_the_lease_is_not_blamed_for_what_does_not_wait_for_it() -> None:
     story.causes = ["a silent replica is never dropped"]
     story.bar = settings.takeover()
     assert "lease of 20 s" in story.blame(5)[1]
-    assert [(one.rule.code, one.about) for one in world.things.get(Blamed).findings] == [("slow-failover", "orders")]
+    assert [(one.rule.code, one.about) for one in world.blamed_findings] == [("slow-failover", "orders")]
 
 
 @pytest.mark.parametrize(
