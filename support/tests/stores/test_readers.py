@@ -11,7 +11,6 @@ from holdfast.failover import failover, ledger, readers
 from holdfast.findings.finding import Rule
 from holdfast.report.outages import failures_of, line_of
 from holdfast.report.verdict import PROMISE_PARAMETER
-from holdfast.scenario.judging.blame import Blamed
 from holdfast.verdicts import deliveries
 from holdfast.verdicts.checkers import AtLeastOnce
 from holdfast.verdicts.history import History, Seen
@@ -49,7 +48,7 @@ def test_readers_that_never_come_back_are_broken_and_the_cause_is_blamed():
     assert "89.99 s" in explanation.headline
     assert [finding.code for finding in explanation.findings] == ["no-copy"]
     assert "no leader" in explanation.observations[-1]
-    assert world.things.find(Blamed).findings == [cause]
+    assert world.blamed_findings == [cause]
 
 
 def test_messages_from_before_the_fault_do_not_show_that_readers_are_back():
