@@ -14,6 +14,7 @@ from holdfast.base.waiting import AccessDenied, Deadline, Unknown
 from holdfast.stores.kafka import queries
 from holdfast.verdicts.ledger import compare
 from support.tests.observer.pod import output_in_pod
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.kafka_lab import OPEN, asked, end, node, reader, roles, stores
 from support.tests.stores.lab import PASSWORD, address, certificate, until
 
@@ -97,7 +98,7 @@ def groups():
 
 def test_no_topic_is_created_by_a_look_a_reader_or_a_late_write(store):
     """First, while there is no offsets topic."""
-    with pytest.raises(Unknown, match="there is no topic typo\nRemedy"):
+    with raises_explained(Unknown, headline="there is no topic typo", remedy="`topics`"):
         store(topics=["typo"]).try_out()
     kafka = store(topics=["orders"])
     assert kafka.try_out() == []
@@ -219,7 +220,7 @@ def test_a_connection_is_renewed_before_its_session_ends(store, monkeypatch):
 
 def test_brokers_that_advertise_addresses_need_a_service(store):
     kafka = store(service="")
-    with pytest.raises(Unknown, match="key `service`"):
+    with raises_explained(Unknown, remedy="key `service`"):
         kafka.write()
     end(kafka)
 

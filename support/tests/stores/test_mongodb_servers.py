@@ -15,6 +15,7 @@ from holdfast.stores.mongodb import rules
 from holdfast.verdicts.ledger import compare
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import certificate, until
 from support.tests.stores.mongodb_lab import Patient, lab, settled
 
@@ -139,7 +140,7 @@ def test_a_step_down_is_skipped_where_the_account_may_not(three):
 def test_a_password_with_a_newline_is_told_as_such(three):
     store = three.store(THREE, "modest")
     store.system.cluster.secret("passwords", right="open-sesame\n")
-    with pytest.raises(AccessDenied, match=r"refuses the user modest.*newline"):
+    with raises_explained(AccessDenied, observation="refuses the user modest.*newline"):
         store.try_out()
 
 
@@ -244,11 +245,11 @@ def test_a_second_replica_set_of_the_same_name_is_a_dispute_and_a_risk(mongo):
 
 def test_a_server_beside_it_is_neither_a_member_nor_written_to(mongo):
     mongo.start((0, 1))
-    with pytest.raises(AccessDenied, match="servers without a replica set"):
+    with raises_explained(AccessDenied, observation="servers without a replica set"):
         mongo.store((0, 1)).try_out()
     store = mongo.store([0])
     assert store.members.unreached(mongo.host(0), store.look()) == []
-    with pytest.raises(AccessDenied, match="none of its pods"):
+    with raises_explained(AccessDenied, observation="none of its pods"):
         store.members.unreached(mongo.host(1), store.look())
     mongo.signal(1, SIGKILL)
     store.system.observer.within = 5
@@ -258,7 +259,7 @@ def test_a_server_beside_it_is_neither_a_member_nor_written_to(mongo):
 def test_a_server_alone_with_tls_and_a_client_certificate(mongo, tmp_path):
     pem = certificate(tmp_path)
     mongo.start([0], "--tlsMode", "requireTLS", "--tlsCertificateKeyFile", pem, "--tlsCAFile", pem)
-    with pytest.raises(AccessDenied, match="set `tls` in the profile"):
+    with raises_explained(AccessDenied, remedy="set `tls` in the profile"):
         mongo.store([0], observer=Patient(5)).try_out()
 
     def store(**entry):

@@ -13,6 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from holdfast.base.waiting import AccessDenied
 from support.tests.fakes.certificates import Issued, issue
 from support.tests.observer.pod import output_in_pod
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import PASSWORD, free_port, until, write, wrong_with
 from support.tests.stores.mysql_lab import HOSTS, OWN, Servers, servers
 from support.tests.stores.test_mysql_replication import OPERATED, codes, end
@@ -81,14 +82,14 @@ def test_a_role_that_writes_through_read_only_is_refused(lab: Servers) -> None:
     lab.do("CREATE ROLE mighty", "GRANT CONNECTION_ADMIN, BACKUP_ADMIN ON *.* TO mighty")
     lab.account("acting", OWN, "mighty")
     lab.do("SET DEFAULT ROLE mighty TO acting")
-    with pytest.raises(AccessDenied, match="has CONNECTION_ADMIN"):
+    with raises_explained(AccessDenied, observation="has CONNECTION_ADMIN"):
         lab.store({"user": "acting"}, external={"host": HOSTS[0], "port": lab.port}).try_out()
 
 
 def test_an_account_with_a_quota_is_refused(lab: Servers) -> None:
     lab.account("metered", OWN)
     lab.do("ALTER USER metered WITH MAX_QUERIES_PER_HOUR 1000")
-    with pytest.raises(AccessDenied, match="MAX_QUERIES_PER_HOUR 1000"):
+    with raises_explained(AccessDenied, observation="MAX_QUERIES_PER_HOUR 1000"):
         lab.store({"user": "metered"}, external={"host": HOSTS[0], "port": lab.port}).try_out()
 
 
@@ -101,9 +102,9 @@ def test_certificates_are_shown_and_verified(lab: Servers) -> None:
 
     own = {"certificate": "tls/crt", "key": "tls/key"}
     assert outside(authority="tls/ca", **own).try_out() == []
-    with pytest.raises(AccessDenied, match="`tls` if the account demands it"):
+    with raises_explained(AccessDenied, remedy="`tls` if the account demands it"):
         outside(authority="tls/ca").try_out()
-    with pytest.raises(AccessDenied, match="Name the CA"):
+    with raises_explained(AccessDenied, remedy="Name the CA"):
         outside(authority="tls/other", **own).try_out()
 
 
@@ -124,12 +125,12 @@ def test_the_primary_of_a_group_is_recognised(lab: Servers) -> None:
         }
         settings = (f"SET GLOBAL group_replication_{name} = {value}" for name, value in values.items())
         lab.do(*settings, f"START GROUP_REPLICATION USER = 'copier', PASSWORD = '{PASSWORD}'", member=member)
-    with pytest.raises(AccessDenied, match=r"GRANT SELECT ON performance_schema\.replication_group_members"):
+    with raises_explained(AccessDenied, remedy=r"GRANT SELECT ON performance_schema\.replication_group_members"):
         lab.store(**grouped).try_out()
     lab.do("GRANT SELECT ON performance_schema.replication_group_members TO holdfast")
     caught_up(lab)
     until(lambda: not wrong_with(lab.store(**grouped)), "both are online")
-    with pytest.raises(AccessDenied, match="Set `failover_by: Group Replication`"):
+    with raises_explained(AccessDenied, remedy="Set `failover_by: Group Replication`"):
         lab.store().try_out()
     assert "bootstraps the group" in lab.store(failover_by="an operator").why_bootstrap_is_needed()
     world = lab.scenario(**grouped)

@@ -12,6 +12,7 @@ from holdfast.base.waiting import AccessDenied, Deadline
 from holdfast.failover.led import LedStore
 from holdfast.faults.crashes import PodsKilled
 from holdfast.scenario.guards.safety import demand_harmless
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import SPACE, free_port, until, write
 from support.tests.stores.mysql_lab import HOSTS, OWN, Servers, servers
 from support.tests.stores.test_mysql_replication import codes, end
@@ -58,7 +59,7 @@ def lab(trio: Servers) -> Servers:
 def test_it_has_no_leader_and_a_profile_must_say_so(lab: Servers) -> None:
     store = lab.store(galera=True)
     assert (isinstance(store, LedStore), store.try_out(), codes(store)) == (False, [], [])
-    with pytest.raises(AccessDenied, match="Set `galera: true`"):
+    with raises_explained(AccessDenied, remedy="Set `galera: true`"):
         lab.store().try_out()
 
 
@@ -72,7 +73,7 @@ def test_a_cluster_that_is_the_replica_of_another_is_refused(lab: Servers) -> No
     source = f"MASTER_HOST = '{HOSTS[0]}', MASTER_PORT = {free_port()}"
     lab.do(f"CHANGE MASTER TO {source}", "START SLAVE", member=1)
     try:
-        with pytest.raises(AccessDenied, match="orders-1 replicates from another server"):
+        with raises_explained(AccessDenied, observation="orders-1 replicates from another server"):
             lab.store(galera=True).write()
     finally:
         lab.do("STOP SLAVE", "RESET SLAVE ALL", member=1)

@@ -15,6 +15,7 @@ from holdfast.base.waiting import AccessDenied, Deadline, Unknown
 from holdfast.observer.agent.queries import ask
 from holdfast.stores.mysql import client, pods
 from support.tests.patience import HUNG_S
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import PASSWORD, SPACE, until, write, wrong_with
 from support.tests.stores.mysql_lab import HOSTS, OWN, Servers, servers
 
@@ -142,7 +143,7 @@ def test_an_account_at_its_limit_is_no_outage(lab: Servers) -> None:
     lab.do("ALTER USER holdfast WITH MAX_USER_CONNECTIONS -1")
     try:
         assert asyncio.run(traffic.run._probe.attempt(0)).unreadable
-        with pytest.raises(AccessDenied, match="without resource limits"):
+        with raises_explained(AccessDenied, remedy="without resource limits"):
             lab.store().try_out()
     finally:
         lab.do("ALTER USER holdfast WITH MAX_USER_CONNECTIONS 0")
@@ -155,7 +156,7 @@ def test_a_role_that_writes_through_read_only_is_refused(lab: Servers) -> None:
     lab.account("acting", OWN, "mighty")
     lab.do("SET DEFAULT ROLE mighty FOR acting")
     caught_up(lab)
-    with pytest.raises(AccessDenied, match="has READ_ONLY ADMIN"):
+    with raises_explained(AccessDenied, observation="has READ_ONLY ADMIN"):
         lab.store({"user": "acting"}).try_out()
 
 
@@ -167,7 +168,7 @@ def test_a_writable_replica_gets_no_row(lab: Servers) -> None:
         lab.cluster.serve("orders", "orders-1", port=lab.port)
         assert "the replica orders-1 answers through the Service orders" in store.try_out()[0]
         assert (store.leading(), codes(store)) == ("orders-0", ["mysql-writable-replica"])
-        with pytest.raises(AccessDenied, match="replicates from another server"):
+        with raises_explained(AccessDenied, observation="replicates from another server"):
             lab.store({"user": "blind"}, external={"host": HOSTS[1], "port": lab.port}).write()
         writer = store._table.writer("astray", 1, HOSTS[1], lab.port).spec()
         lab.do("STOP ALL SLAVES", member=1)
@@ -194,7 +195,7 @@ def test_a_filter_is_no_loss_and_stops_no_replica(lab: Servers, monkeypatch: Any
     world = lab.scenario()
     lab.do("STOP ALL SLAVES", f"SET GLOBAL own.{filter_}", "START ALL SLAVES", member=2)
     try:
-        with pytest.raises(Unknown, match=r"orders-2 lacks the last row\nRemedy: .* filter"):
+        with raises_explained(Unknown, headline="orders-2 lacks the last row", remedy=" filter"):
             world.installation.database.write()  # type: ignore[attr-defined]
         end(world)
         caught_up(lab)
@@ -356,13 +357,13 @@ def test_outside_it_is_known_by_its_address_alone(lab: Servers) -> None:
     traffic = store.write()
     assert write(traffic) == ("ok", store.identity().server)
     assert [row.seq for row in store.read_back(traffic)] == [0]
-    with pytest.raises(Unknown, match="may use it until it is 20 minutes old"):
+    with raises_explained(Unknown, headline="may use it until it is 20 minutes old"):
         lab.store(**entry).remove_own_data()
     lab.cluster.serve("orders", "orders-1", port=lab.port)
     assert "read-only" in store.try_out()[0]
-    with pytest.raises(Unknown, match="read-only"):
+    with raises_explained(Unknown, headline="read-only"):
         store.read_back(traffic)
     lab.cluster.serve("orders", "orders-0", port=lab.port)
     end(world)
-    with pytest.raises(AccessDenied, match="would write through"):
+    with raises_explained(AccessDenied, observation="would write through"):
         lab.store({"user": "admin"}, **entry).write()

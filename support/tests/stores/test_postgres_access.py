@@ -17,6 +17,7 @@ from holdfast.failover import leaders
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import writer
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import PASSWORD, SPACE, certificate, free_port, until, wrong_with
 from support.tests.stores.postgres_lab import Members, patroni, running
 
@@ -64,7 +65,7 @@ def test_an_account_that_is_turned_away(members: Members, tmp_path: Path, accoun
 
 
 def test_no_writer_begins_with_a_wrong_password(members: Members, tmp_path: Path) -> None:
-    with pytest.raises(AccessDenied, match="password authentication failed"):
+    with raises_explained(AccessDenied, observation="password authentication failed"):
         writer.write(members.scenario(tmp_path, {"secret": "passwords/wrong"}).installation)
 
 
@@ -85,9 +86,9 @@ def test_a_network_policy_gets_the_one_that_lets_the_suite_in(
 
 
 def test_a_port_on_which_nobody_listens(members: Members, tmp_path: Path) -> None:
-    with pytest.raises(AccessDenied, match=r"(?s)refuses connections in every pod.*key `port`"):
+    with raises_explained(AccessDenied, observation="refuses connections in every pod", remedy="key `port`"):
         one_leads(members.scenario(tmp_path, port=free_port()))
-    with pytest.raises(AccessDenied, match=r"(?s)refuses connections in every pod.*key `patroni.port`"):
+    with raises_explained(AccessDenied, observation="refuses connections in every pod", remedy="key `patroni.port`"):
         one_leads(members.scenario(tmp_path, patroni={"port": free_port()}))
 
 
@@ -102,7 +103,7 @@ def test_an_api_that_speaks_https_is_asked_so(members: Members, tmp_path: Path) 
 
 
 def test_an_api_that_wants_a_sign_in(members: Members, tmp_path: Path) -> None:
-    with patroni(status=401) as port, pytest.raises(AccessDenied, match="with 401"):
+    with patroni(status=401) as port, raises_explained(AccessDenied, observation="with 401"):
         one_leads(members.scenario(tmp_path, patroni={"port": port}))
 
 
@@ -128,14 +129,14 @@ def test_a_member_that_is_down_and_a_second_primary_are_red(tmp_path: Path) -> N
     with running() as own:
         world = own.scenario(tmp_path)
         own.stop(1)
-        with pytest.raises(Broken, match="db-1 does not answer"):
+        with raises_explained(Broken, observation="db-1 does not answer"):
             one_leads(world)
         own.start(1)
         until(lambda: own.do("SELECT 1", member=1), "the replica is back")
         worlds = [own.scenario(tmp_path), own.scenario(tmp_path, patroni={"port": free_port()})]
         own.do("SELECT pg_promote()", member=1)
         for world in worlds:
-            with pytest.raises(Broken, match="db-0, db-1 accepts writes"):
+            with raises_explained(Broken, observation="db-0, db-1 accepts writes"):
                 one_leads(world)
 
 

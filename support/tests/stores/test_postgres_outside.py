@@ -26,6 +26,7 @@ from holdfast.stores.postgres import slots
 from support.tests.fakes.certificates import issue
 from support.tests.patience import HUNG_S
 from support.tests.profiles.test_settings import written
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, free_port, write
 from support.tests.stores.postgres_lab import USER, Members
 from support.tests.stores.test_one_database import over
@@ -83,11 +84,11 @@ def test_a_name_on_the_replica_is_red_and_has_a_change(rented: Rented) -> None:
     primary, rented.names["orders"] = store.identity(), ADDRESSES[1]
     assert (primary.primary, primary.term, store.identity().primary) == (True, "00000001", False)
     assert store.identity().server != primary.server
-    with pytest.raises(Broken, match="leads to a server that is read-only"):
+    with raises_explained(Broken, observation="leads to a server that is read-only"):
         outside.demand_primary_at_address(store)
     assert [one.rule.code for one in store.findings(Deadline(5))] == ["address-not-primary"]
     for nothing_known in (store.write, store.remove_own_data, lambda: store.risks(Deadline(5))):
-        with pytest.raises(Unknown, match=r"read-only|no primary"):
+        with raises_explained(Unknown, headline="read-only|no primary"):
             nothing_known()
 
 
@@ -138,7 +139,7 @@ def test_fsync_is_no_risk_where_commits_wait_for_the_safekeepers_of_neon(rented:
 
 def test_a_setting_that_is_hidden_is_not_green(rented: Rented) -> None:
     rented.members.do("ALTER ROLE tenant SET synchronous_commit = on")
-    with pytest.raises(AccessDenied, match="hides the server's"):
+    with raises_explained(AccessDenied, observation="hides the server's"):
         rented.store().risks(Deadline(5))
 
 
@@ -152,9 +153,9 @@ def test_a_slot_without_a_limit_is_seen(rented: Rented) -> None:
 
 
 def test_who_is_kept_out_knows_nothing_and_who_was_in_sees_an_outage(rented: Rented) -> None:
-    with pytest.raises(AccessDenied, match="Put the password of tenant"):
+    with raises_explained(AccessDenied, remedy="Put the password of tenant"):
         rented.store(secret="wrong").try_out()
-    with pytest.raises(AccessDenied, match=r"(?s)does not answer.*security group"):
+    with raises_explained(AccessDenied, observation="does not answer", remedy="security group"):
         rented.store(external={"host": HOST, "port": free_port()}).problems(Deadline(5))
     store = rented.store()
     assert store.problems(Deadline(5)) == []
@@ -168,7 +169,7 @@ def test_nothing_is_written_without_consent(rented: Rented) -> None:
     assert rented.members.do(_LEFT) == 0
     rented.members.do("REVOKE CREATE ON DATABASE postgres FROM tenant")
     assert rented.store(allowed=False).try_out() == []
-    with pytest.raises(AccessDenied, match="GRANT CREATE ON DATABASE postgres TO tenant"):
+    with raises_explained(AccessDenied, remedy="GRANT CREATE ON DATABASE postgres TO tenant"):
         rented.store().try_out()
 
 
@@ -258,7 +259,7 @@ def test_the_server_is_verified_where_the_profile_asks(rented: Rented) -> None:
     try:
         assert write(rented.store(tls={"authority": "ca/right"}).write())[0] == "ok"
         for host, trusted in ((ADDRESSES[0], "ca/wrong"), (ADDRESSES[0], "public"), (ADDRESSES[1], "ca/right")):
-            with pytest.raises(AccessDenied, match="Name the CA of its certificate"):
+            with raises_explained(AccessDenied, remedy="Name the CA of its certificate"):
                 rented.store(host=host, tls={"authority": trusted}).identity()
     finally:
         for member in (0, 1):

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import AccessDenied, Deadline
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, PROXY, free_port, listening, write, wrong_with
 from support.tests.stores.postgres_lab import USER, Members, namespace, patroni, writing
 
@@ -68,7 +69,7 @@ def test_one_that_is_down_is_red_unless_a_network_policy_explains_it(members: Me
     database = behind(members, free_port(), tmp_path)
     assert database.try_out()[0].startswith("no member answers through the Service pooler: not connected")
     database.system.cluster.deny_all()
-    with pytest.raises(AccessDenied, match=r"(?s)the proxy behind the Service pooler.*default-deny"):
+    with raises_explained(AccessDenied, observation="the proxy behind the Service pooler", remedy="default-deny"):
         database.try_out()
 
 

@@ -11,6 +11,7 @@ import pytest
 
 from holdfast.base.waiting import AccessDenied, Deadline, Unknown
 from support.tests.marks import marks_tests
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import (
     ADDRESSES,
     PASSWORD,
@@ -135,7 +136,7 @@ def test_names_from_a_secret_and_a_password_from_a_variable(members: Members, tm
 
 
 def test_a_check_names_the_right_that_the_writers_lack(members: Members, tmp_path: Path) -> None:
-    with pytest.raises(AccessDenied, match=r"GRANT CREATE ON DATABASE template1 TO holdfast;"):
+    with raises_explained(AccessDenied, remedy="GRANT CREATE ON DATABASE template1 TO holdfast;"):
         database_in(members, namespace(), tmp_path, {"database": "template1"}).try_out()
 
 

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.waiting import AccessDenied
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, certificate, write
 from support.tests.stores.postgres_lab import USER, Members, namespace, writing
 
@@ -39,7 +40,7 @@ def alone(members: Members, folder: Path, shown: str = "", account: Any = (), **
 
 
 def test_tls_that_the_server_does_not_offer(members: Members, tmp_path: Path) -> None:
-    with pytest.raises(AccessDenied, match=r"(?s)does not support SSL.*Remove the key `tls`"):
+    with raises_explained(AccessDenied, observation="does not support SSL", remedy="Remove the key `tls`"):
         alone(members, tmp_path, tls=True).try_out()
 
 
@@ -60,5 +61,5 @@ def test_a_client_certificate_signs_in_and_writes(members: Members, file: str, t
 @pytest.mark.usefixtures("file")
 @pytest.mark.parametrize("tls", [False, True, SHOWN], ids=["no key", "no certificate", "a stranger's"])
 def test_a_client_certificate_that_is_missing_or_not_trusted(members: Members, tmp_path: Path, tls: Any) -> None:
-    with pytest.raises(AccessDenied, match=r"(?s)Remedy:.*client certificate.*`tls: \{certificate"):
+    with raises_explained(AccessDenied, remedy=r"client certificate.*`tls: \{certificate"):
         alone(members, tmp_path, certificate(tmp_path), CERTIFIED, tls=tls).try_out()

@@ -26,6 +26,7 @@ from holdfast.verdicts.ledger import compare
 from support.tests.controls.control import fake
 from support.tests.marks import marks_tests
 from support.tests.profiles.test_settings import written
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, until, write
 from support.tests.stores.postgres_lab import running
 from support.tests.stores.redis_lab import Servers
@@ -163,7 +164,7 @@ def test_a_cache_may_lose_its_last_writes_but_not_all(cache, servers, tmp_path, 
         provider.demand_nothing_wrong(world, "cache")
         assert happened.lost == 1
     else:
-        with pytest.raises(Broken, match="The cache came back empty"):
+        with raises_explained(Broken, headline="The cache came back empty"):
             provider.demand_nothing_wrong(world, "cache")
 
 
@@ -187,7 +188,7 @@ def test_a_command_without_effect_is_unknown_with_its_output_and_no_secret(cache
     made = fault(cache, tmp_path, script, 20, meanwhile=lambda _: until((tmp_path / "done").exists, "done"))
     with pytest.raises(FaultFailed, match=told) as raised:
         made.inject(NOTHING)
-    assert "Output:    denied for <argument 3>" in str(raised.value)
+    assert "denied for <argument 3>" in raised.value.explanation.context[0].text
     assert PASSWORD not in f"{raised.value} {made!r}"
 
 

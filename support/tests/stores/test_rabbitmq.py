@@ -15,6 +15,7 @@ from holdfast.stores.rabbitmq import store as module
 from holdfast.stores.rabbitmq.queues import Queue, unfit
 from holdfast.stores.rabbitmq.section import RabbitMqSection
 from support.tests.profiles.test_settings import written
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import SPACE, Namespace
 from support.tests.stores.test_one_database import over
 
@@ -174,7 +175,7 @@ def test_without_statistics_the_volume_must_be_where_the_data_is_known_to_be(api
 
 def test_an_api_behind_a_prefix_is_found_once_the_profile_names_that(api, opened):
     api["prefix"] = "/rabbit"
-    with pytest.raises(AccessDenied, match="management_path"):
+    with raises_explained(AccessDenied, remedy="management_path"):
         opened().unsettled(Deadline(1))
     assert opened(management_path="/rabbit").unsettled(Deadline(1)) == []
 

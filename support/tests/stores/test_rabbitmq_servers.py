@@ -18,6 +18,7 @@ from holdfast.verdicts.checkers import judge
 from holdfast.verdicts.history import History, ReadBack, Reading, Seen
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import PASSWORD, SPACE, until
 from support.tests.stores.rabbitmq_lab import ADDRESSES, running
 
@@ -179,7 +180,7 @@ def test_a_policy_that_would_drop_our_messages_stops_the_senders(brokers, opened
 def test_a_user_who_may_not_declare_is_told_the_rights(brokers, opened):
     with made(brokers, "users/viewer", password=PASSWORD, tags="monitoring"):
         brokers.call("PUT", "permissions/%2F/viewer", configure="", write="", read="")
-        with pytest.raises(AccessDenied, match=r"add_user holdfast.*set_permissions -p / holdfast"):
+        with raises_explained(AccessDenied, remedy="add_user holdfast.*set_permissions -p / holdfast"):
             opened(user="viewer").write()
 
 

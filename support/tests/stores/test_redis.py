@@ -13,6 +13,7 @@ from holdfast.base.errors import Refusal
 from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
 from holdfast.failover import leaders
 from holdfast.scenario.world import World
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, NearObserver, free_port, until
 from support.tests.stores.redis_lab import Servers, running
 
@@ -117,7 +118,9 @@ def test_a_network_policy_is_named(tmp_path: Path, closed: tuple[str, ...]) -> N
         world = servers.scenario()
         world.installation.cluster.deny_all()
         world.installation.observer.dropped = {getattr(servers, which) for which in closed}
-        with pytest.raises(AccessDenied, match=r"(?s)cannot be reached from the namespace holdfast.*default-deny"):
+        with raises_explained(
+            AccessDenied, observation="cannot be reached from the namespace holdfast", remedy="default-deny"
+        ):
             one_leads(world)
 
 
@@ -128,7 +131,7 @@ def test_two_masters_are_red_also_where_the_sentinels_cannot_be_reached(tmp_path
         for dropped in (set(), {servers.sentinel}):
             world = servers.scenario()
             world.installation.observer.dropped = dropped
-            with pytest.raises(Broken, match="2 servers take themselves for the master"):
+            with raises_explained(Broken, observation="2 servers take themselves for the master"):
                 one_leads(world)
 
 
@@ -139,7 +142,7 @@ def test_a_server_that_is_down_is_red(tmp_path: Path, lost: tuple[int, ...]) -> 
         for number in lost:
             servers.processes[number].kill()
             servers.processes[number].wait()
-        with pytest.raises(Broken, match=r"(?s)not certain who leads.*does not answer"):
+        with raises_explained(Broken, headline="not certain who leads", observation="does not answer"):
             one_leads(servers.scenario())
 
 

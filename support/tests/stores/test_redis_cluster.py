@@ -10,6 +10,7 @@ import pytest
 from holdfast.base.waiting import AccessDenied, Deadline
 from holdfast.stores.redis import shards
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import SPACE, address, free_port, until, write, wrong_with
 from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace, read_back
 from support.tests.verdicts.ledgers import verdict_of
@@ -72,10 +73,10 @@ def test_the_writer_finds_the_master_of_its_slot_and_both_servers_are_read_back(
 
 
 def test_a_profile_that_is_wrong_about_cluster_mode(whole: Servers, servers: Servers) -> None:
-    with pytest.raises(AccessDenied, match=r"(?s)is in Cluster mode.*`cluster: true`"):
+    with raises_explained(AccessDenied, observation="is in Cluster mode", remedy="`cluster: true`"):
         whole.cache(namespace(NODES)).try_out()
     servers.replicate()
-    with pytest.raises(AccessDenied, match=r"(?s)is not in Cluster mode.*Remove the key `cluster`"):
+    with raises_explained(AccessDenied, observation="is not in Cluster mode", remedy="Remove the key `cluster`"):
         servers.cache(namespace(), cluster=True).try_out()
 
 

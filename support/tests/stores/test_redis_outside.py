@@ -16,6 +16,7 @@ from holdfast.findings.finding import Stops
 from holdfast.stores.redis import memory, rules
 from holdfast.verdicts.ledger import compare
 from support.tests.profiles.test_settings import written
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, free_port, until, write
 from support.tests.stores.redis_lab import SIGN_IN, Servers
 from support.tests.stores.test_one_database import over
@@ -130,7 +131,7 @@ def test_a_refusal_has_its_remedy(servers: Servers, settings: str, entry: dict[s
 
 def test_silence_is_our_trouble_until_it_has_answered(servers: Servers) -> None:
     cache = Rented(servers).cache
-    with pytest.raises(AccessDenied, match="does not answer"):
+    with raises_explained(AccessDenied, observation="does not answer"):
         cache.identity()
     alone(servers)
     cache.identity()
@@ -152,5 +153,5 @@ def test_tls_verifies_the_name(servers: Servers, certified: str, trusted: bool) 
     if trusted:
         assert write(begin_writing(rented.cache)) == ("ok", rented.cache.identity().server)
     else:
-        with pytest.raises(AccessDenied, match="a name that its certificate has"):
+        with raises_explained(AccessDenied, remedy="a name that its certificate has"):
             rented.cache.identity()

@@ -10,6 +10,7 @@ import pytest
 from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
 from holdfast.checks.completeness import demand_complete
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PROXY, SPACE, free_port, haproxy, ipv6_port, until, write, wrong_with
 from support.tests.stores.redis_lab import Servers, lab, namespace, read_back
 from support.tests.verdicts.ledgers import verdict_of
@@ -154,5 +155,5 @@ def test_a_replica_that_follows_but_is_not_ready_leaves_it_incomplete(pair: Serv
     demand_complete(world, "sessions", 5)
     cluster.objects["pods", SPACE, "redis-1"]["status"]["conditions"] = [{"type": "Ready", "status": "False"}]
     cluster.objects["statefulsets", SPACE, "redis"]["status"]["readyReplicas"] = 1
-    with pytest.raises(Broken, match="1 of 2"):
+    with raises_explained(Broken, observation="1 of 2"):
         demand_complete(world, "sessions", 0.5)

@@ -7,8 +7,10 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.explanation import REMEDY
 from holdfast.base.waiting import AccessDenied, Unknown
 from holdfast.stores.redis.memory import read_memory
+from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, certificate, until, write, wrong_with
 from support.tests.stores.redis_lab import Servers, namespace, read_back
 from support.tests.verdicts.ledgers import verdict_of
@@ -45,7 +47,9 @@ def test_a_forbidden_prefix_is_unknown_and_no_outage(servers: Servers) -> None:
     cache = servers.cache(namespace(ALONE), user="app")
     assert wrong_with(cache) == []
     for step in (cache.try_out, lambda: read_memory(cache), cache.write):
-        with pytest.raises(AccessDenied, match=r"(?s)forbids the suite's keys.*prefix that app may use.*`key_prefix`"):
+        with raises_explained(
+            AccessDenied, observation="forbids the suite's keys", remedy="prefix that app may use.*`key_prefix`"
+        ):
             step()
 
 
@@ -69,9 +73,9 @@ def test_servers_and_sentinels_that_speak_tls_only(servers: Servers, tmp_path: P
     cache = servers.cache(cluster, tls=tls, sentinel=watching | {"tls": tls})
     until(lambda: cache.try_out() == [], "the Sentinel names the master")
     assert write(cache.write()) == ("uncopied", "redis-0")
-    with pytest.raises(AccessDenied, match=r"(?s)closes the connection.*`sentinel.tls: true`"):
+    with raises_explained(AccessDenied, observation="closes the connection", remedy="`sentinel.tls: true`"):
         servers.cache(cluster, tls=tls, sentinel=watching).try_out()
-    with pytest.raises(AccessDenied, match=r"(?s)closes the connection.*`tls: true`"):
+    with raises_explained(AccessDenied, observation="closes the connection", remedy="`tls: true`"):
         servers.cache(cluster, sentinel=watching | {"tls": tls}).try_out()
 
 
@@ -79,13 +83,13 @@ def test_servers_and_sentinels_that_speak_tls_only(servers: Servers, tmp_path: P
 def test_a_client_certificate_that_is_not_accepted(servers: Servers, tmp_path: Path, tls: Any) -> None:
     servers.replicate(tls_only(certificate(tmp_path), "yes"), ALONE)
     (other := tmp_path / "other").mkdir()
-    with pytest.raises(AccessDenied, match=r"(?s)Remedy.*`certificate` and `key`"):
+    with raises_explained(AccessDenied, remedy="`certificate` and `key`"):
         servers.cache(with_client(namespace(ALONE), certificate(other)), tls=tls).try_out()
 
 
 def test_tls_to_a_plain_server(servers: Servers) -> None:
     servers.replicate(addresses=ALONE)
-    with pytest.raises(AccessDenied, match=r"(?s)speaks no TLS.*Remove the key `tls`"):
+    with raises_explained(AccessDenied, observation="speaks no TLS", remedy="Remove the key `tls`"):
         servers.cache(namespace(ALONE), tls=True).silence(ALONE[0], 0.3)
 
 
@@ -94,7 +98,7 @@ def test_a_password_from_a_variable_of_the_pod(servers: Servers) -> None:
     cluster = namespace(ALONE)
     cluster.objects["pods", SPACE, "redis-0"]["spec"]["containers"][0]["env"] = [{"name": "WORD", "value": PASSWORD}]
     assert servers.cache(cluster, password="env:WORD").try_out() == []
-    with pytest.raises(Unknown, match=r"(?s)env:OTHER is not there.*Remedy"):
+    with raises_explained(Unknown, headline="env:OTHER is not there"):
         servers.cache(cluster, password="env:OTHER").try_out()
 
 
@@ -102,10 +106,10 @@ def test_every_obstacle_of_an_acl_is_named_at_once(servers: Servers) -> None:
     servers.replicate(f"{ACL} -info -mget", ALONE)
     with pytest.raises(AccessDenied) as denied:
         servers.cache(namespace(ALONE), user="app").try_out()
-    assert [line.removeprefix("Remedy:").strip() for line in str(denied.value).splitlines()[2::2]] == [
+    assert denied.value.explanation.texts(REMEDY) == [
         "Allow it: ACL SETUSER app +info",
         "Name a prefix that app may use (key `key_prefix`).",
         "Allow it: ACL SETUSER app +mget",
     ]
-    with pytest.raises(AccessDenied, match=r"(?s)wants a password.*INFO.*`key_prefix`"):
+    with raises_explained(AccessDenied, observation="wants a password", remedy="INFO.*`key_prefix`"):
         servers.cache(namespace(ALONE), password="").try_out()

@@ -99,8 +99,8 @@ def test_a_new_dump_of_old_data_is_inconclusive(shop: Shop, since: list[str], ev
         restored = shop.drill(tables=tables)
         error = restored.judge(RPO_S)
         assert isinstance(error, Unknown)
-        assert evidence in str(error)
-        assert "Remedy:" in str(error)
+        assert any(evidence in detail.text for detail in error.explanation.details)
+        assert error.explanation.remedies
         assert str(restored.age).startswith("more than")
 
 

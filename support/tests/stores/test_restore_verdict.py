@@ -72,8 +72,10 @@ def test_a_broken_backup_has_its_cause_and_a_change(seen: Restored, told: str) -
     error = seen.judge(900)
     assert isinstance(error, Broken)
     assert told in str(error)
-    assert "\nWhy:" in str(error)
-    assert "\nChange:    [postgres-" in str(error)
+    cause = error.explanation.findings[0]
+    assert cause.code.startswith("postgres-")
+    assert cause.text == error.explanation.details[0].text
+    assert cause.code in error.explanation.advice.changes[0].codes
 
 
 def test_a_backup_older_than_the_writes_is_kept_only_by_its_time_and_its_contents() -> None:
@@ -94,8 +96,8 @@ def test_an_archive_that_stands_still_is_not_kept_for_having_stopped_lately() ->
     failing = Pin("the WAL", wal="1", behind=[rules.NOT_ARCHIVED.found("archive_command fails")])
     error = restored([], reach=Bounds(0, 200), pin=failing).judge(3600)
     assert isinstance(error, Unknown)
-    assert "got nothing for 99.5 s, although archive_timeout is 30 s" in str(error)
-    assert "\nWhy:       archive_command fails" in str(error)
+    assert "got nothing for 99.5 s, although archive_timeout is 30 s" in error.explanation.headline
+    assert [detail.text for detail in error.explanation.details] == ["archive_command fails"]
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,48 @@
+"""Several denials of access are reported together, and a denial after a failover counts as downtime."""
+
+from __future__ import annotations
+
+from unittest.mock import MagicMock, Mock
+
+import pytest
+
+from holdfast.base.errors import AccessDenied
+from holdfast.base.explanation import REMEDY, SEEN
+from holdfast.failover.access import access_denied, all_obstacles, together
+from holdfast.failover.outside import Identity, NoAnswer, OutsideStore
+
+DENIAL = access_denied("orders", "no such role", "Create the role.")
+PLAIN_DENIAL = AccessDenied(str(DENIAL), certain=True)  # as a plugin of an earlier release may raise it
+
+
+@pytest.mark.parametrize("denial", [DENIAL, PLAIN_DENIAL], ids=["fields", "text"])
+def test_merged_denials_give_each_remedy_once(denial):
+    first = access_denied("orders", "db-0 is closed", "Open the port.", certain=False)
+    repeated = access_denied("orders", "db-1 is closed", "Open the port.")
+    merged = together([first, together([repeated, denial]), denial])
+    assert merged.explanation.texts(SEEN) == ["db-0 is closed", "no such role"]
+    assert merged.explanation.texts(REMEDY) == ["Open the port.", "Create the role."]
+    assert str(merged).count(first.explanation.headline) == 1
+    assert (merged.certain, merged.store) == (False, "orders")
+
+
+def test_a_denial_is_listed_after_other_problems():
+    problem, denial = all_obstacles(Mock(side_effect=DENIAL), lambda: ["two primaries"])
+    assert problem == "two primaries"
+    assert "Create the role." in denial
+    assert DENIAL.explanation.headline not in denial
+
+
+@pytest.mark.parametrize("denial", [DENIAL, PLAIN_DENIAL], ids=["fields", "text"])
+def test_a_denial_counts_as_downtime_once_the_store_has_responded(denial):
+    class Managed(OutsideStore):
+        identify = Mock(side_effect=[denial, Identity("db-0", primary=True), denial])
+        risks = start_writers = read_back = remove_own_data = None
+
+    store = Managed(MagicMock(), "orders")
+    with pytest.raises(AccessDenied):
+        store.identity()
+    assert store.identity().server == "db-0"
+    with pytest.raises(NoAnswer) as raised:
+        store.identity()
+    assert raised.value.explanation.headline == "no such role"
