@@ -99,9 +99,9 @@ def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pyte
         writers=["copied", "way-2"],
         attempts=lambda *_: made,
         known=list,
-        consumers=(),
+        spec=SimpleNamespace(consumers=()),
         ledger="ledger",
-        others=[],
+        probes=SimpleNamespace(extra_runs=[]),
         all_titles={"way-2": "through the Service master"},
     )
     incident: Any = Failover(NOTHING, traffic, SimpleNamespace(name="old"), None)

@@ -11,8 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.failover.failover import Event, Failover
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.judging.blame import blamed
-from holdfast.scenario.judging.judgement import Figure
-from holdfast.scenario.judging.measured_way import MeasuredWay
+from holdfast.scenario.judging.judgement import Figure, MeasuredWay
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.postgres import budgets, leadership
 from holdfast.stores.postgres.cluster import postgres_of
