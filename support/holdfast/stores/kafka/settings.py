@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from importlib import import_module
+from types import ModuleType
+
+from holdfast.plugin.store import Finding
 
 MIN_ISR, UNCLEAN = "min.insync.replicas", "unclean.leader.election.enable"
 TOPIC_KEYS = (MIN_ISR, UNCLEAN, "flush.messages", "flush.ms")
@@ -76,3 +80,25 @@ class Settings:
         flushes = {key: max((topic.configs[key] for topic in self.topics), key=int) for key in TOPIC_KEYS[2:]}
         unclean = str(any(topic.unclean for topic in self.topics)).lower()
         return {MIN_ISR: str(min_isr), UNCLEAN: unclean, **flushes, **_KEPT}
+
+    # Released methods, which holdfast no longer calls.
+
+    def risks(self) -> Iterator[Finding]:
+        yield from _rules().detect_message_loss(self)
+
+    def no_copy(self) -> Iterator[Finding]:
+        yield from _rules().detect_single_replicas(self)
+
+    def stops_writes(self) -> Iterator[Finding]:
+        yield from _rules().detect_blocked_producers(self)
+
+    def stops_readers(self) -> Iterator[Finding]:
+        yield from _rules().detect_blocked_consumers(self)
+
+    def unseen(self) -> Iterator[Finding]:
+        yield from _rules().detect_hidden_settings(self)
+
+
+def _rules() -> ModuleType:
+    """Load rules.py for the released methods. It imports this module, so it cannot be imported at the top."""
+    return import_module("holdfast.stores.kafka.rules")

@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
+from importlib import import_module
+from types import ModuleType
 
+from holdfast.plugin.store import Finding
 from holdfast.stores.mongodb.member import Json
 
 
@@ -44,3 +48,19 @@ class Durability:
     def majority(self) -> int:
         """The number of votes that elect a primary."""
         return len(self.voters) // 2 + 1
+
+    # Released methods, which holdfast no longer calls.
+
+    def losses(self) -> Iterator[Finding]:
+        yield from _rules().detect_write_loss(self)
+
+    def weak_default(self) -> Iterator[Finding]:
+        yield from _rules().detect_weak_default(self)
+
+    def stalls(self) -> Iterator[Finding]:
+        yield from _rules().detect_stalls(self)
+
+
+def _rules() -> ModuleType:
+    """Load rules.py for the released methods. It imports this module, so it cannot be imported at the top."""
+    return import_module("holdfast.stores.mongodb.rules")

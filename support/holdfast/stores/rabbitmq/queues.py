@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from importlib import import_module
+from types import ModuleType
 from typing import Any
 
-from holdfast.plugin.store import LONGEST_S
+from holdfast.plugin.store import LONGEST_S, Finding
 
 PREFIX = "holdfast."
 POLICY = "effective_policy_definition"
@@ -93,6 +95,20 @@ class Queue:
             "x-dead-letter-routing-key": f"{name}.nowhere",
         }
 
+    # Released methods, which holdfast no longer calls.
+
+    def uncopied(self) -> Iterator[Finding]:
+        yield from _rules().detect_too_few_copies(self)
+
+    def endangered(self) -> Iterator[Finding]:
+        yield from _rules().detect_transient_elsewhere(self)
+
+    def unwritten(self, *, persistent: bool) -> Iterator[Finding]:
+        yield from _rules().detect_transient(self, persistent=persistent)
+
+    def dropping(self, exchanges: Container[str]) -> Iterator[Finding]:
+        yield from _rules().detect_dropped_messages(self, exchanges)
+
 
 def policy_of(name: str, kind: str, *policies: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
     """What a queue gets from the users' policies and the operator's: of each the highest, and of limits the lower."""
@@ -117,3 +133,8 @@ def unfit(policy: Mapping[str, Any]) -> list[str]:
     """The keys of a policy under which holdfast's queue would drop messages, or reach into another broker."""
     low = [f"{key} {policy[key]}" for key, least in _LEAST.items() if 0 <= policy.get(key, least) < least]
     return [*low, *(key for key in policy if key.startswith("federation-upstream"))]
+
+
+def _rules() -> ModuleType:
+    """Load rules.py for the released methods. It imports this module, so it cannot be imported at the top."""
+    return import_module("holdfast.stores.rabbitmq.rules")

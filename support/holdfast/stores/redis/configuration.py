@@ -4,10 +4,14 @@ from __future__ import annotations
 
 import re
 import shlex
+from collections.abc import Iterator
+from importlib import import_module
+from types import ModuleType
 from typing import Any
 
 from holdfast.discovery.hints import hint, pattern
 from holdfast.discovery.workload import DeclaredWorkload
+from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.stores.redis import start
 
@@ -191,3 +195,17 @@ class Configuration:
         certificate, key = map(self._sources.file, files)
         wanted = self.said(rf"tls-auth-clients{_SPACE}(yes|no)|TLS_AUTH_CLIENTS=(yes|no)") != "no"
         return {"certificate": certificate, "key": key} if certificate and key and wanted else True
+
+    # Released methods, which holdfast no longer calls.
+
+    def risks(self, endangered: str) -> Iterator[Finding]:
+        yield from _rules().detect_no_aof_in_manifests(self, endangered)
+        yield from _rules().detect_eviction_in_manifests(self)
+
+    def split_risks(self) -> Iterator[Finding]:
+        yield from _rules().detect_writes_alone_in_manifests(self)
+
+
+def _rules() -> ModuleType:
+    """Load rules.py for the released methods. It imports this module, so it cannot be imported at the top."""
+    return import_module("holdfast.stores.redis.rules")

@@ -15,8 +15,9 @@ from holdfast.failover.failover import Failover, demand_writes
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table, attach_text
 from holdfast.scenario.guards.safety import LOOK_S
-from holdfast.scenario.incident import Figure, Incident
+from holdfast.scenario.incident import Incident
 from holdfast.scenario.judging.blame import about, blamed
+from holdfast.scenario.judging.judgement import Figure
 from holdfast.scenario.world import World
 from holdfast.stores.redis import rules
 from holdfast.stores.redis.cluster import redis_of

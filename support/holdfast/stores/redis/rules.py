@@ -44,8 +44,8 @@ def check_manifests(workload: DeclaredWorkload, server: Json, *, fails_over: boo
     """Yield the findings that the manifests of any Redis can have."""
     configuration = Configuration(workload, server)
     yield from workload.risks(server, _WITH_FAILOVER if fails_over else _WITHOUT_FAILOVER)
-    yield from _detect_no_aof_in_manifests(configuration, ("RD-104", "RD-105") if fails_over else ("RD-108",))
-    yield from _detect_eviction_in_manifests(configuration)
+    yield from detect_no_aof_in_manifests(configuration, ("RD-104", "RD-105") if fails_over else ("RD-108",))
+    yield from detect_eviction_in_manifests(configuration)
 
 
 # --- The append-only file ---
@@ -91,7 +91,8 @@ AOF_UNWRITABLE = Rule(
 _AOF_IS_WRITTEN = "aof_enabled:1|aof_rewrite_in_progress:0|aof_rewrite_scheduled:0|aof_last_bgrewrite_status:ok"
 
 
-def _detect_no_aof_in_manifests(configuration: Configuration, promises: PromiseIds) -> Iterator[Finding]:
+def detect_no_aof_in_manifests(configuration: Configuration, promises: PromiseIds) -> Iterator[Finding]:
+    """Check whether a server starts with an append-only file."""
     if configuration.appends != "no":
         return
     if configuration.disables_snapshots:
@@ -183,7 +184,8 @@ def detect_eviction(policy: str, maxmemory: str) -> list[Finding]:
     return []
 
 
-def _detect_eviction_in_manifests(configuration: Configuration) -> Iterator[Finding]:
+def detect_eviction_in_manifests(configuration: Configuration) -> Iterator[Finding]:
+    """Check whether a server starts with settings that evict keys."""
     policy, maxmemory = configuration.likely_eviction_settings
     was_read = policy == configuration.stated("maxmemory-policy") and maxmemory == configuration.stated("maxmemory")
     for finding in detect_eviction(policy, maxmemory):
@@ -445,9 +447,9 @@ def fixes_for_servers(workload: DeclaredWorkload, server: Json, port: int) -> Ch
     }
 
 
-def fixes_for_sentinels(workload: DeclaredWorkload, container: Json, port: int) -> Changes:
-    """Return the fixes that change the Sentinels."""
-    return {general.SLOW_FAILOVER: partial(_lower_down_after, Servers(workload, container, port, sentinel=True))}
+def fixes_for_sentinels(workload: DeclaredWorkload, watcher: Json, port: int) -> Changes:
+    """Return the fixes that change the Sentinels. `watcher` is their container."""
+    return {general.SLOW_FAILOVER: partial(_lower_down_after, Servers(workload, watcher, port, sentinel=True))}
 
 
 def data_of(workload: DeclaredWorkload, server: Json, port: int) -> Data:
