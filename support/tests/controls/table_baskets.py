@@ -47,10 +47,10 @@ def _during(outcome: Any, error: str = "") -> MasterFailover:
         run=run,
         stop=lambda: journal,
         settle=lambda *_: None,
-        settled_until=float("inf"),
+        watch=SimpleNamespace(settled_until=float("inf")),
         ledger="l",
         leading="copied",
-        beside=(),
+        endpoint_probes=("copied",),
     )
     return happened(MasterFailover(NO_WORLD, traffic, CACHE.servers[0].pod, CACHE), injection=_INJECTION)
 

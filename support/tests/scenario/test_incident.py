@@ -42,7 +42,7 @@ def seen_by(incident: Any) -> Any:
     system.cache.entry.least = system.cache.entry.sentinel.least = 3
     system.cache.view.return_value = CACHE
     system.cache.unsettled.return_value = ["redis-0 has 0 online replicas instead of 2"]
-    incident.world = fake(installation=system, suite=fake(limits=Limits()), things=Things())
+    incident.world = fake(installation=system, suite=fake(limits=Limits()), things=Things(), blamed_findings=[])
     return incident
 
 
@@ -116,7 +116,7 @@ def test_what_nobody_broke_cannot_be_judged() -> None:
 def test_customers_who_wait_longer_are_told_from_those_of_before(longer: float, kept: bool) -> None:
     slow = [replace(one, end=one.end + longer) if one.start >= IN_EFFECT else one for one in attempts(SALES)]
     incident = happened(Incident(NO_WORLD, customers(slow), None))
-    incident.world = fake(things=fake(find=lambda _: fake(open=[])))  # the failure is over
+    incident.world = fake(things=fake(get=lambda _: fake(open=[])))  # the failure is over
     assert served.grew_by(0.45, 0.75).matches(served.waits(incident)) is kept
     few = happened(Incident(incident.world, customers(slow[200:]), None))
     with pytest.raises(Unknown, match="too few customers came: 101 before"):
@@ -129,14 +129,14 @@ def test_answers_that_were_slow_just_before_the_fault_are_not_the_usual_ones(lon
     added = [(one, 0.3 if one.start < FAULT else longer if one.start <= ends else 0) for one in attempts(SALES)]
     incident = happened(Incident(NO_WORLD, customers([replace(one, end=one.end + more) for one, more in added]), None))
     incident.injection = fake(fault=fake(seconds=20), before=INJECTION.before, after=INJECTION.after)
-    incident.world = fake(things=fake(find=lambda _: fake(open=[])))
+    incident.world = fake(things=fake(get=lambda _: fake(open=[])))
     assert served.grew_by(0.45, 0.75).matches(served.waits(incident)) is kept
 
 
 def test_customers_who_get_nothing_while_others_should_only_wait_are_told_of() -> None:
     away = [replace(one, outcome="fail", error="504") if one.start >= IN_EFFECT else one for one in attempts(SALES)]
     incident = happened(Incident(NO_WORLD, customers(away), None))
-    incident.world = fake(things=fake(find=lambda _: fake(open=[])))
+    incident.world = fake(things=fake(get=lambda _: fake(open=[])))
     assert "customers got nothing: 504" in mismatch(served.grew_by(0.45, 0.75), served.waits(incident))
 
 
