@@ -7,7 +7,7 @@ from holdfast.checks.autoscaler import autoscaler
 from holdfast.checks.web import logs, metrics, request_ids
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.judging.inspection_results import Requests
+from holdfast.scenario.inspections.results import Requests
 from holdfast.scenario.world import BehaveContext
 
 

@@ -5,11 +5,12 @@ from __future__ import annotations
 from holdfast.base.expect import expect
 from holdfast.checks.calls import backoff, call_counts, order, traces
 from holdfast.checks.inspections import LookUp
-from holdfast.failover import leaders, outside
+from holdfast.failover import health_checks
+from holdfast.failover.external import store as outside
 from holdfast.report.attach import attach_text
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.judging.inspection_results import Agreement, is_as_agreed
+from holdfast.scenario.inspections.results import Agreement, is_as_agreed
 from holdfast.scenario.world import BehaveContext
 
 
@@ -73,41 +74,45 @@ def trace_shows_each_service(context: BehaveContext, limit: Duration) -> None:
 @then("there is exactly one leader")
 def there_is_one_leader(context: BehaveContext) -> None:
     """All servers and all records name the same one."""
-    leaders.demand_one_leader(context.world, context.world.things.get(leaders.Leader).store)
+    health_checks.demand_one_leader(context.world, context.world.things.get(health_checks.Leader).store)
 
 
 @then("its address always leads to a server that takes changes")
 def address_leads_to_leader(context: BehaveContext) -> None:
     """For a store outside the cluster: on several new connections, with the account of the profile."""
-    outside.demand_primary_at_address(context.world.things.get(leaders.Leader).store)
+    outside.demand_primary_at_address(context.world.things.get(health_checks.Leader).store)
 
 
 @then("all others copy it")
 def all_others_copy_it(context: BehaveContext) -> None:
     """Nobody is missing, nobody is behind, and whoever is to choose another leader knows everybody."""
-    leaders.demand_copied(context.world, context.world.things.get(leaders.Leader).store)
+    health_checks.demand_copied(context.world, context.world.things.get(health_checks.Leader).store)
 
 
 @then("its loss would cost no confirmed data")
 def its_loss_costs_no_data(context: BehaveContext) -> None:
     """By the settings: whatever the leader confirms, somebody else has it, too, or it is on a disk."""
-    leaders.demand_safe_settings(context.world, context.world.things.get(leaders.Leader).store)
+    health_checks.demand_safe_settings(context.world, context.world.things.get(health_checks.Leader).store)
 
 
 @then("all of them are there and up to date")
 def servers_are_there(context: BehaveContext) -> None:
     """No server is missing, silent or behind the others."""
-    leaders.demand_all_there(context.world, context.world.things.get(leaders.Servers).store)
+    health_checks.demand_all_there(context.world, context.world.things.get(health_checks.Servers).store)
 
 
 @then("the loss of one of them would cost no confirmed data")
 def loss_of_one_costs_no_data(context: BehaveContext) -> None:
     """By the settings: whatever a server confirms is on another one, too, or on its disk where it is alone."""
-    leaders.demand_safe_settings(context.world, context.world.things.get(leaders.Servers).store, "one server")
+    health_checks.demand_safe_settings(
+        context.world, context.world.things.get(health_checks.Servers).store, "one server"
+    )
 
 
 @then("{copies:Count} copies follow it")
 def copies_follow_it(context: BehaveContext, copies: int) -> None:
     """Each of them has what the leader has, so that it can take over."""
-    store, within = context.world.things.get(leaders.Leader).store, context.suite.limits.at_rest
-    context.world.eventually(store.leadership, leaders.is_copied_by(copies), within, "A copy is missing or behind")
+    store, within = context.world.things.get(health_checks.Leader).store, context.suite.limits.at_rest
+    context.world.eventually(
+        store.leadership, health_checks.is_copied_by(copies), within, "A copy is missing or behind"
+    )

@@ -39,7 +39,7 @@ def no_part_restarts(context: BehaveContext, span: Duration) -> None:
 def each_address_leads_to_working_instances(context: BehaveContext) -> None:
     """No address leads to something dead, and none leaves out something living."""
     found = context.world.things.get(readiness.InternalAddresses).addresses
-    expect(found, services.lead_to_living_parts(), "An internal address leads to the wrong place")
+    expect(found, services.have_ready_endpoints(), "An internal address leads to the wrong place")
 
 
 @then("every database and cache server keeps its data on a disk of its own")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.checks import dependencies
-from holdfast.failover import provider
+from holdfast.failover.external import provider
 from holdfast.runner.grammar import then, when
 from holdfast.scenario.injection.hits import Hits
 from holdfast.scenario.world import BehaveContext, World

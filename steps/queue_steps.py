@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from holdfast.failover import failover, isolation, readers
-from holdfast.failover.base import any_store_of, begin_writing
+from holdfast.failover import failover, isolated_member, readers
+from holdfast.failover.base_store import any_store_of, begin_writing
 from holdfast.runner.grammar import given, then
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import BehaveContext
 
 
 @given("messages are being sent to the {store:Store} all the time")
 def messages_are_sent(context: BehaveContext, store: str) -> None:
     """To a queue of holdfast's own, with the settings of the team's. Without a reader they pile up."""
-    traffic_guard.begin(context.world, begin_writing(any_store_of(context.world.installation, store)))
+    traffic_guard.start_traffic(context.world, begin_writing(any_store_of(context.world.installation, store)))
 
 
 @given("a reader takes the messages from the {store:Store}")
@@ -37,7 +37,7 @@ def readers_get_messages_again(context: BehaveContext, store: str, limit: Durati
 @then("the {store:Member} that is cut off stops accepting messages within {limit:Duration}")
 def cut_off_server_stops(context: BehaveContext, store: str, limit: Duration) -> None:
     """Also from a sender that still reaches it, on a connection from before."""
-    isolation.demand_stopped(context.world, store, limit)
+    isolated_member.demand_stopped(context.world, store, limit)
 
 
 @then("the {store:Store} delivers every accepted message at least once")

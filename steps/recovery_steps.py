@@ -8,12 +8,12 @@ from holdfast.base.expect import expect
 from holdfast.checks import completeness, dependencies, maintenance, nodes, served
 from holdfast.checks.web import read_back
 from holdfast.checks.workloads import hung_instance
-from holdfast.failover import failover, isolation, ledger, split_brain
+from holdfast.failover import failover, isolated_member, ledger, split_brain
 from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
 from holdfast.scenario.injection.injector import after_a_loss
-from holdfast.scenario.judging.comparison import Compared, has_no_differences
+from holdfast.scenario.inspections.comparison import Compared, has_no_differences
 from holdfast.scenario.judging.judgement import keeps_the_promise
 from holdfast.scenario.world import BehaveContext, World
 
@@ -55,7 +55,7 @@ def store_accepts_data_again(context: BehaveContext, store: str, limit: Duration
 @then("the {store:Member} that is cut off stops confirming data within {limit:Duration}")
 def cut_off_leader_stops(context: BehaveContext, store: str, limit: Duration) -> None:
     """The isolated member confirms no more writes, even to a client that still has a connection to it."""
-    isolation.demand_stopped(context.world, store, limit)
+    isolated_member.demand_stopped(context.world, store, limit)
 
 
 @then("the machine is empty within {limit:Duration}")
@@ -67,7 +67,7 @@ def machine_is_empty(context: BehaveContext, limit: Duration) -> None:
 @then("there was never more than one {role:Role}")
 def there_was_one_at_most(context: BehaveContext, role: str) -> None:
     """No two members have had this role at the same time since the failure."""
-    role_holders = split_brain.look(context.world, role)
+    role_holders = split_brain.collect_signs(context.world, role)
     expect(role_holders, split_brain.were_held_by_one(), f"There was more than one {role} at the same time")
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.base.expect import expect
-from holdfast.failover import leaders
+from holdfast.failover import health_checks
 from holdfast.runner.grammar import given, then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import BehaveContext
@@ -33,4 +33,4 @@ def nothing_is_thrown_away(context: BehaveContext) -> None:
 @then("another server or a disk has a copy of its data")
 def data_has_a_second_place(context: BehaveContext) -> None:
     """For a cache outside the cluster: a replica in sync, or an append-only file."""
-    leaders.demand_safe_settings(context.world, context.world.things.get(leaders.Leader).store)
+    health_checks.demand_safe_settings(context.world, context.world.things.get(health_checks.Leader).store)

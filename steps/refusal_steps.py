@@ -7,10 +7,10 @@ from typing import Any
 
 from holdfast.base.expect import expect
 from holdfast.runner.grammar import then, when
-from holdfast.scenario.judging import refusals
-from holdfast.scenario.judging.comparison import Confirmed, has_no_differences
-from holdfast.scenario.judging.inspection_results import Requests
-from holdfast.scenario.judging.refusals import RefusalAttempt
+from holdfast.scenario.inspections import refusals
+from holdfast.scenario.inspections.comparison import Confirmed, has_no_differences
+from holdfast.scenario.inspections.refusals import RefusalAttempt
+from holdfast.scenario.inspections.results import Requests
 from holdfast.scenario.world import BehaveContext, World
 
 

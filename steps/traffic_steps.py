@@ -7,19 +7,19 @@ from decimal import Decimal
 from holdfast.base.expect import expect
 from holdfast.checks import served, silence, turned_away
 from holdfast.checks.web import endurance
-from holdfast.failover import isolation
-from holdfast.failover.base import any_store_of, begin_writing
+from holdfast.failover import isolated_member
+from holdfast.failover.base_store import any_store_of, begin_writing
 from holdfast.runner.grammar import given, then, when
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
-from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import BehaveContext
 
 
 @given("customers are {doing:Doing}")
 def customers_are_doing(context: BehaveContext, doing: str) -> None:
     """They do this all the time, whatever happens to the system."""
-    traffic_guard.begin(context.world, context.world.installation.customers(doing))
+    traffic_guard.start_traffic(context.world, context.world.installation.customers(doing))
 
 
 @when("customers are {doing:Doing} for {span:Duration}")
@@ -38,19 +38,19 @@ def no_part_needs_more_memory(context: BehaveContext) -> None:
 @given("data is being saved in the {store:Store} all the time")
 def data_is_saved(context: BehaveContext, store: str) -> None:
     """Whatever happens to it. What a cache has confirmed is on a copy, too."""
-    traffic_guard.begin(context.world, begin_writing(any_store_of(context.world.installation, store)))
+    traffic_guard.start_traffic(context.world, begin_writing(any_store_of(context.world.installation, store)))
 
 
 @given("a program keeps its connection to the leading {store:Member}")
 def connection_is_kept(context: BehaveContext, store: str) -> None:
     """It runs on the same machine, and keeps writing there whoever else may lead."""
-    isolation.keep_connection(context.world, store)
+    isolated_member.keep_connection(context.world, store)
 
 
 @given("a program keeps its connection to one {store:Member}")
 def connection_to_one_is_kept(context: BehaveContext, store: str) -> None:
     """The same where none leads: to the one that the failure will hit."""
-    isolation.keep_connection_to_one(context.world, store)
+    isolated_member.keep_connection_to_one(context.world, store)
 
 
 @then("no customer waited longer than {limit:Duration} for an answer")

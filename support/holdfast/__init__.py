@@ -21,14 +21,13 @@ from typing import TYPE_CHECKING
 from holdfast import old_names
 
 if TYPE_CHECKING:
-    from holdfast.base.english import plainly as format_value
+    from holdfast.base.english import format_value
     from holdfast.base.errors import Broken, Skipped, Unknown
     from holdfast.base.expect import expect
     from holdfast.base.explanation import Explanation
     from holdfast.base.matchers.base import ComplaintMatcher, without_complaints
     from holdfast.base.waiting import Deadline, eventually, throughout
-    from holdfast.clients.http import Answer as HttpResponse
-    from holdfast.clients.http import Call as HttpRequest
+    from holdfast.clients.http import HttpRequest, HttpResponse
     from holdfast.clients.sql import QuestionFailed as SqlError
     from holdfast.clients.sql import SqlClient
     from holdfast.faults.pods import PodDeleted
@@ -41,8 +40,7 @@ if TYPE_CHECKING:
     from holdfast.runner.vocabulary import Duration
     from holdfast.scenario.fault_control import ScenarioFaults
     from holdfast.scenario.incident import let_happen as inject
-    from holdfast.scenario.platform.installation import InClusterClient as HttpClient
-    from holdfast.scenario.platform.installation import Installation
+    from holdfast.scenario.platform.installation import HttpClient, Installation
     from holdfast.scenario.platform.workloads import Pod, Workload
     from holdfast.scenario.world import BehaveContext as Context
     from holdfast.scenario.world import World
@@ -103,9 +101,9 @@ _DEFINITIONS = {
     "Deadline": "base.waiting:Deadline",
     "Duration": "runner.vocabulary:Duration",
     "Explanation": "base.explanation:Explanation",
-    "HttpClient": "scenario.platform.installation:InClusterClient",
-    "HttpRequest": "clients.http:Call",
-    "HttpResponse": "clients.http:Answer",
+    "HttpClient": "scenario.platform.installation:HttpClient",
+    "HttpRequest": "clients.http:HttpRequest",
+    "HttpResponse": "clients.http:HttpResponse",
     "Installation": "scenario.platform.installation:Installation",
     "NotFound": "kube.errors:NotFound",
     "ObserverError": "observer.run:ObserverError",
@@ -122,7 +120,7 @@ _DEFINITIONS = {
     "attach_text": "report.attach:attach_text",
     "eventually": "base.waiting:eventually",
     "expect": "base.expect:expect",
-    "format_value": "base.english:plainly",
+    "format_value": "base.english:format_value",
     "given": "runner.grammar:given",
     "inject": "scenario.incident:let_happen",
     "mask_secrets": "report.redaction:register",

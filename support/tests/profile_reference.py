@@ -14,9 +14,10 @@ import yaml
 from pydantic import BaseModel
 from pydantic.fields import FieldInfo
 
-from holdfast.profiles.model import Profile, Section, WorkloadSection
+from holdfast.profiles.model import Profile, Section
 from holdfast.profiles.own import own_sections
 from holdfast.profiles.section import section_of
+from holdfast.profiles.workload import WorkloadSection
 
 SUPPORT = Path(__file__).parents[1]
 README = SUPPORT / "docs" / "profile-reference.md"

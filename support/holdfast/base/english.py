@@ -16,7 +16,7 @@ def the(word: str, article: str = "the") -> str:
     return f"{article} {word}" if " " in word or word in _NOUNS else word
 
 
-def plainly(value: object) -> str:
+def format_value(value: object) -> str:
     """A collection or mapping without the brackets and quotes of Python."""
     if isinstance(value, Mapping):
         parts = [f"{key}: {_nested(one)}" for key, one in value.items()]
@@ -33,4 +33,4 @@ def _is_several(value: object) -> bool:
 
 
 def _nested(value: object) -> str:
-    return f"({plainly(value)})" if _is_several(value) else plainly(value)
+    return f"({format_value(value)})" if _is_several(value) else format_value(value)

@@ -13,14 +13,10 @@ from typing import Generic, Protocol, TypeVar
 
 from hamcrest.core.matcher import Matcher
 
-from holdfast.base.errors import AccessDenied as AccessDenied
-from holdfast.base.errors import Broken as Broken
-from holdfast.base.errors import Unknown as Unknown
-from holdfast.base.errors import explanation_of
+from holdfast.base.errors import AccessDenied, Broken, Unknown, explanation_of
 from holdfast.base.explanation import LAST_ERROR, Advice, Explanation, complaint_text
-from holdfast.base.matchers.base import ComplaintMatcher, Final, explain_mismatch, promised_by
-from holdfast.base.matchers.base import mismatch as mismatch
-from holdfast.base.timeline import Timeline as Timeline
+from holdfast.base.matchers.base import ComplaintMatcher, Final, explain_mismatch, mismatch, promised_by
+from holdfast.base.timeline import Timeline
 
 T = TypeVar("T")
 

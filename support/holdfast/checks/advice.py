@@ -16,8 +16,8 @@ from holdfast.discovery.changes import mended
 from holdfast.discovery.declared import declared_in, entries_in
 from holdfast.discovery.discover import described
 from holdfast.discovery.workload import workloads
-from holdfast.failover.base import BaseStore
-from holdfast.failover.led import LedStore, takeover_budget
+from holdfast.failover.base_store import BaseStore
+from holdfast.failover.led_store import LedStore, takeover_budget
 from holdfast.findings import rules
 from holdfast.findings.commands import kubectl
 from holdfast.findings.finding import Finding

@@ -11,12 +11,12 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.failover.failover import Failover, begin
-from holdfast.failover.led import store_of
+from holdfast.failover.led_store import store_of
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.nodes import ClusterPowerOff
 from holdfast.observer.run import ProbeRun
 from holdfast.profiles.stores import DATABASE
-from holdfast.scenario.cleanup.recovery import SystemHealth, read_strength
+from holdfast.scenario.cleanup.recovery import SystemHealth, read_system_health
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.injection.injector import injector, node_faults
 from holdfast.scenario.platform.installation import Installation
@@ -91,7 +91,7 @@ def demand_whole(world: World, limit: float) -> None:
     matcher: ComplaintMatcher[SystemHealth] = without_complaints("everything whole again", complaints)
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - start.since))
     reason = f"The system has not started again by itself within {limit:g} s"
-    world.eventually(lambda deadline: read_strength(system, deadline), matcher, left, reason)
+    world.eventually(lambda deadline: read_system_health(system, deadline), matcher, left, reason)
     expect(system.refused_write(), equal_to(""), "Everything has started again and nothing new can be stored")
     expect(restarted(system, start), at_most_once(), "An instance has restarted again and again")
 

@@ -6,10 +6,11 @@ from dataclasses import replace
 from functools import partial
 
 from holdfast.base.english import the
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline
+from holdfast.base.errors import Broken
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks import cold_start
 from holdfast.checks.workloads import hung_instance, liveness, replacement
-from holdfast.failover.base import BaseStore
+from holdfast.failover.base_store import BaseStore
 from holdfast.report.inferences import attach_inference
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection import injector as fault_injection

@@ -7,16 +7,17 @@ import re
 from dataclasses import dataclass, replace
 from functools import partial
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import served
 from holdfast.checks.web.visitors import Visitors
-from holdfast.failover import failover, failures, provider
-from holdfast.failover.base import any_store_of, begin_writing
-from holdfast.failover.provider import ProviderFailover
+from holdfast.failover import failover, failures
+from holdfast.failover.base_store import any_store_of, begin_writing
+from holdfast.failover.external import provider
+from holdfast.failover.external.provider import ProviderFailover
 from holdfast.faults import means
 from holdfast.kube import ApiError
 from holdfast.observer.writer_limits import limit_writers
@@ -28,7 +29,7 @@ from holdfast.scenario.judging.judgement import Judged
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PodLoss
 from holdfast.scenario.traffic import OUTSIDE, Traffic
-from holdfast.scenario.traffic.guard import guard_of
+from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast.scenario.world import World
 from holdfast.verdicts.downtime import Moment, downtime
@@ -145,7 +146,7 @@ def _on_former_primary(incident: Incident, back: Moment) -> list[str]:
 def _still(incident: Incident, crashed: Dependency, limit: float, back: Moment) -> str:
     """What goes on failing after the store is back."""
     traffic = incident.traffic
-    if OUTSIDE in traffic.spec.peer_probes:
+    if OUTSIDE in traffic.specification.peer_probes:
         inside = [one for one in traffic.endpoint_probes if one != OUTSIDE]
         kinds = {incident.way(one, limit, back).verdict.kind for one in inside}
         if "broken" not in kinds:
@@ -159,14 +160,14 @@ def _still(incident: Incident, crashed: Dependency, limit: float, back: Moment) 
 def _back(incident: Incident, crashed: Dependency) -> Moment:
     """Return when the store took writes again, on the clock of the website's traffic. Raise Broken if it never did."""
     writer = replace(crashed.writer)  # a copy, so that these settings apply only to this wait
-    writer.spec = replace(writer.spec, min_successes=_SHOW_IT_WORKS, max_rate=0.0)
+    writer.specification = replace(writer.specification, min_successes=_SHOW_IT_WORKS, max_rate=0.0)
     clock_offset = writer.run.to_suite_time(0.0) - incident.traffic.run.to_suite_time(0.0)
     by_provider = incident if isinstance(incident, ProviderFailover) else None
     writer.settle(incident.in_effect - clock_offset, by_provider.patience if by_provider else FULL_STRENGTH_S)
     writer.run.read()
     writes = []
     for write in writer.run.journal.attempts(writer.leading):
-        if write.start < writer.watch.settled_until:
+        if write.start < writer.fault_watch.settled_until:
             writes.append(write.moved(clock_offset))
 
     bounds = downtime(writes, incident.fault)
@@ -200,7 +201,7 @@ def _restarts(world: World) -> list[str]:
 def demand_no_restart(world: World) -> None:
     """Raises Broken when a pod of the website has restarted since the fault; Skipped when nothing could be shown."""
     incident = incident_of(world)
-    if not incident.traffic.watch.given_up:
+    if not incident.traffic.fault_watch.given_up:
         incident.settle()
     none: ComplaintMatcher[list[str]] = without_complaints("no pod restarted or replaced", list)
     expect(_restarts(world), none, "An instance of the website did not keep running")

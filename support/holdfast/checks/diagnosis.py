@@ -26,7 +26,7 @@ from holdfast.profiles.stores import DATABASE
 from holdfast.report.redaction import redact
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.services import unheard
+from holdfast.scenario.platform.services import endpoints_without_listener
 from holdfast.scenario.platform.store_abilities import DiagnosesFailover
 from holdfast.scenario.platform.workloads import Pod, all_pods
 
@@ -124,7 +124,9 @@ def _not_ready(system: Installation, pod: Pod) -> list[str]:
 def _addresses(system: Installation) -> Look:
     """Whether the endpoints of the Services listen."""
     found = system.addresses.read()
-    return list(map(str, found)), unheard(system.observer, [arrival for one in found for arrival in one.arrivals])
+    return list(map(str, found)), endpoints_without_listener(
+        system.observer, [arrival for one in found for arrival in one.arrivals]
+    )
 
 
 def _entrance(system: Installation) -> Look:

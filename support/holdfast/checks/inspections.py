@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 
 from holdfast.base.english import the
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import volumes
 from holdfast.checks.autoscaler import autoscaler
 from holdfast.checks.configuration import configuration, in_use
 from holdfast.checks.quota import capacity, quota, usage
 from holdfast.checks.workloads import readiness, restarts
-from holdfast.failover.base import BaseStore, any_store_of, no_leader
-from holdfast.failover.leaders import Leader, Servers
-from holdfast.failover.outside import OutsideStore
+from holdfast.failover.base_store import BaseStore, any_store_of, no_leader
+from holdfast.failover.external.store import OutsideStore
+from holdfast.failover.health_checks import Leader, Servers
 from holdfast.failover.store import Store
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload

@@ -7,8 +7,8 @@ from statistics import fmean, median
 
 from hamcrest import equal_to
 
+from holdfast.base.errors import Unknown
 from holdfast.base.progress import Steps
-from holdfast.base.waiting import Unknown
 from holdfast.checks.served import Served
 from holdfast.clusters import load_generator
 from holdfast.faults.load import Rush

@@ -7,13 +7,13 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import cast
 
-from holdfast.base.errors import ExitCode, Refusal, Skipped
+from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, briskly
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, briskly
 from holdfast.checks import budgets, places
 from holdfast.checks.workloads.replacement import begin_to_count
-from holdfast.failover.base import BaseStore, any_store_of
+from holdfast.failover.base_store import BaseStore, any_store_of
 from holdfast.failover.failover import begin, begin_any
 from holdfast.faults import means
 from holdfast.faults.drain import NodeDrained, why_no_drain
@@ -125,7 +125,7 @@ def empty_websites_node(world: World) -> Incident:
     _demand_allowed(world)
     system = world.installation
     # A rate that all pods can take may overload the remaining ones, for as long as the drain lasts.
-    world.traffic.spec = replace(world.traffic.spec, dense_during_fault=False)
+    world.traffic.specification = replace(world.traffic.specification, dense_during_fault=False)
     node, only_there = places.node_with_traffic(world)
     begin_to_count(world)
     causes: list[str] = []
@@ -143,11 +143,11 @@ def _demand_allowed(world: World) -> None:
 def _empty(incident: Incident, node: str) -> Incident:
     """Returns when the node is empty or the drain is held up: an eviction may come late, and its outage with it."""
     world, system = incident.world, incident.system
-    pods, settings = disturbances.system_on(world, [node]), JobSettings(system.run, system.profile.observer)
+    pods, settings = disturbances.system_pods_on(world, [node]), JobSettings(system.run, system.profile.observer)
     names, everybody = [pod.name for pod in pods], bool(system.profile.allow.drain)
     fault = NodeDrained(settings, node, system.namespace, names, LONGEST_S, everybody)
     if not everybody:
-        disturbances.tell_spared(system, [node], pods)
+        disturbances.report_spared_pods(system, [node], pods)
     incident.strike(fault, hit=pods).ends_early = True
     world.things.put(drain := Drain(fault, incident.at))
 

@@ -9,19 +9,18 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from holdfast.base.english import the
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
-from holdfast.clients.reachability import How, Outcome, Tried, Way, knock, try_targets
+from holdfast.clients.reachability import ConnectionTarget, How, Outcome, Tried, knock, try_targets
 from holdfast.kube import ApiError
 from holdfast.observer import install
 from holdfast.observer.probe_pods import CONTAINER, ProbePod, ProbePods
-from holdfast.profiles.model import WorkloadSection
 from holdfast.profiles.stores import Server
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.judging.inspection_results import Answers
+from holdfast.scenario.inspections.results import Answers
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 
@@ -38,7 +37,7 @@ class Destination:
     """One address and port that a caller tries."""
 
     part: str  # an entry of the profile, or one of the three above
-    way: Way
+    way: ConnectionTarget
     pod: str = ""  # the pod behind it, when it is one
 
 
@@ -173,7 +172,7 @@ def _knock(
     return _all(system, wanted, knock, _SILENT_S)
 
 
-def _demand_alive(system: Installation, targets: Mapping[Way, Destination]) -> None:
+def _demand_alive(system: Installation, targets: Mapping[ConnectionTarget, Destination]) -> None:
     def ask(target: Destination) -> str:
         if target.part == SUPERVISOR:
             url = f"http://{with_port(target.way.host, target.way.port)}/liveness"
@@ -244,10 +243,10 @@ def _reaches(system: Installation, part: str) -> set[str]:
 def _needed(system: Installation, part: str, pods: Mapping[str, Sequence[Pod]]) -> list[Destination]:
     needs = _reaches(system, part)
     some_name = next(iter(name for entry in system.profile.entries.values() for name in entry.services))
-    found = [Destination(NAMES, Way(NAMES, f"{some_name}.{system.namespace}", 53, "name"))]
+    found = [Destination(NAMES, ConnectionTarget(NAMES, f"{some_name}.{system.namespace}", 53, "name"))]
     if PLATFORM in needs:
         # Every cluster has this name, and any pod may read /version.
-        found.append(Destination(PLATFORM, Way(PLATFORM, "kubernetes.default", 443, "https", "/version")))
+        found.append(Destination(PLATFORM, ConnectionTarget(PLATFORM, "kubernetes.default", 443, "https", "/version")))
     for name in sorted(needs & set(system.profile.entries)):
         found += _ways_to(system, name, pods[name] if name in pods else _ready(system, name), inside=name == part)
     return found
@@ -293,11 +292,11 @@ def _inner_ways_to(system: Installation, name: str) -> list[Destination]:
 
 
 def _at(pod: Pod, part: str, port: int, how: How = "http", path: str = "/") -> Destination:
-    return Destination(part, Way(f"{pod.name}:{port}", pod.ip, port, how, path), pod.name)
+    return Destination(part, ConnectionTarget(f"{pod.name}:{port}", pod.ip, port, how, path), pod.name)
 
 
 def _named(part: str, name: str, port: int, how: How = "http", path: str = "/") -> Destination:
-    return Destination(part, Way(f"{name}:{port}", name, port, how, path))
+    return Destination(part, ConnectionTarget(f"{name}:{port}", name, port, how, path))
 
 
 def _all_were_tried(attempts: ConnectionAttempts) -> list[str]:

@@ -6,9 +6,10 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks import places
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.checks.workloads.replacement import await_full_number
@@ -28,7 +29,7 @@ from holdfast.scenario.injection.injector import affected_by_loss_of, injector, 
 from holdfast.scenario.injection.lost_nodes import node_lost
 from holdfast.scenario.injection.victim import VictimAction
 from holdfast.scenario.judging.blame import blamed
-from holdfast.scenario.judging.judgement import MeasuredWay
+from holdfast.scenario.judging.judgement import MeasuredEndpoint
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import PartState, Pod, Workload
 from holdfast.scenario.traffic import THROUGH, Traffic
@@ -71,22 +72,25 @@ class LostNode(Incident):
         """Also for the slower probes through each ingress node, which need a sample of their own."""
         watch = Deadline(limit + self.world.suite.limits.settle)
         Incident.settle(self, limit, since)
-        if self.entrances and not self.traffic.probes.stopped and not self.traffic.watch.given_up:
-            run, (first, *beside) = self.traffic.probes.extra_runs[-1], (f"{THROUGH}-{name}" for name in self.entrances)
-            looks = Traffic(run, "", first, spec=TrafficSpec(peer_probes=beside, min_successes=_LOOKED))
+        if self.entrances and not self.traffic.running_probes.stopped and not self.traffic.fault_watch.given_up:
+            run, (first, *beside) = (
+                self.traffic.running_probes.extra_runs[-1],
+                (f"{THROUGH}-{name}" for name in self.entrances),
+            )
+            looks = Traffic(run, "", first, specification=TrafficSpec(peer_probes=beside, min_successes=_LOOKED))
             looks.settle(run.marks[self.injection.before], watch.left())
 
-    def other_ways(self, ways: Sequence[MeasuredWay], limit: float) -> Sequence[MeasuredWay]:
+    def other_ways(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
         """The downtime through each remaining ingress node."""
         del ways
         if not self.entrances:  # clients use a Service
             return ()
         self.traffic.stop_all()
-        run, found = self.traffic.probes.extra_runs[-1], []
+        run, found = self.traffic.running_probes.extra_runs[-1], []
         for name in self.entrances:
             probe, fault = f"{THROUGH}-{name}", run.marks[self.injection.before]
             seen, attempts = measure(run.journal, probe, fault), run.journal.attempts(probe)
-            found.append(MeasuredWay(f"looks through {name}", seen, seen.judge(limit, _LOOKED), attempts, fault))
+            found.append(MeasuredEndpoint(f"looks through {name}", seen, seen.judge(limit, _LOOKED), attempts, fault))
         return found
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
@@ -254,7 +258,7 @@ def cut_power(world: World) -> LostNode:
     warm_up(world)
     traffic.look_through(left)
     for name in left:
-        traffic.probes.extra_runs[-1].wait_confirmed(_LOOKED, f"{THROUGH}-{name}", world.suite.limits.warm_up)
+        traffic.running_probes.extra_runs[-1].wait_confirmed(_LOOKED, f"{THROUGH}-{name}", world.suite.limits.warm_up)
     inside = any(one.has_pods for one in system.profile.section(DATABASE).values()) and system.database.entry.has_pods
     leader = system.database.leading_pod() if inside else None
     with_leader = leader is not None and leader.node == node.name

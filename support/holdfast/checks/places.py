@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
 from holdfast.failover.store import Store
 from holdfast.faults.base import reach_of
@@ -121,4 +120,4 @@ def lose_zone(world: World, seconds: float) -> LostPlace:
     ]
     causes += [f"{name} was in the lost zone {zone}" for name in only_there if name not in system.serving]
     incident = LostPlace(world, traffic, None, causes=causes, missing="missing after the loss of a zone")
-    return incident.strike(fault, hit=disturbances.system_on(world, zones[zone]))
+    return incident.strike(fault, hit=disturbances.system_pods_on(world, zones[zone]))

@@ -7,10 +7,10 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from math import ceil, inf
 
-from holdfast.base.errors import explanation_of
+from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Unknown, briskly
+from holdfast.base.waiting import briskly
 from holdfast.checks.workloads.replacement import Taken
 from holdfast.observer.run import LOOK_S
 from holdfast.observer.sample_progress import sample_progress
@@ -66,7 +66,7 @@ def _sample_size(traffic: Traffic, since: float, *, with_dense: bool) -> int:
     for group, attempt in _finished_attempts(traffic, since, with_dense=with_dense):
         # A failure counts with its weight, so that a slow phase does not prolong an outage.
         sizes[group] += 1 if attempt.ok else attempt.weight
-    groups = set(traffic.spec.groups.values()) or {""}
+    groups = set(traffic.specification.groups.values()) or {""}
     return int(min(sizes[group] for group in groups)) * len(groups)
 
 
@@ -74,7 +74,7 @@ def _finished_attempts(traffic: Traffic, since: float, *, with_dense: bool) -> I
     """Yield the group and the attempt of each finished request. An open one may still get a 429, and not count."""
     for attempt in traffic.run.attempts():
         if attempt.start >= since and attempt.outcome != "open" and (with_dense or attempt.extra != "dense"):
-            yield traffic.spec.groups.get(attempt.probe, ""), attempt
+            yield traffic.specification.groups.get(attempt.probe, ""), attempt
 
 
 def _with_remarks(explanation: Explanation, remarks: Sequence[str]) -> Explanation:
@@ -95,7 +95,7 @@ def enlarge(world: World, taken: Taken, percent: float) -> None:
     """
     traffic = world.traffic
     awaited_size = 0
-    while percent and not traffic.probes.stopped and traffic.largest_sample(0):
+    while percent and not traffic.running_probes.stopped and traffic.largest_sample(0):
         sizes: Counter[str] = Counter()
         failures: Counter[str] = Counter()
         for group, attempt in _finished_attempts(traffic, taken.since, with_dense=False):
@@ -104,7 +104,7 @@ def enlarge(world: World, taken: Taken, percent: float) -> None:
                 failures[group] += 1
         wanted_size = 0
         for group, failed in failures.items():
-            sufficient_size = max(ceil(100 * failed / percent), failed + traffic.spec.min_writes)
+            sufficient_size = max(ceil(100 * failed / percent), failed + traffic.specification.min_writes)
             if sufficient_size > sizes[group]:
                 wanted_size = max(wanted_size, sufficient_size)
         if not awaited_size < wanted_size <= traffic.largest_sample(min(sizes.values(), default=0)):

@@ -7,8 +7,8 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.checks import sample
 from holdfast.checks.autoscaler.latency import read_latency
 from holdfast.checks.autoscaler.peak_record import LoadPeak
@@ -25,8 +25,8 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.downtime import in_words
 from holdfast.verdicts.gaps import Unserved
-from holdfast.verdicts.own_load import REMEDY, has_certain_failure, latency_when_spared, own_failures
-from holdfast.verdicts.verdict import came_with_our_rate, service
+from holdfast.verdicts.own_load import REMEDY, has_certain_failure, latency_at_lowest_rate, own_failures
+from holdfast.verdicts.verdict import describe_own_failures, service
 
 # Requests without which nothing is said.
 _FOR_A_MEDIAN = 20
@@ -96,7 +96,7 @@ def served(world: World, *, only_none_failed: bool = False, percent: float = USU
     if statistics is None:
         statistics = _collect(world, percent, dense_count=only_none_failed)
         world.things.put(statistics)  # the traffic has stopped, so later steps judge the same requests
-    if statistics.recount and world.traffic.results.lost_writes:
+    if statistics.recount and world.traffic.step_results.lost_writes:
         return statistics.recount()
     return statistics
 
@@ -106,7 +106,7 @@ def _collect(world: World, percent: float, *, dense_count: bool) -> Served:
     if world.things.find(LoadPeak):
         return _during_growth(world)
     incident = world.find_incident(Incident)
-    if incident and (world.things.find(Taken) is None or incident.traffic.probes.stopped):
+    if incident and (world.things.find(Taken) is None or incident.traffic.running_probes.stopped):
         return _during(incident)
     return _since_taken(world, world.things.get(Taken), percent, dense_count=dense_count)
 
@@ -122,10 +122,10 @@ def _during_growth(world: World) -> Served:
 def _during(incident: Incident) -> Served:
     """Count from the fault until some seconds after its end, or until an earlier verdict stopped the traffic."""
     traffic = incident.traffic
-    needed = traffic.spec.min_requests_since_fault
-    if not traffic.probes.stopped:
+    needed = traffic.specification.min_requests_since_fault
+    if not traffic.running_probes.stopped:
         incident.await_end()
-        if traffic.spec.continues_after_verdict:
+        if traffic.specification.continues_after_verdict:
             sample.await_requests(incident.world, Taken(incident.fault, needed), dense_count=False)
     journal = traffic.stop()
     attempts = _of_groups(traffic, journal) or journal.attempts(traffic.leading)
@@ -198,7 +198,7 @@ def _since_taken(world: World, taken: Taken, percent: float, *, dense_count: boo
 def _of_groups(traffic: Traffic, journal: Journal) -> list[Attempt]:
     """Return the attempts of every group of customers, as the clients saw them."""
     attempts: list[Attempt] = []
-    for probe in traffic.spec.groups:
+    for probe in traffic.specification.groups:
         attempts.extend(traffic.noticed(attempt) for attempt in journal.attempts(probe))
     return attempts
 
@@ -238,10 +238,10 @@ def statistics_of(
             count(selected, min_requests),
             without_own=without_own,
             own=load_failures,
-            when_spared=latency_when_spared(selected, slow_phases),
+            when_spared=latency_at_lowest_rate(selected, slow_phases),
         )
 
-    group_by_probe = traffic.spec.groups
+    group_by_probe = traffic.specification.groups
     group_names = sorted(set(group_by_probe.values()))
     groups = {}
     for name in group_names:
@@ -253,7 +253,7 @@ def statistics_of(
 def with_gaps(seen: Served, traffic: Traffic, since: float) -> Served:
     """Add each endpoint's longest time without a success, and have the report count its gaps from `since` too."""
     gaps = longest_gaps(traffic, since)
-    traffic.results.gaps_judged_since = since
+    traffic.step_results.gaps_judged_since = since
     gaps_by_title = {traffic.all_titles.get(probe, probe): gap for probe, gap in gaps.items()}
     without_own = seen.without_own
     if without_own:
@@ -270,7 +270,7 @@ def turned_away_at_most(percent: float) -> ComplaintMatcher[Served]:
         _demand_enough(counted)
         if counted.percent_failed > percent:
             if (others := counted.without_own) and others.percent_failed <= percent and not found:
-                raise Unknown(came_with_our_rate(counted.failed - others.failed))
+                raise Unknown(describe_own_failures(counted.failed - others.failed))
             share = f", {counted.percent_failed:.1f} % at the full rate" if counted.unsent[0] and percent else ""
             told = " | ".join(counted.told)
             found = [f"{counted.failed} of {counted.requests} requests failed{share}: {told}", *found]
@@ -329,7 +329,7 @@ def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:
         if seen.gap <= seconds:
             return []
         if (others := seen.without_own) and all(one.lower - seen.pause <= seconds for one in others.unserved.values()):
-            raise Unknown(came_with_our_rate(seen.failed - others.failed))
+            raise Unknown(describe_own_failures(seen.failed - others.failed))
         ways, several = seen.unserved or {"": Unserved(seen.gap, seen.gap, 0, 0)}, len(seen.unserved) > 1
         told = {
             f"{way + ': ' if several else ''}no request succeeded for {in_words(one.lower, one.upper)}": one
@@ -369,7 +369,10 @@ def waits(incident: Incident) -> Waits:
     attempts = journal.attempts(incident.traffic.leading)
     before = service(attempts, journal.steady_since, incident.fault)
     meanwhile = service(attempts, incident.in_effect, ends)
-    if min(before.attempts - before.failed, meanwhile.attempts) < incident.traffic.spec.min_requests_since_fault:
+    if (
+        min(before.attempts - before.failed, meanwhile.attempts)
+        < incident.traffic.specification.min_requests_since_fault
+    ):
         raise Unknown(f"too few customers came: {before.attempts} before, {meanwhile.attempts} meanwhile")
     # Before the fault holdfast raises the rate and checks the cluster, which can itself make answers slow.
     after = service(attempts, ends, inf)

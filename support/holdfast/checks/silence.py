@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.checks.dependencies import used_store
 from holdfast.checks.web.visitors import PATIENT, Visitors
 from holdfast.faults import means
@@ -74,24 +74,24 @@ def demand_answers(world: World, limit: float) -> None:
     """Raises Broken when a request that began during the fault took longer. An error or a refusal is an answer."""
     incident, silent = incident_of(world), world.things.find(Silent)
     traffic = incident.traffic
-    if traffic.spec.response_timeout_s <= limit:
+    if traffic.specification.response_timeout_s <= limit:
         raise Unknown(f'these customers give up before {limit:g} s are over: say "customers are {PATIENT}"')
     over = incident.end().after
 
     def meanwhile(_: Deadline) -> list[Attempt]:
-        attempts = traffic.attempts(traffic.leading, *traffic.spec.peer_probes)
+        attempts = traffic.attempts(traffic.leading, *traffic.specification.peer_probes)
         return [one for one in attempts if incident.fault <= one.start <= over]
 
     ended: ComplaintMatcher[list[Attempt]] = without_complaints(
         "an end of every request",
         lambda found: ["some are open"] if any(one.outcome == "open" for one in found) else [],
     )
-    within = traffic.spec.response_timeout_s + world.suite.limits.at_rest
+    within = traffic.specification.response_timeout_s + world.suite.limits.at_rest
     attempts = world.eventually(meanwhile, ended, within, "The requests must end", must_take_it=True)
     if doubt := traffic.run.journal.doubt:
         raise Unknown(doubt)
     seen = Waiting(attempts, _longest_wait(attempts, silent))
-    traffic.results.response_limit_s = float(limit)
+    traffic.step_results.response_limit_s = float(limit)
     failed = sum(not one.ok for one in attempts)
     attach_table("Waiting for an answer", ["figure", "value"], [("requests", str(seen)), ("errors", str(failed))])
     expect(seen, are_answered_within(limit), f"Customers were left waiting for longer than {limit:g} s")

@@ -38,7 +38,7 @@ def demand_never_away(world: World, site: str, seconds: float) -> None:
         return f"{headline}: {complaints[0]}" if complaints else headline
 
     if traffic := world.find_traffic():
-        traffic.results.gap_limit_s = float(seconds)
+        traffic.step_results.gap_limit_s = float(seconds)
     _demand(world, matcher, reason)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 
 from holdfast.base.english import the
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import cold_start, dependencies, maintenance, nodes, places, silence
 from holdfast.checks.autoscaler import sizes
 from holdfast.checks.autoscaler.autoscaler import growing
@@ -24,7 +24,7 @@ from holdfast.scenario.injection.hits import Hit, Select, Whom, application, eve
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import (
     CRASHES,
-    REMOVED,
+    KILLED_WITHOUT_WARNING,
     SHUT_DOWN,
     Victim,
     VictimAction,
@@ -53,7 +53,10 @@ def _instance_of(name: str, each: str | Select, last: str | Select, troubles: Ma
     If the name stands for several workloads, `each` of them loses a pod, and the other faults hit only the `last`.
     """
     hang = Hit(means.FREEZE, Whom.ONE, last, hung_instance.HANGS_S)
-    losses = {REMOVED: _action(means.KILL, Whom.ONE, each), SHUT_DOWN: _action(means.DELETE, Whom.ONE, each)}
+    losses = {
+        KILLED_WITHOUT_WARNING: _action(means.KILL, Whom.ONE, each),
+        SHUT_DOWN: _action(means.DELETE, Whom.ONE, each),
+    }
     return Victim(
         f"an instance of the {name}",
         {**losses, "hangs": remember(hang_pod, hang).hitting(hang)},
@@ -162,6 +165,6 @@ _MACHINES = [
     Victim("every machine", troubles={"is without power": _BLACKOUT}),
     Victim(
         "every part of the system",
-        {REMOVED: strike(cold_start.delete_everything).hitting(Hit(means.KILL, Whom.ALL, everything))},
+        {KILLED_WITHOUT_WARNING: strike(cold_start.delete_everything).hitting(Hit(means.KILL, Whom.ALL, everything))},
     ),
 ]

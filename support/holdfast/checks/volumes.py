@@ -6,17 +6,17 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from holdfast.base.english import the
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
-from holdfast.failover.base import any_store_of
+from holdfast.failover.base_store import any_store_of
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, is_finished
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.profiles import Profile
-from holdfast.profiles.model import Volume, WorkloadSection
 from holdfast.profiles.stores import DATABASE, Server
+from holdfast.profiles.workload import Volume, WorkloadSection
 from holdfast.scenario.platform import workloads
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.mounts import mount_point

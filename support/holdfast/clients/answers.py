@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 
 
-def cause_of(answer: Answer) -> str:
+def cause_of(answer: HttpResponse) -> str:
     """Return why a request failed, as far as its response says."""
     return answer.describe_error()

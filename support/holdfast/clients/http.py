@@ -20,7 +20,7 @@ _CODINGS = ("br", "zstd", "compress", "x-compress", "x-gzip", "dcb", "dcz")  # b
 
 
 @dataclass(frozen=True, slots=True)
-class Call:
+class HttpRequest:
     """An HTTP request to be sent."""
 
     method: str
@@ -28,7 +28,7 @@ class Call:
     body: Any = None  # sent as JSON; from inside the cluster a text goes as it is where a header names its type
     headers: Mapping[str, str] = field(default_factory=dict, repr=False)  # a token may be in here
 
-    def with_ids(self, run: str) -> Call:
+    def with_ids(self, run: str) -> HttpRequest:
         """Return a copy with the ID and trace headers that holdfast's clients add, for a client of your own."""
         return numbered(self, run)
 
@@ -44,7 +44,7 @@ class Call:
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class HttpResponse:
     """An HTTP response. Status 0 means that none came; `error` then says why."""
 
     method: str
@@ -95,12 +95,12 @@ class Answer:
         return f"{self.method} {self.path}: {self.status} after {self.seconds:.2f} s: {self.text[:_SHOWN]}"
 
 
-class Way(Protocol):
+class HttpRoute(Protocol):
     """A route to an HTTP service: through the Ingress, or directly to one pod."""
 
     def send(
         self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
-    ) -> Answer:
+    ) -> HttpResponse:
         """One request; a network error is an answer with status 0."""
 
 
@@ -118,19 +118,19 @@ class IngressClient:
 
     def send(
         self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
-    ) -> Answer:
+    ) -> HttpResponse:
         """One exchange, `within` seconds at most; no answer is an answer with status 0. Thread-safe."""
         return self._exchange(method, path, headers, within, json=body)
 
     def send_form(
         self, path: str, fields: Mapping[str, str], headers: Mapping[str, str] | None = None, within: float = 12.0
-    ) -> Answer:
+    ) -> HttpResponse:
         """POSTs a URL-encoded form."""
         return self._exchange("POST", path, headers, within, data=dict(fields))
 
     def _exchange(
         self, method: str, path: str, headers: Mapping[str, str] | None, within: float, **content: Any
-    ) -> Answer:
+    ) -> HttpResponse:
         sent = {"Host": self.host, "X-Request-ID": request_id(self._run), **(headers or {})}
         # An Ingress controller chooses the certificate, and often the site, by SNI.
         content["extensions"] = {"sni_hostname": urlsplit(f"//{sent['Host']}").hostname}
@@ -139,11 +139,11 @@ class IngressClient:
             with self._client.stream(method, self._base + path, headers=sent, timeout=within, **content) as came:
                 text = _text_of(came, started + within)
         except (httpx.HTTPError, OSError) as error:
-            return Answer(method, path, 0, "", {}, time.monotonic() - started, _why(error), sent["X-Request-ID"])
+            return HttpResponse(method, path, 0, "", {}, time.monotonic() - started, _why(error), sent["X-Request-ID"])
         taken, headers = time.monotonic() - started, dict(came.headers)
         why = self._undecoded(came) if text else ""
         text = unreadable(why) if why else text
-        return Answer(method, path, came.status_code, text, headers, taken, why, sent["X-Request-ID"])
+        return HttpResponse(method, path, came.status_code, text, headers, taken, why, sent["X-Request-ID"])
 
     def _undecoded(self, came: httpx.Response) -> str:
         """httpx passes on a body for which it has no decoder. It offers those that it has."""
@@ -169,7 +169,7 @@ def traceparent(request: str) -> str:
     return f"00-{trace_id(request)}-{secrets.token_hex(8)}-01"
 
 
-def numbered(call: Call, run: str, **headers: str) -> Call:
+def numbered(call: HttpRequest, run: str, **headers: str) -> HttpRequest:
     """The call with request ID, correlation ID and traceparent headers. Empty headers are dropped."""
     told = {**headers, "X-Request-ID": request_id(run), **call.headers}
     asked = told["X-Request-ID"]  # the request serves no purpose but its own

@@ -65,7 +65,7 @@ wait
 
 
 @dataclass(frozen=True, slots=True)
-class Way:
+class ConnectionTarget:
     """One target to connect to."""
 
     name: str  # of the target, for the reader
@@ -87,7 +87,7 @@ class Outcome(StrEnum):
 class Tried:
     """One attempt. `said` is the answer, or why there was none."""
 
-    way: Way
+    way: ConnectionTarget
     outcome: Outcome
     said: str
     seconds: float
@@ -97,7 +97,7 @@ class Tried:
 
 
 def try_targets(
-    cluster: Cluster, namespace: str, pod: str, container: str | None, ways: Sequence[Way], within: float
+    cluster: Cluster, namespace: str, pod: str, container: str | None, ways: Sequence[ConnectionTarget], within: float
 ) -> list[Tried]:
     """Connects to each target from one container, in the target's protocol, `within` seconds each.
 
@@ -111,7 +111,7 @@ def try_targets(
     return [_tried(way, lines.get(number, ""), done.stderr) for number, way in enumerate(ways)]
 
 
-def _tried(way: Way, line: str, errors: str) -> Tried:
+def _tried(way: ConnectionTarget, line: str, errors: str) -> Tried:
     if not line:
         return Tried(way, Outcome.INVALID, f"not tried: {errors.strip()[:200]}", 0.0)  # characters: its first sentence
     _, spent, code, *rest = line.split(" ", 3)
@@ -122,7 +122,7 @@ def _tried(way: Way, line: str, errors: str) -> Tried:
 
 
 def knock(
-    cluster: Cluster, namespace: str, pod: str, container: str | None, ways: Sequence[Way], within: float
+    cluster: Cluster, namespace: str, pod: str, container: str | None, ways: Sequence[ConnectionTarget], within: float
 ) -> list[Tried]:
     """Tests TCP connects only, in parallel, with one curl process.
 
@@ -137,7 +137,7 @@ def knock(
     return [_knocked(way, lines.get(number, ""), done.stderr) for number, way in enumerate(ways)]
 
 
-def _knocked(way: Way, line: str, errors: str) -> Tried:
+def _knocked(way: ConnectionTarget, line: str, errors: str) -> Tried:
     if not line:
         return Tried(way, Outcome.INVALID, f"not tried: {errors.strip()[:200]}", 0.0)  # characters: its first sentence
     _, connected, spent, code, *rest = line.split(" ", 4)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NoReturn, cast
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 
 
 class UnreadableText:

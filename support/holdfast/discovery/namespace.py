@@ -16,8 +16,8 @@ from holdfast.kube.errors import Forbidden
 from holdfast.kube.kinds import kind_of
 from holdfast.kube.routes import Route, routes_in
 from holdfast.kube.snapshot import Index, Selectors
-from holdfast.profiles.model import Web
 from holdfast.profiles.stores import KINDS
+from holdfast.profiles.website import Web
 from holdfast.scenario.platform.installation import is_ingress_pod
 
 T = TypeVar("T")

@@ -17,7 +17,7 @@ from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.kube.balancers import in_front, short_cut, skip
 from holdfast.kube.routes import Route, balancer_of
-from holdfast.profiles.model import Autoscaler
+from holdfast.profiles.workload import Autoscaler
 
 _ANY_PAGE = "add `contains`, or any page counts, even an empty one"
 _ITS_PATH = "only this path is routed to it; if that is no page, name one below it, or add its `status`"

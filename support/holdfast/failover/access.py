@@ -7,8 +7,8 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.explanation import SEEN, Detail, Explanation
-from holdfast.base.waiting import AccessDenied, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.kube import ApiError, Json, policies
 from holdfast.observer.install import NAMESPACE
@@ -29,7 +29,7 @@ def access_denied(name: str, seen: str, remedy: str, *, certain: bool = True) ->
     return AccessDenied(Explanation(headline, observations=[seen], remedies=[remedy]), certain=certain, store=name)
 
 
-def together(denials: Sequence[AccessDenied]) -> AccessDenied:
+def merge_denials(denials: Sequence[AccessDenied]) -> AccessDenied:
     """Merge several denials into one that gives each remedy once, below the first observation that led to it."""
     first = denials[0].explanation
     known_endings = {section[-1] for section in _sections(first)}
@@ -70,7 +70,7 @@ def all_obstacles(*checks: Callable[[], Sequence[str] | None]) -> list[str]:
                 raise
     if not denials:
         return problems
-    merged = together(denials)
+    merged = merge_denials(denials)
     if not problems:
         raise merged
     lines: list[str] = []

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from holdfast.base.errors import unsafe_target
+from holdfast.base.errors import Unknown, unsafe_target
 from holdfast.base.explanation import Advice, Explanation
-from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.findings.finding import Finding, Rule
 from holdfast.observer.agent.connection_errors import exhausted_setting

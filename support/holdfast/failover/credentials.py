@@ -5,8 +5,8 @@ from __future__ import annotations
 import base64
 from collections.abc import Mapping
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Unknown
 from holdfast.kube import Json, NotFound
 from holdfast.profiles.tls import ClientTls
 from holdfast.report.redaction import REDACTOR

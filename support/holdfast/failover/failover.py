@@ -12,14 +12,15 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal, cast
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.clients.sql import QuestionFailed
-from holdfast.failover.base import any_store_of
-from holdfast.failover.leaders import demand_one_leader_under_traffic, refuse_loss
-from holdfast.failover.led import Leadership, LedStore, store_of, takeover_budget
+from holdfast.failover.base_store import any_store_of
+from holdfast.failover.health_checks import demand_one_leader_under_traffic, refuse_loss
+from holdfast.failover.led_store import Leadership, LedStore, store_of, takeover_budget
 from holdfast.failover.writers import WayWriters
 from holdfast.faults.base import Injection
 from holdfast.findings import rules
@@ -29,7 +30,7 @@ from holdfast.observer.run import ObserverError
 from holdfast.profiles.stores import CACHE, DATABASE, QUEUE, member_of
 from holdfast.report.charts import load_meanwhile
 from holdfast.scenario.guards import safety
-from holdfast.scenario.guards.cordons import refuse_cordoned
+from holdfast.scenario.guards.cordons import reject_if_all_cordoned
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.incident import Incident, incident_of, judge_after_end
 from holdfast.scenario.injection.injector import injector, nothing_stopped, warm_up
@@ -62,7 +63,7 @@ def begin_any(world: World, noun: str) -> Incident:
     a crashed member, or if the primary is disputed, because the fault might hit the wrong member.
     """
     store = any_store_of(world.installation, noun)
-    refuse_cordoned(world.installation)
+    reject_if_all_cordoned(world.installation)
     blockers = safety.stopping(world, store, Stops.FAULTS)
     if blockers:
         headline = f"The {noun} would not come back by itself, so {nothing_stopped(world)}."
@@ -70,7 +71,9 @@ def begin_any(world: World, noun: str) -> Incident:
     refuse_loss(world, store)
 
     traffic = world.find_traffic()
-    if traffic and traffic.spec.dense_during_fault:  # such traffic is cheap enough to warm up during the checks
+    if (
+        traffic and traffic.specification.dense_during_fault
+    ):  # such traffic is cheap enough to warm up during the checks
         traffic.raise_rate_for_sample()
         load_meanwhile()
 
@@ -179,7 +182,7 @@ class Failover(Incident):
     @property
     def ways(self) -> Sequence[str]:
         """The probes of holdfast's writers, one for each endpoint. Empty unless there are several endpoints."""
-        if isinstance(self.traffic, WayWriters) and self.traffic.spec.peer_probes:
+        if isinstance(self.traffic, WayWriters) and self.traffic.specification.peer_probes:
             return self.traffic.endpoint_probes
         return ()
 
@@ -203,7 +206,7 @@ class Failover(Incident):
             finished = [write for write in self.traffic.attempts(probe) if write.outcome != "open"]
             if finished and finished[-1].ok:
                 member_by_probe[probe] = finished[-1].answered_by
-        other_members = set(self.traffic.probes.pod_names.values()) - {self.leader.name}
+        other_members = set(self.traffic.running_probes.pod_names.values()) - {self.leader.name}
         if other_members.isdisjoint(member_by_probe.values()):
             return []
         return [probe for probe, member in member_by_probe.items() if member == self.leader.name]
@@ -264,7 +267,7 @@ class Failover(Incident):
         Such an endpoint has not recovered: it fails again when that member steps down.
         """
         Incident.settle(self, limit, since)
-        if self.ways and not self.traffic.probes.stopped and self.misleading_ways():
+        if self.ways and not self.traffic.running_probes.stopped and self.misleading_ways():
             rerouted: ComplaintMatcher[list[str]] = without_complaints("no way to a former primary", list)
             with contextlib.suppress(Broken):  # the ledger reports the writes that this has cost
                 eventually(lambda _: self.misleading_ways(), rerouted, self.world.suite.limits.settle, "Two confirm")

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
-from holdfast.failover.base import any_store_of
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
+from holdfast.failover.base_store import any_store_of
 from holdfast.failover.failover import Failover, SecondFailure, begin, begin_any
-from holdfast.failover.leaders import demand_one_leader
-from holdfast.failover.led import store_of, switchover_fault, synchronous_replicas
+from holdfast.failover.health_checks import demand_one_leader
+from holdfast.failover.led_store import store_of, switchover_fault, synchronous_replicas
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.choice import FaultChoice, unknown_choice
@@ -236,7 +236,7 @@ def lose_successor(world: World, loss: PodLoss) -> SecondFailure:
         raise Unknown(f"{name} has confirmed a write and cannot be found")
     probe_run = incident.traffic.run
     fault = incident.store.lost(successor, loss)
-    injection = injector(world).inject(fault, [probe_run, *incident.traffic.probes.extra_runs], [successor])
+    injection = injector(world).inject(fault, [probe_run, *incident.traffic.running_probes.extra_runs], [successor])
     before = probe_run.marks[injection.before]
     after = probe_run.marks.get(injection.after, before)
     return SecondFailure(successor, injection, Moment(before, after))

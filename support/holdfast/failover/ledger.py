@@ -19,24 +19,24 @@ from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
 from holdfast.clients.sql import QuestionFailed
-from holdfast.failover.base import BaseStore, any_store_of, places_to_read, read_member
+from holdfast.failover.base_store import BaseStore, any_store_of, places_to_read, read_member
 from holdfast.failover.failover import Failover
-from holdfast.failover.led import LedStore
+from holdfast.failover.led_store import LedStore
 from holdfast.profiles.stores import DATABASE
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.report.writes import attach_writes
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.injection.injector import comeback_of
+from holdfast.scenario.inspections.comparison import Compared
 from holdfast.scenario.judging import lost_writes
 from holdfast.scenario.judging.blame import about, blamed
-from holdfast.scenario.judging.comparison import Compared
 from holdfast.scenario.platform.store_abilities import ExplainsLostWrites, ReadPlace
 from holdfast.scenario.traffic import INSTANCES, Traffic
-from holdfast.scenario.world import PASSING, World
+from holdfast.scenario.world import RETRIED_ERRORS, World
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.checkers import EXACTLY_ONCE, judge
-from holdfast.verdicts.history import Checker, History, ReadBack, Reading, Seen
+from holdfast.verdicts.history import Checker, History, ObservedAttempts, ReadBack, Reading
 from holdfast.verdicts.ledger import LedgerVerdict, StoredRow, client_of
 from holdfast.verdicts.overlap import OneWriter
 from holdfast.verdicts.verdict import NEEDED
@@ -84,7 +84,7 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     store = any_store_of(incident.system, noun)
     comeback = comeback_of(incident.world)
     _stop_writers(incident, store)
-    for probe in traffic.probes.required_writers:
+    for probe in traffic.running_probes.required_writers:
         if not any(attempt.start >= incident.in_effect for attempt in traffic.attempts(probe)):
             raise Unknown(f"there were no {traffic.all_titles[probe]} after the fault: nothing is known")
 
@@ -95,7 +95,7 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
         return _read_all_places(incident, store, noun)
     except (Broken, Unknown) as error:
         if isinstance(store, LedStore) and not places_to_read(store, traffic):
-            with contextlib.suppress(*PASSING):
+            with contextlib.suppress(*RETRIED_ERRORS):
                 read = _read_leader(incident, store)
                 if any(place.lost for place in read.verdicts):
                     return read
@@ -129,7 +129,7 @@ def _stop_writers(incident: Incident, store: BaseStore) -> None:
     """Stop the writers once they have enough confirmations, or at once if the store is overdue and still down."""
     traffic = incident.traffic
     comeback = comeback_of(incident.world)
-    if traffic.probes.stopped:
+    if traffic.running_probes.stopped:
         incident.stop_all()  # probes on other nodes may still be running
         return
 
@@ -183,7 +183,7 @@ def _read_all_members(incident: Incident, store: BaseStore, noun: str) -> ReadBa
 def _read_named_places(incident: Incident, store: BaseStore, places: Sequence[ReadPlace]) -> ReadBack:
     """Read the places that the store names, once it is healthy again. Raise Unknown if one cannot be read."""
     drains = [place.name for place in places if place.drains]
-    if incident.traffic.spec.consumers and len(drains) > 1:
+    if incident.traffic.specification.consumers and len(drains) > 1:
         headline = f"it is not known from which of {', '.join(drains)} the consumers have taken a message"
         remedy = "In the store's plugin, join them with ReadPlace.of_partitions, or start no consumers."
         raise Unknown(Explanation(headline, remedies=[remedy]))
@@ -209,9 +209,9 @@ def _read_with_retries(place: ReadPlace) -> list[StoredRow]:
 
 def _drain_once(traffic: Traffic, place: ReadPlace) -> list[StoredRow]:
     """Drain a place at most once in a scenario. A second try would miss what the first removed, and call it lost."""
-    if traffic.probes.abandoned and traffic.spec.consumers:
+    if traffic.running_probes.abandoned and traffic.specification.consumers:
         raise Unknown(f"the observer was lost, so it is not known what its consumers have taken from {place.name}")
-    drained = traffic.results.drained
+    drained = traffic.step_results.drained
     if place.name not in drained:
         drained[place.name] = None  # stays if the next line raises
         drained[place.name] = list(place.read())
@@ -228,7 +228,7 @@ def _read(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str]
     attempts = traffic.attempts(*(probes or traffic.writers))
     if isinstance(incident, Failover):
         attempts = list(incident.promised(attempts))
-    consumers = [probe for probe in traffic.spec.consumers if probe not in traffic.writers]
+    consumers = [probe for probe in traffic.specification.consumers if probe not in traffic.writers]
     if consumers:
         attempts += traffic.attempts(*consumers)
 
@@ -237,8 +237,8 @@ def _read(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str]
         _warn_of_unreplicated_losses(traffic, attempts, readings[0].rows)
 
     # The attempts of other observers were converted to the main one's clock, which adds the errors of both clocks.
-    clock_errors = [traffic.run.clock.uncertainty + run.clock.uncertainty for run in traffic.probes.extra_runs]
-    history = History([Seen(attempts, max(clock_errors, default=0.0))], incident.fault, traffic.ledger)
+    clock_errors = [traffic.run.clock.uncertainty + run.clock.uncertainty for run in traffic.running_probes.extra_runs]
+    history = History([ObservedAttempts(attempts, max(clock_errors, default=0.0))], incident.fault, traffic.ledger)
     read = ReadBack.of(history, readings)
     attach_writes(read.verdicts)  # the report shows even a loss that the settings allow
     lost_writes.attach_wrong(read.verdicts)
@@ -287,9 +287,9 @@ def keeps_what_was_confirmed(
         event=incident.missing,
         causes=incident.why_missing(),
         # An observer that was lost with its node cannot have recorded any write after the fault.
-        needed_after=0 if traffic.probes.abandoned else NEEDED,
-        what=traffic.spec.writes_noun,
-        place_lost=partial(lost_writes.of_store, incident),
+        needed_after=0 if traffic.running_probes.abandoned else NEEDED,
+        what=traffic.specification.writes_noun,
+        place_lost=partial(lost_writes.record_store_losses, incident),
         checkers=checkers,
     )
 

@@ -14,14 +14,14 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.failover import ledger
-from holdfast.failover.base import any_store_of
+from holdfast.failover.base_store import any_store_of
 from holdfast.failover.failover import Failover
 from holdfast.observer.run import ObserverError
 from holdfast.report.attach import attach_table
 from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.incident import Incident, incident_of
+from holdfast.scenario.inspections.comparison import Compared, has_no_differences
 from holdfast.scenario.judging.blame import blamed
-from holdfast.scenario.judging.comparison import Compared, has_no_differences
 from holdfast.scenario.judging.judgement import Judged, keeps_the_promise
 from holdfast.scenario.platform.store_abilities import ConsumesMessages
 from holdfast.scenario.traffic import Traffic
@@ -29,7 +29,7 @@ from holdfast.scenario.world import World
 from holdfast.verdicts import deliveries
 from holdfast.verdicts.checkers import AtLeastOnce
 from holdfast.verdicts.deliveries import Pause
-from holdfast.verdicts.history import History, ReadBack, Seen
+from holdfast.verdicts.history import History, ObservedAttempts, ReadBack
 from holdfast.verdicts.ledger import examples, named
 from holdfast.verdicts.order import InOrder
 
@@ -60,11 +60,11 @@ def begin(world: World, noun: str) -> None:
     if not isinstance(store, ConsumesMessages):
         raise Skipped(f"holdfast has no consumer for {the(store.name)}")
     probe = store.read_beside(traffic)
-    traffic.spec = replace(traffic.spec, titles={probe: "reads", **traffic.spec.titles})
+    traffic.specification = replace(traffic.specification, titles={probe: "reads", **traffic.specification.titles})
 
     def problems(_: Deadline) -> list[str]:
         attempts = traffic.attempts(probe)
-        delivered = len(History([Seen(attempts, 0.0)], ledger=traffic.ledger).deliveries)
+        delivered = len(History([ObservedAttempts(attempts, 0.0)], ledger=traffic.ledger).deliveries)
         if delivered >= _MIN_DELIVERIES:
             return []
         errors = [attempt.error for attempt in attempts if attempt.error]
@@ -82,9 +82,9 @@ def demand_messages_again(world: World, noun: str, limit: float) -> None:
     """Raise Broken if the consumers of any partition got no new message for longer than `limit` after the fault."""
     incident = incident_of(world)
     traffic = incident.traffic
-    if not traffic.spec.consumers:
+    if not traffic.specification.consumers:
         raise Unknown(f'nobody has read: say "a reader takes the messages from the {noun}" before the failure')
-    if traffic.watch.settled_until == inf and not incident.given_up:  # no step has waited for the writers yet
+    if traffic.fault_watch.settled_until == inf and not incident.given_up:  # no step has waited for the writers yet
         incident.settle(limit)
     _require_recovery(world, noun, limit, sent_after=incident.in_effect)
     _checks_of(world, incident).kept_limit = limit
@@ -103,7 +103,7 @@ def _require_recovery(world: World, noun: str, limit: float, *, sent_after: floa
     judged = Judged(pause.judge(limit), causes, figures).attach("What readers got")
     if judged.verdict.kind == "broken" or (judged.verdict.kept and not is_recheck):
         upper_bound = None if pause.upper == inf else pause.upper
-        reads = sum(attempt.start >= incident.fault for attempt in traffic.attempts(*traffic.spec.consumers))
+        reads = sum(attempt.start >= incident.fault for attempt in traffic.attempts(*traffic.specification.consumers))
         PublishedOutage("readers", pause.lower, upper_bound, float(limit), reads, one_of_several=True).attach()
     reason = f"Readers of the {noun} did not get messages again in time: {judged.verdict.reason}"
     expect(judged, keeps_the_promise(f"new messages within {limit:g} s", figure_told=True), reason)
@@ -115,7 +115,7 @@ def _await_deliveries(incident: Incident, limit: float, sent_after: float, withi
 
     def undecided(_: Deadline) -> list[str]:
         pause = _longest_pause(incident, limit, sent_after)
-        if traffic.probes.stopped or pause.upper < inf or pause.lower > limit:
+        if traffic.running_probes.stopped or pause.upper < inf or pause.lower > limit:
             return []
         return [str(pause)]
 
@@ -131,12 +131,12 @@ def _longest_pause(incident: Incident, limit: float, sent_after: float) -> Pause
     """Return the worst pause in deliveries among the partitions. Raise Unknown if nothing was ever delivered."""
     traffic = incident.traffic
     writes = traffic.attempts(*traffic.writers)
-    reads = traffic.attempts(*traffic.spec.consumers)
+    reads = traffic.attempts(*traffic.specification.consumers)
     for write in writes:
         if write.probe == traffic.leading and write.failed:
             sent_after = max(sent_after, write.start)
     observed_until = max((read.start for read in reads if read.finished), default=incident.fault)
-    history = History([Seen([*writes, *reads], 0.0)], incident.fault, traffic.ledger)
+    history = History([ObservedAttempts([*writes, *reads], 0.0)], incident.fault, traffic.ledger)
     pauses = deliveries.pauses(history, sent_after, observed_until)
     if not pauses:
         raise Unknown("no message was delivered, not even before the fault")
@@ -145,7 +145,7 @@ def _longest_pause(incident: Incident, limit: float, sent_after: float) -> Pause
 
 def _describe_errors(traffic: Traffic, since: float) -> Sequence[str]:
     """Return the consumers' most frequent error since that moment as a cause, if they had any."""
-    reads = traffic.attempts(*traffic.spec.consumers)
+    reads = traffic.attempts(*traffic.specification.consumers)
     errors = Counter(read.error for read in reads if read.error and read.end >= since)
     return [f"readers were told: {error}" for error, _ in errors.most_common(1)]
 
@@ -205,7 +205,7 @@ def _recheck_recovery(world: World, noun: str) -> None:
         return
     traffic = incident.traffic
     limit = _checks_of(world, incident).kept_limit
-    if limit is None or traffic.probes.stopped:
+    if limit is None or traffic.running_probes.stopped:
         return
     if isinstance(incident, Failover):
         incident.see_through()

@@ -6,19 +6,18 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Unknown
 from holdfast.failover import ledger
 from holdfast.failover.failover import Failover, term_of
-from holdfast.failover.led import store_of
+from holdfast.failover.led_store import store_of
 from holdfast.observer.run import ProbeRun
 from holdfast.profiles.stores import member_of
 from holdfast.scenario.injection.injector import comeback_of
 from holdfast.scenario.judging.judgement import Figure, Judged, keeps_the_promise
 from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
-from holdfast.verdicts.history import History, Seen
+from holdfast.verdicts.history import History, ObservedAttempts
 from holdfast.verdicts.overlap import OneWriter
 
 _WATCH_S = 20.0  # how long to poll for a second primary once the store has recovered: the length of a lease
@@ -31,7 +30,7 @@ class SplitBrainSigns:
     doubled: Sequence[str]
 
 
-def look(world: World, role: str) -> SplitBrainSigns:
+def collect_signs(world: World, role: str) -> SplitBrainSigns:
     """Collect the evidence for a role such as "leading database". Raise Unknown if too little was observed."""
     nouns_by_role = {f"leading {member_of(noun)}": noun for noun in world.installation.profile.nouns}
     if role not in nouns_by_role:
@@ -78,7 +77,9 @@ def judge_one_at_a_time(incident: Failover) -> Judged:
         raise Skipped(f"the {incident.noun} does not promise that only one member confirms writes")
     traffic = incident.traffic
     traffic.stop_all()
-    history = History([_attempts_in_suite_time(run, traffic) for run in (traffic.run, *traffic.probes.extra_runs)])
+    history = History(
+        [_attempts_in_suite_time(run, traffic) for run in (traffic.run, *traffic.running_probes.extra_runs)]
+    )
 
     figures: list[Figure] = []
     for partition, terms in checker.terms(history).items():
@@ -94,10 +95,10 @@ def judge_one_at_a_time(incident: Failover) -> Judged:
     return judged.attach("Who confirmed when")
 
 
-def _attempts_in_suite_time(run: ProbeRun, traffic: Traffic) -> Seen:
+def _attempts_in_suite_time(run: ProbeRun, traffic: Traffic) -> ObservedAttempts:
     """Move a run's attempts to the suite's clock, so that runs on different nodes can be compared."""
     attempts = traffic.named(run.attempts())
-    return Seen([attempt.moved(run.to_suite_time(0.0)) for attempt in attempts], run.clock.uncertainty)
+    return ObservedAttempts([attempt.moved(run.to_suite_time(0.0)) for attempt in attempts], run.clock.uncertainty)
 
 
 def turns(incident: Failover) -> list[str]:

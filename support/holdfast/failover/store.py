@@ -11,15 +11,15 @@ from pathlib import Path
 from typing import cast
 
 from holdfast.base.english import the
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.plugins import Plugins
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.discovery import namespace, workload
 from holdfast.failover import split_brain
-from holdfast.failover.base import BaseStore
+from holdfast.failover.base_store import BaseStore
+from holdfast.failover.external.store import OutsideStore
 from holdfast.failover.failover import Failover
-from holdfast.failover.led import Leadership, LedStore
-from holdfast.failover.outside import OutsideStore
+from holdfast.failover.led_store import Leadership, LedStore
 from holdfast.kube import Cluster
 from holdfast.profiles import Profile, stores
 from holdfast.profiles.section import Section

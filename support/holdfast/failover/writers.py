@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Self
 
-from holdfast.failover.base import BaseStore, unmeasured_endpoints
-from holdfast.failover.way_in import WayIn
+from holdfast.failover.base_store import BaseStore, unmeasured_endpoints
+from holdfast.failover.primary_service import PrimaryService
 from holdfast.kube import ApiError
 from holdfast.observer.plan import LONGEST_S, ProbePlan, ProbeSpec, Spec
 from holdfast.profiles.ways import Way
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.traffic import Writers
 
-FURTHER = r"way-\d+"  # matches the names of all probes but the leading one
+PEER_PROBE_PATTERN = r"way-\d+"  # matches the names of all probes but the leading one
 
 
 class WayWriters(Writers):
@@ -52,18 +52,18 @@ class WayWriters(Writers):
         proxied = [name for name, endpoint in endpoints.items() if _has_proxy(store, endpoint)]
         run = store.system.observer.start(plan)
         groups = titles if peers else {}
-        # Keywords rather than a whole `spec`, which would discard the defaults of a plugin's subclass.
+        # Keywords rather than a whole `specification`, which would discard the defaults of a plugin's subclass.
         return cls(run, ledger, leading, members=store, beside=peers, titles=titles, groups=groups, proxied=proxied)
 
     @property
     def writers(self) -> Sequence[str]:
         """Every probe whose confirmed writes are read back, including that of each endpoint."""
-        return (*super().writers, *self.spec.peer_probes)
+        return (*super().writers, *self.specification.peer_probes)
 
     @property
     def all_titles(self) -> Mapping[str, str]:
         """The title of each probe in charts. An endpoint's title takes precedence over the general one."""
-        return {**super().all_titles, **self.spec.titles}
+        return {**super().all_titles, **self.specification.titles}
 
 
 def _has_proxy(store: BaseStore, endpoint: Way) -> bool:
@@ -71,6 +71,6 @@ def _has_proxy(store: BaseStore, endpoint: Way) -> bool:
     if not endpoint.port or "." in endpoint.name:
         return False
     try:
-        return WayIn(store, endpoint.name).look().proxied
+        return PrimaryService(store, endpoint.name).look().proxied
     except ApiError:
         return False

@@ -6,8 +6,8 @@ from collections.abc import Iterable
 from enum import Enum, StrEnum
 from typing import Self
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Unknown
 
 
 class FaultChoice(StrEnum):

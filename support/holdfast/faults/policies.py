@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from hamcrest import equal_to
 
 from holdfast.base.errors import unsafe_target
-from holdfast.clients.reachability import Outcome, Way, knock, try_targets
+from holdfast.clients.reachability import ConnectionTarget, Outcome, knock, try_targets
 from holdfast.faults.changes import Change, undone
 from holdfast.faults.intents import Remedy
 from holdfast.faults.processes import Place, execute
@@ -40,7 +40,7 @@ class PolicyPartition:
 
     places: Sequence[Place]  # the pods that are cut off
     who: Mapping[str, str]
-    ways: Sequence[Way]  # the other workload's pods
+    ways: Sequence[ConnectionTarget]  # the other workload's pods
     to_whom: Mapping[str, str]
     severing: Sequence[ConnectionKill]
     seconds: float

@@ -7,9 +7,9 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Any
 
+from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import features_that_may_run
 from holdfast.base.paths import is_own
-from holdfast.base.waiting import Unknown
 from holdfast.journeys import fresh, script, step_text
 from holdfast.journeys.customer import Shared
 from holdfast.journeys.script import Names, Script

@@ -11,16 +11,16 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from holdfast.base import interrupts
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.terminal import activity
-from holdfast.base.waiting import Unknown
 from holdfast.journeys import script
 from holdfast.journeys.destination import site_for
 from holdfast.journeys.readiness import await_website
 from holdfast.journeys.script import Names, Script, Step
 from holdfast.journeys.signing_in import Claim, credentials
 from holdfast.observer.agent.failure import NetworkFailure
-from holdfast.observer.agent.journeys.performer import SEQ, Done
+from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
 from holdfast.observer.agent.journeys.sign_in import Grant, adopt, holds
 from holdfast.observer.agent.web import TOO_MANY
 from holdfast.observer.run import ObserverError
@@ -152,7 +152,7 @@ class Customer:
             "steps": list(steps),
         }
 
-    def perform(self, steps: Sequence[Step], attempt: str = ONCE) -> Done:
+    def perform(self, steps: Sequence[Step], attempt: str = ONCE) -> ActionResult:
         """Have the observer send these requests, until one fails.
 
         The customer's session changes only if the observer has renewed the sign-in; `go_on` takes over the rest.
@@ -167,7 +167,7 @@ class Customer:
         self._raise_if_inconclusive(result, steps)
         return result
 
-    def _raise_if_inconclusive(self, result: Done, steps: Sequence[Step]) -> None:
+    def _raise_if_inconclusive(self, result: ActionResult, steps: Sequence[Step]) -> None:
         if result.no_value:
             raise Unknown(lacking(steps[result.step]["sentence"], result.no_value, self.actions))
         if result.failure == NetworkFailure.UNREADABLE:
@@ -184,7 +184,7 @@ class Customer:
                     "raise its rate limit, or exempt the observer's pods from it"
                 )
 
-    def go_on(self, done: Done, performed: Script) -> None:
+    def go_on(self, done: ActionResult, performed: Script) -> None:
         """Takes over the session with which a script has ended."""
         tokens = {name for step in performed.steps if step["signs_in"] for name in step["keep"]}
         borrowed = ("id", "uuid") if performed.names and performed.names.borrowed else ()
@@ -198,14 +198,20 @@ class Customer:
             self.traffic = self.traffic if performed.sign_in == self.sign_in else None  # that of another account
             self.sign_in, self.claim, self.grant = performed.sign_in, performed.claim, done.grant
 
-    def for_each(self, told: Mapping[str, Any], sessions: Sequence[Session], at_once: int, *, look: bool) -> list[Done]:
+    def for_each(
+        self, told: Mapping[str, Any], sessions: Sequence[Session], at_once: int, *, look: bool
+    ) -> list[ActionResult]:
         """Performs the same steps for each of many records. When the website hangs, the rest are not tried.
 
         After Ctrl-C a request has only a short time, and the first one that hangs ends it.
         """
         if self.traffic and self.traffic.run.journal.safe_concurrency:
             at_once = min(at_once, self.traffic.run.journal.safe_concurrency)
-        each_s, found, hung = script.seconds(told["steps"]) + _PATIENCE_S, dict[int, Done](), list[Done]()
+        each_s, found, hung = (
+            script.seconds(told["steps"]) + _PATIENCE_S,
+            dict[int, ActionResult](),
+            list[ActionResult](),
+        )
         size, most = _BATCH, max(_BATCH, _LARGEST_BATCH // len(repr(sessions[-1:])) if look else 0)
         while left := [place for place in range(len(sessions)) if place not in found][:size]:
             hasty = interrupts.is_stopping()
@@ -225,7 +231,7 @@ class Customer:
         return [found[place] for place in range(len(sessions))]
 
 
-def hangs(done: Done) -> bool:
+def hangs(done: ActionResult) -> bool:
     """Whether a request has got no answer, or a proxy's that it has got none."""
     return bool(done.came) and done.status in (0, _GATEWAY_TIMEOUT)
 
@@ -234,9 +240,9 @@ def _hasty(step: Step) -> Step:
     return {**step, "timeout_s": min(step["timeout_s"], _HASTY_S), "wait_s": min(step["wait_s"], _HASTY_S)}
 
 
-def _read(told: Mapping[str, Any], steps: Sequence[Step]) -> Done:
+def _read(told: Mapping[str, Any], steps: Sequence[Step]) -> ActionResult:
     """With whatever credentials it has brought made known to the redactor."""
-    done = Done(**{name: told[name] for name in Done.__slots__})
+    done = ActionResult(**{name: told[name] for name in ActionResult.__slots__})
     tokens = [done.values.get(name) for step in steps if step["signs_in"] for name in step["keep"]]
     if steps:
         _register(tokens, done.cookies, done.headers)
@@ -259,7 +265,7 @@ def request_of(step: Step) -> str:
     return f"the form of {step['target']}" if step["verb"] == "submit" else f"{step['method']} {step['target']}"
 
 
-def explain_wrong_answer(headline: str, result: Done, steps: Sequence[Step]) -> Explanation:
+def explain_wrong_answer(headline: str, result: ActionResult, steps: Sequence[Step]) -> Explanation:
     """Explain which of the steps has failed, what it expected and what it got. Secrets are masked."""
     step = steps[result.step]
     request = request_of(step)
@@ -282,6 +288,6 @@ def lacking(sentence: str, name: str, actions: Mapping[str, Action]) -> str:
     return f'"{sentence}" needs {{{name}}}, which no earlier step has kept or given: {remedy}'
 
 
-def wrong_answer(done: Done, steps: Sequence[Step]) -> str:
+def wrong_answer(done: ActionResult, steps: Sequence[Step]) -> str:
     """Return `explain_wrong_answer` as text without a headline, for plugins of earlier releases."""
     return "\n".join(str(entry) for entry in explain_wrong_answer("", done, steps).entries())

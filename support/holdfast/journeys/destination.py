@@ -6,9 +6,9 @@ import base64
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
-from holdfast.base.waiting import Unknown
 from holdfast.journeys.script import Step, other_hosts
 from holdfast.observer.agent.journeys.links import link_in
 from holdfast.profiles.actions import Action

@@ -11,7 +11,7 @@ from holdfast.faults.releases import Released
 from holdfast.profiles import Profile
 from holdfast.scenario.injection.injector import Injected, find_injector
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.traffic.guard import guard_of
+from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.world import World
 
 _DEMOTED_S = 30.0  # after a fault, for which a former primary may still confirm writes

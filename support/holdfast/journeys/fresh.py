@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterator, Sequence
 from itertools import takewhile
 from typing import Any
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Unknown
 from holdfast.journeys.script import Step
 from holdfast.observer.agent.journeys.performer import SEQ
 from holdfast.profiles.actions import placeholders

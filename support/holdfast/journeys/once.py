@@ -6,13 +6,14 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import partial
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.journeys.customer import Customer, explain_wrong_answer, request_of
 from holdfast.journeys.keys import Keys, asks_by_id
 from holdfast.journeys.records import Records, count_outcomes, leftover_of
 from holdfast.journeys.removal import Removal, Written
 from holdfast.journeys.script import Script, Step
-from holdfast.observer.agent.journeys.performer import Done
+from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.observer.leftovers import Share
 from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
@@ -41,11 +42,11 @@ def perform(customer: Customer, made: Script, sentence: str) -> None:
     raise Broken(explain_wrong_answer(f"This did not work: {sentence}.", result, made.steps))
 
 
-def _passed_steps(script: Script, result: Done) -> Sequence[Step]:
+def _passed_steps(script: Script, result: ActionResult) -> Sequence[Step]:
     return script.steps[: result.step] if result.step >= 0 else script.steps
 
 
-def _attach_requests(script: Script, result: Done) -> None:
+def _attach_requests(script: Script, result: ActionResult) -> None:
     rows = [(step["sentence"], request_of(step), "as expected") for step in _passed_steps(script, result)]
     if result.step >= 0:
         failed_step = script.steps[result.step]
@@ -61,7 +62,7 @@ def _is_rejected_sign_in(customer: Customer, step: Step, status: int) -> bool:
 
 
 def _register_removals(
-    customer: Customer, script: Script, result: Done, shares: Sequence[Share], started_at: float
+    customer: Customer, script: Script, result: ActionResult, shares: Sequence[Share], started_at: float
 ) -> None:
     """Record the changes that the script has made, and register a clean-up for each write that can be undone."""
     changes = customer.shared.changes

@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Unknown, eventually
+from holdfast.base.waiting import eventually
 from holdfast.journeys.customer import Session
 from holdfast.journeys.records import Records
 from holdfast.verdicts.attempts import Attempt

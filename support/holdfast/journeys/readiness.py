@@ -5,8 +5,9 @@ from __future__ import annotations
 import contextlib
 
 from holdfast.base import interrupts
+from holdfast.base.errors import Broken
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, eventually
+from holdfast.base.waiting import eventually
 from holdfast.kube import ApiError
 from holdfast.scenario.injection.injector import comeback_of
 from holdfast.scenario.platform.installation import Installation

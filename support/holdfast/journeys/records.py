@@ -10,14 +10,14 @@ from functools import cached_property
 from itertools import chain, islice, takewhile
 from typing import Any, Self
 
-from holdfast.base.errors import explanation_of
+from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Unknown, eventually
+from holdfast.base.waiting import eventually
 from holdfast.journeys import copies, script
 from holdfast.journeys.customer import Customer, Session, explain_wrong_answer, hangs, target_of
 from holdfast.journeys.script import Script, Step, WritingAction
-from holdfast.observer.agent.journeys.performer import Done
+from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.observer.agent.web import TOO_MANY
 from holdfast.observer.leftovers import Leftover, Share
 from holdfast.profiles.actions import placeholders
@@ -38,7 +38,7 @@ class _FailedRemoval:
     """Writes that one request should have removed, and the result of that request."""
 
     writes: _Writes
-    result: Done
+    result: ActionResult
 
 
 def is_short_form(customer: Customer, write: WritingAction) -> bool:
@@ -141,17 +141,17 @@ class Records:
         as_stranger = self._do(self.write.read, [{"values": tried["values"]}])[0]
         return replace(records, public=as_stranger.step < 0 and as_stranger.count == once.count)
 
-    def _await_shown(self, session: Session, never: Done) -> Done:
+    def _await_shown(self, session: Session, never: ActionResult) -> ActionResult:
         """Read a confirmed record until the result differs from `never`, the result for one that nobody wrote."""
 
-        def complaints(result: Done) -> list[str]:
+        def complaints(result: ActionResult) -> list[str]:
             if result.step >= 0:
                 return [self._describe_failed_read(result)]
             if never.step < 0 and result.count <= never.count:
                 return [f'"{self.write.read[-1]["sentence"]}" shows it as often as a name that was never written']
             return []
 
-        is_shown: ComplaintMatcher[Done] = without_complaints("what was written", complaints)
+        is_shown: ComplaintMatcher[ActionResult] = without_complaints("what was written", complaints)
         reason = "Something that was just confirmed cannot be found again, and nothing was broken on purpose"
         try:
             return eventually(lambda _: self._read([session], closely=True)[0], is_shown, self.shown_s, reason)
@@ -224,7 +224,7 @@ class Records:
     def _remove_groups(self, groups: list[_Writes]) -> list[_FailedRemoval]:
         """Remove the groups, and retry for as long as each round leaves fewer. Return the last round's failures."""
         undo = self.write.undo
-        results: list[Done] = []
+        results: list[ActionResult] = []
         failures: list[_FailedRemoval] = []
         # Retries go one at a time, because a website may reject concurrent changes to one list.
         for concurrency in [_REMOVED_AT_ONCE] + [1] * _REPEATS:
@@ -277,7 +277,7 @@ class Records:
             )
         return found, staying
 
-    def _stays(self, writes: Sequence[Mapping[str, Any]], end: Done) -> bool:
+    def _stays(self, writes: Sequence[Mapping[str, Any]], end: ActionResult) -> bool:
         if end.step < 0:
             return False
         if end.status in _GONE:  # as a wrong path is answered, too: the reading action can tell
@@ -286,19 +286,19 @@ class Records:
         # One that is unnamed and unconfirmed has lost its answer, or is not there.
         return not unnamed or any(one["outcome"] == "ok" for one in writes)
 
-    def _says_nothing(self, seen: Done) -> bool:
+    def _says_nothing(self, seen: ActionResult) -> bool:
         if seen.no_value or (seen.status and seen.status == self.absent):
             return False
         return seen.signed_out or seen.status in (0, TOO_MANY) or seen.status >= 500
 
-    def _describe_failed_read(self, result: Done) -> str:
+    def _describe_failed_read(self, result: ActionResult) -> str:
         """Describe on one line why the reading action has failed."""
         entries = _explain_failure("", result, self.write.read).entries()
         return "; ".join(" ".join(str(entry).split()) for entry in entries)
 
-    def _read(self, sessions: Sequence[Session], *, closely: bool = False) -> list[Done]:
+    def _read(self, sessions: Sequence[Session], *, closely: bool = False) -> list[ActionResult]:
         """A list is fetched as one customer for all; only what that one is not shown is read in its own session."""
-        seen = dict[int, Done]()
+        seen = dict[int, ActionResult]()
         if self.is_list and len(sessions) > 1 and "cookies" in sessions[-1] and not self.public:
             ended = self._do(self.write.read, sessions[-1:])[0]
             as_one = [{**one, "cookies": ended.cookies, "headers": ended.headers} for one in sessions]
@@ -308,7 +308,7 @@ class Records:
         seen |= zip(left, self._read_each([sessions[place] for place in left], closely=closely), strict=True)
         return [seen[place] for place in range(len(sessions))]
 
-    def _read_each(self, sessions: Sequence[Session], *, closely: bool) -> list[Done]:
+    def _read_each(self, sessions: Sequence[Session], *, closely: bool) -> list[ActionResult]:
         """Each session looks twice: its first page may carry a message that names the record, stored or not."""
         steps = [{**step, "closely": closely} for step in self.write.read]
         if self.public or not any("cookies" in one for one in sessions):
@@ -320,7 +320,7 @@ class Records:
         first = zip(sessions, ends, strict=True)
         return self._do(steps, [{**one, "cookies": end.cookies, "headers": end.headers} for one, end in first])
 
-    def _do(self, steps: Sequence[Step], sessions: Sequence[Session], at_once: int = 0) -> list[Done]:
+    def _do(self, steps: Sequence[Step], sessions: Sequence[Session], at_once: int = 0) -> list[ActionResult]:
         """Reads, unless `at_once` is given. What an earlier step of the scenario has kept is of another record."""
         told = self.customer.told(steps if at_once else [{**step, "wait_s": 0} for step in steps])
         values = {name: one for name, one in told["session"]["values"].items() if name not in self.kept}
@@ -362,12 +362,12 @@ def _sharing(undo: Sequence[Step]) -> list[Step]:
     return [{**step, "shared": at < len(pages) and (is_named or not by_place)} for at, step in enumerate(undo)]
 
 
-def _all_hang(ends: Sequence[Done]) -> bool:
+def _all_hang(ends: Sequence[ActionResult]) -> bool:
     """Each further look would cost another timeout. A single request proves nothing: it may have met a dying pod."""
     return len(ends) > 1 and all(map(hangs, ends))
 
 
-def _explain_failure(headline: str, result: Done, steps: Sequence[Step]) -> Explanation:
+def _explain_failure(headline: str, result: ActionResult, steps: Sequence[Step]) -> Explanation:
     """Explain why the steps that read or remove a record have not worked."""
     if result.no_value:
         return Explanation(headline, details=[Detail("", f"nothing was kept for {{{result.no_value}}}")])

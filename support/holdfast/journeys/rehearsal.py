@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.journeys import script, step_text
 from holdfast.journeys.customer import Shared, lacking
 from holdfast.journeys.script import Names, Script, Step

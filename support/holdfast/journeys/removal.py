@@ -9,8 +9,9 @@ from math import inf, nextafter
 from typing import Any
 
 from holdfast.base import interrupts
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.journeys.customer import Session
 from holdfast.journeys.exposure import exposed_until
 from holdfast.journeys.keys import Keys, asks_by_id

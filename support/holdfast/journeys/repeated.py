@@ -9,16 +9,16 @@ from itertools import takewhile
 from math import inf
 from typing import Any
 
-from holdfast.base.errors import explanation_of
+from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.journeys import fresh, proof, script
 from holdfast.journeys.customer import Customer, Session, explain_wrong_answer, target_of
 from holdfast.journeys.once import perform
 from holdfast.journeys.records import SHOWN_S, Records, count_outcomes, leftover_of, stored
 from holdfast.journeys.removal import Removal, Written
 from holdfast.journeys.script import Script
-from holdfast.observer.agent.journeys.performer import SEQ, Done
+from holdfast.observer.agent.journeys.performer import SEQ, ActionResult
 from holdfast.observer.leftovers import Share
 from holdfast.observer.plan import LONGEST_S, JourneyProbe, ProbePlan
 from holdfast.profiles.actions import Action
@@ -52,7 +52,7 @@ class Journeys(Traffic):
     customer: Customer | None = None
     probe: JourneyProbe | None = None
     records: Mapping[int, Records] = field(default_factory=dict)  # by the number of the write, if it can be read
-    trials: list[Done] = field(default_factory=list)  # attempts that the suite has made itself
+    trials: list[ActionResult] = field(default_factory=list)  # attempts that the suite has made itself
     allowed: int = 0  # attempts at which the observer ends a run; 0: any number, since it writes nothing
     gone: set[str] = field(default_factory=set)  # the writes that a verdict has called lost
     finished: Callable[[], Collection[str]] | None = None  # of jobs: each {id} whose result was seen
@@ -68,9 +68,9 @@ class Journeys(Traffic):
         """Estimate how many attempts were made since then, and how many there will be if the run is killed now."""
         assert self.customer is not None
         assert self.probe is not None
-        runs = self.probes.own_runs
+        runs = self.running_probes.own_runs
         journalled = sum(run.journal.count_without(OUTSIDE) for run in runs)
-        if self.probes.stopped:
+        if self.running_probes.stopped:
             return journalled + 1, journalled + 1  # with the trial
         elapsed = SYSTEM_CLOCK.now() - since
         so_far = max(journalled, int(self.probe.rate * elapsed)) + 1  # the journal is not read all the time
@@ -99,7 +99,7 @@ class Journeys(Traffic):
     def _noted(self, number: int) -> Iterator[tuple[Attempt, dict[str, Any]]]:
         """Yield each attempt that has sent this write, with the agent's private note of it, which may be empty."""
         extra_facts_by_probe = {}
-        for run in self.probes.extra_runs:
+        for run in self.running_probes.extra_runs:
             for probe_name in run.journal.rates:
                 extra_facts_by_probe[probe_name] = run.private
         key = str(number)
@@ -186,14 +186,14 @@ class Journeys(Traffic):
             probes.append(JourneyProbe(f"{THROUGH}-{name}", rate, self.probe.within, at_ingress))
         if probes:
             plan = ProbePlan(probes, LONGEST_S, yields=True, most=self.allowed)
-            self.probes.extra_runs.append(self.customer.system.observer.start(plan))
+            self.running_probes.extra_runs.append(self.customer.system.observer.start(plan))
 
 
 def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys:
     """Try the journey once, then start it. Raises Unknown if it fails, or if a write cannot be read back."""
     system = customer.system
     shares = [system.left_data.expect(leftover_of(customer, write)) for write in made.writes]
-    trials: list[Done] = []
+    trials: list[ActionResult] = []
     started_at = SYSTEM_CLOCK.now()
     journey = _with_own_names(customer, made, trials)
     trial = trials[-1]
@@ -232,7 +232,7 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
         run,
         repeater.shared.prefix,
         WRITES,
-        spec=spec,
+        specification=spec,
         customer=repeater,
         probe=probe,
         records=readable,
@@ -247,12 +247,14 @@ def start(customer: Customer, made: Script, title: str, rate: float) -> Journeys
     return traffic
 
 
-def _require_success(trial: Done, steps: Sequence[script.Step], title: str) -> None:
+def _require_success(trial: ActionResult, steps: Sequence[script.Step], title: str) -> None:
     if trial.step >= 0:
         raise Unknown(explain_wrong_answer(f"the journey fails before any fault is injected: {title}", trial, steps))
 
 
-def _try_up_to_write(records: Records, number: int, trial: Done, trials: list[Done], title: str) -> Session | None:
+def _try_up_to_write(
+    records: Records, number: int, trial: ActionResult, trials: list[ActionResult], title: str
+) -> Session | None:
     """Perform the steps before this write, add the attempt to `trials`, and return its session.
 
     That is needed only if an earlier write has the same {id}, and so could be mistaken for this one. Else return None.
@@ -277,7 +279,7 @@ class _Cleanup:
     # Both lists have an item for each write of the script.
     records: list[Records]
     shares: Sequence[Share]
-    trials: Sequence[Done]
+    trials: Sequence[ActionResult]
     started_at: float
     traffic: Journeys | None = None  # None until it has started
 
@@ -330,7 +332,7 @@ class _Cleanup:
         return sent
 
 
-def _with_own_names(customer: Customer, made: Script, trials: list[Done]) -> Script:
+def _with_own_names(customer: Customer, made: Script, trials: list[ActionResult]) -> Script:
     """The first of the `fresh.variants` that the website does not refuse, or the last. Adds each try to `trials`."""
     for steps in fresh.variants(made.steps, partial(customer.shared.name, SEQ)):
         trials.append(tried := customer.perform(steps, f"tried{len(trials) + 1}"))

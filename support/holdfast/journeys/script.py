@@ -8,8 +8,8 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import urlsplit
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Unknown
 from holdfast.journeys.signing_in import Claim, claim_of, is_signed_in, replaces, signs_out
 from holdfast.observer.agent.journeys import templates
 from holdfast.profiles import sentences

@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.journeys.script import Given, Script
 from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import Action, placeholders

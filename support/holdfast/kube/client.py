@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol
 
 from holdfast.base.limits import Limits, api_call_s, patiently
 from holdfast.kube import forwarding
+from holdfast.kube.clock import refined
 from holdfast.kube.errors import ApiError, Forbidden, NotFound
 from holdfast.kube.execution import ExecResult, ExecSession, execute
 from holdfast.kube.kinds import Json, kind_of, kind_of_object
@@ -288,6 +289,10 @@ class Cluster:
     def now(self) -> datetime:
         """The API server's time, to a second. Use it for the age of objects."""
         return self._transport.now()
+
+    def timestamp(self) -> float:
+        """Return the cluster's Unix time. It has fractions of a second if this machine's clock agrees with it."""
+        return refined(self.now())
 
     def _json(
         self,

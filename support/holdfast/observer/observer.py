@@ -12,9 +12,9 @@ from dataclasses import dataclass
 from functools import cached_property, partial
 from typing import Any
 
-from holdfast.base.errors import explanation_of
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.clients.http import Call
+from holdfast.base.errors import Unknown, explanation_of
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clients.http import HttpRequest
 from holdfast.clients.sql import SqlAnswer
 from holdfast.clients.unreadable import unreadable
 from holdfast.kube import Json
@@ -160,7 +160,9 @@ class Observer:
         question = {"kind": "http", "url": url, "method": method, "headers": dict(headers or {}), "json": json}
         return received(self._ask(question, within, node))
 
-    def ask_http_often(self, base: str, calls: Sequence[Call], at_once: int, within: float = 5.0) -> list[HttpAnswer]:
+    def ask_http_often(
+        self, base: str, calls: Sequence[HttpRequest], at_once: int, within: float = 5.0
+    ) -> list[HttpAnswer]:
         """Several requests from one agent, in order, `at_once` concurrently, `within` seconds each."""
         questions = [
             {"kind": "http", "url": base + one.path, "method": one.method, "headers": one.headers, "json": one.body}
@@ -168,7 +170,9 @@ class Observer:
         ]
         return [received(one) for one in self.ask_several(questions, at_once, within)]
 
-    def ask_grpc(self, base: str, calls: Sequence[Call], at_once: int = 1, within: float = 5.0) -> list[HttpAnswer]:
+    def ask_grpc(
+        self, base: str, calls: Sequence[HttpRequest], at_once: int = 1, within: float = 5.0
+    ) -> list[HttpAnswer]:
         """The same over gRPC. Each body is a message in base64, and so is the text of an answer 200.
 
         An answer has the HTTP status that stands for its code, and the code itself in `error.code`.

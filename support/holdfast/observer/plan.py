@@ -59,7 +59,7 @@ class HttpProbe:
 
 
 @dataclass(frozen=True, slots=True)
-class Sign:
+class ResponsePattern:
     """A pattern for responses: a range of statuses, and the text at one path of the JSON body."""
 
     least: int
@@ -88,8 +88,8 @@ class WriteProbe:
     turns: Mapping[str, Sequence[str]] = field(default_factory=dict)
     wrote: Mapping[str, str] = field(default_factory=dict)  # facts that are stored with the note, which proves them
     done: Sequence[int] = (201,)
-    refused: Sequence[Sign] = (Sign(400, 499),)
-    open: Sequence[Sign] = ()
+    refused: Sequence[ResponsePattern] = (ResponsePattern(400, 499),)
+    open: Sequence[ResponsePattern] = ()
     method: str = "POST"
     within: float = 12.0  # seconds of one attempt: a usual deadline of 10 s and 2 s of travel
     tls: Mapping[str, str] = field(default_factory=dict, repr=False)  # see agent/tls.py

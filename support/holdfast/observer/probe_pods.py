@@ -12,8 +12,8 @@ from datetime import datetime
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import Skipped, explanation_of
-from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
+from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
+from holdfast.base.waiting import Deadline, eventually
 from holdfast.kube import Cluster, Json
 from holdfast.kube.admission import admitting
 from holdfast.kube.errors import Forbidden

@@ -6,10 +6,10 @@ import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 
-from holdfast.base.errors import explanation_of
+from holdfast.base.errors import Broken, explanation_of
 from holdfast.base.explanation import look_at
 from holdfast.base.matchers import without_complaints
-from holdfast.base.waiting import Broken, Deadline, eventually
+from holdfast.base.waiting import Deadline, eventually
 from holdfast.kube import Json
 from holdfast.kube.admission import denial
 from holdfast.kube.errors import Unreachable

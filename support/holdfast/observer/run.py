@@ -7,9 +7,9 @@ from typing import Any, Protocol
 
 from hamcrest import equal_to
 
-from holdfast.base.errors import ExplainedError, explanation_of
+from holdfast.base.errors import Broken, ExplainedError, Unknown, explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Unknown, eventually, steadily
+from holdfast.base.waiting import SYSTEM_CLOCK, Clock, eventually, steadily
 from holdfast.observer.clock import ClockReading
 from holdfast.observer.private import FetchedFacts
 from holdfast.observer.sample_progress import sample_progress

@@ -19,14 +19,14 @@ from holdfast.checks.web.logs import LogFormat, LoggedRequest
 from holdfast.checks.web.logs import LoggedDay as ExpectedLogs
 from holdfast.checks.web.metrics import CountedTraffic as CounterReadings
 from holdfast.checks.web.metrics import ExpectedRise
-from holdfast.scenario.judging.comparison import Compared as Comparison
-from holdfast.scenario.judging.inspection_results import Agreement as Inspection
-from holdfast.scenario.judging.inspection_results import Answers as TimedResponses
-from holdfast.scenario.judging.inspection_results import Requests as HttpResponses
-from holdfast.scenario.judging.refusals import Asked as RequestBatch
-from holdfast.scenario.judging.refusals import Reason as RejectionReason
-from holdfast.scenario.judging.refusals import RefusalAttempt as InvalidRequests
-from holdfast.scenario.judging.refusals import Tried as InvalidRequest
+from holdfast.scenario.inspections.comparison import Compared as Comparison
+from holdfast.scenario.inspections.refusals import Asked as RequestBatch
+from holdfast.scenario.inspections.refusals import Reason as RejectionReason
+from holdfast.scenario.inspections.refusals import RefusalAttempt as InvalidRequests
+from holdfast.scenario.inspections.refusals import Tried as InvalidRequest
+from holdfast.scenario.inspections.results import Agreement as Inspection
+from holdfast.scenario.inspections.results import Answers as TimedResponses
+from holdfast.scenario.inspections.results import Requests as HttpResponses
 from holdfast.scenario.platform.installation import Versions
 
 __all__ = [

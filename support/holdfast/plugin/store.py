@@ -23,18 +23,18 @@ For entries with `external`, set `outside_keys` of the section, and name an `Out
 """
 
 from holdfast.base.english import the
-from holdfast.base.errors import Refusal, Skipped, explanation_of, unsafe_target
+from holdfast.base.errors import AccessDenied, Broken, Refusal, Skipped, Unknown, explanation_of, unsafe_target
 from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import Final, without_complaints
-from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown, eventually
+from holdfast.base.waiting import Deadline, eventually
 from holdfast.failover.access import Access, access_denied, all_obstacles
-from holdfast.failover.base import BaseStore, start_consumer, start_member_writer
+from holdfast.failover.base_store import BaseStore, start_consumer, start_member_writer
 from holdfast.failover.credentials import name_at, password_of, tls_of
+from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
 from holdfast.failover.failover import Failover
-from holdfast.failover.led import Leadership
-from holdfast.failover.outside import Identity, NoAnswer, OutsideStore
-from holdfast.failover.preparing import await_none
+from holdfast.failover.led_store import Leadership
+from holdfast.failover.setup_wait import await_none
 from holdfast.failover.store import Kind, PartitionedStore, Store
 from holdfast.failover.switchover import Switchover
 from holdfast.failover.writers import WayWriters

@@ -4,7 +4,7 @@
         def customers(self, doing: str) -> Traffic:
             probe = HttpProbe("shelf", 20, [self.website.base + "/shelf"], {"Host": self.website.host})
             run = self.observer.start(ProbePlan([probe], LONGEST_S))
-            return Traffic(run, "", probe.name, spec=TrafficSpec(titles={"shelf": "looks at the shelf"}))
+            return Traffic(run, "", probe.name, specification=TrafficSpec(titles={"shelf": "looks at the shelf"}))
 
 The shared step "customers are ..." calls that hook. A `Given` of your own passes its traffic to `start_traffic`.
 Each request becomes an `Attempt`, and a fault under traffic becomes the scenario's `Incident`.
@@ -19,12 +19,11 @@ pod in turn, and "through-<node>" passes the ingress controller on that node.
 from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.leftovers import Leftover
 from holdfast.observer.load import LoadPlan
-from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan, WriteProbe
-from holdfast.observer.plan import Sign as ResponsePattern
+from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan, ResponsePattern, WriteProbe
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, Traffic, new_ledger
-from holdfast.scenario.traffic.guard import begin as start_traffic
 from holdfast.scenario.traffic.spec import TrafficSpec
+from holdfast.scenario.traffic.traffic_guard import start_traffic
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow, row_of_item, row_of_table
 

@@ -10,8 +10,9 @@ from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.meshes import own_containers
 from holdfast.kube.selectors import as_text, of_all
 from holdfast.kube.workloads import objects_of
-from holdfast.profiles.model import Profile, WorkloadSection
+from holdfast.profiles.model import Profile
 from holdfast.profiles.stores import KINDS, StoreSection
+from holdfast.profiles.workload import WorkloadSection
 
 Entry = TypeVar("Entry", bound=WorkloadSection)
 

@@ -18,10 +18,8 @@ from holdfast.profiles.section import Section as Section  # systems with a secti
 from holdfast.profiles.stop import StopCondition, each_named
 from holdfast.profiles.stores import KINDS, NO_PODS, StoreSection, is_noun, nouns_of
 from holdfast.profiles.values import Name, Namespace, SecretKey
-from holdfast.profiles.website import Web as Web
-from holdfast.profiles.workload import Autoscaler as Autoscaler
-from holdfast.profiles.workload import Volume as Volume
-from holdfast.profiles.workload import WorkloadSection as WorkloadSection
+from holdfast.profiles.website import Web
+from holdfast.profiles.workload import Autoscaler, WorkloadSection
 
 # What follows @needs.<noun>. -> the store that it asks for.
 STORE_NEEDS = {

@@ -7,8 +7,17 @@ from typing import Any
 
 from holdfast.base.errors import Refusal
 from holdfast.checks import maintenance
-from holdfast.runner import advising, context_state, lifecycle, needs, outline_rows, rerun, shared_faults, stopping
-from holdfast.runner import step_faults as sentences
+from holdfast.runner import (
+    advising,
+    context_state,
+    lifecycle,
+    needs,
+    outline_rows,
+    rerun,
+    shared_faults,
+    step_faults,
+    stopping,
+)
 from holdfast.runner.handover import hand_over_from_default_runner
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.tags import is_requested_wip
@@ -67,14 +76,14 @@ def before_scenario(context: Any, scenario: Any) -> None:
     world = lifecycle.begin(suite, tags, subject.entry)
     context_state.store(context, "world", world)
     advising.heed_fix(world, scenario)
-    maintenance.observe_from_elsewhere(world, sentences.named_in(scenario.all_steps, world))
+    maintenance.observe_from_elsewhere(world, step_faults.named_in(scenario.all_steps, world))
 
 
 @not_repeated_by_team_hook
 def before_step(context: Any, step: Any) -> None:
     """Limits the step's faults to what `holdfast profile check` lists for it."""
     if world := context_state.world_of(context):
-        announce_hits(world, sentences.announced(step, world))
+        announce_hits(world, step_faults.announced(step, world))
 
 
 @not_repeated_by_team_hook

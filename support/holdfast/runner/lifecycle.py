@@ -14,12 +14,12 @@ from datetime import UTC, datetime
 from typing import Any, NoReturn
 
 from holdfast.base.cleaning import raise_first
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.interrupts import is_stopping, put_off, raised
 from holdfast.base.limits import Limits
 from holdfast.base.progress import Steps
 from holdfast.base.settings import Settings, settings_from
-from holdfast.base.waiting import Unknown, not_counted
+from holdfast.base.waiting import not_counted
 from holdfast.checks.diagnosis import faults_of_others, known_causes, logged_errors
 from holdfast.checks.maintenance import demand_node
 from holdfast.clusters import choice, lab, load_generator
@@ -60,7 +60,7 @@ from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.injector import fault_lasts, find_injector, unexplained_restarts
 from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.suite import FaultSession, Lazy, Suite
-from holdfast.scenario.traffic.guard import TrafficFails, guard_of
+from holdfast.scenario.traffic.traffic_guard import TrafficFails, guard_of
 from holdfast.scenario.world import World
 
 _NUMBERS = itertools.count(1)  # of the scenarios of this process

@@ -25,7 +25,7 @@ from holdfast.runner.subjects import ANY_STORE, runs_for
 from holdfast.runner.tags import needs
 from holdfast.runner.vocabulary import Scope
 from holdfast.scenario.injection.disturbances import out_of_range
-from holdfast.scenario.injection.victim import Victim, fate_in
+from holdfast.scenario.injection.victim import Victim, fault_words_in
 
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 
@@ -173,7 +173,7 @@ class _Check:
 
 def _impossible(told: Mapping[str, Any]) -> str:
     """Why a step with a victim cannot be done with these arguments; empty when it can."""
-    why: str = told["victim"].impossible(*fate_in(told))
+    why: str = told["victim"].impossible(*fault_words_in(told))
     return why or out_of_range(float(told.get("share", 100)), told.get("late", 0.0), told.get("span", 0.0))
 
 

@@ -12,7 +12,7 @@ from holdfast.base.waiting import is_own_trouble
 from holdfast.checks.places import why_no_zones
 from holdfast.clusters import lab
 from holdfast.clusters.base import ClusterProvider
-from holdfast.failover import provider_consent
+from holdfast.failover.external import opt_in
 from holdfast.failover.store import KINDS
 from holdfast.faults import volumes
 from holdfast.faults.drain import why_no_drain
@@ -22,8 +22,8 @@ from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.rollouts import why_not_released
 from holdfast.kube.workloads import instances, is_ready, is_reserved, is_schedulable
 from holdfast.profiles import Profile
-from holdfast.profiles.model import WorkloadSection
 from holdfast.profiles.stores import DATABASE, QUEUE
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.programs import optional
 from holdfast.runner import netpol_preflight, rbac
 from holdfast.runner.run_hooks import hooks_for
@@ -90,7 +90,9 @@ class Needs:
         if word in special:
             return special[word]()
         key, _, part = word.partition(".")
-        if part == "fail_over" and (why := self._profile.lacking(word) or provider_consent.why_not_now(self._profile)):
+        if part == "fail_over" and (
+            why := self._profile.lacking(word) or opt_in.why_run_cannot_fail_over(self._profile)
+        ):
             return why
         if key in KINDS and part in KINDS[key].asks:
             return KINDS[key].asks[part](self._cluster, self._profile)

@@ -11,8 +11,9 @@ from functools import cache
 from hamcrest import equal_to
 
 from holdfast.base.cleaning import CleanUps
-from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
-from holdfast.clients.reachability import Outcome, Way, knock
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.waiting import Deadline, eventually
+from holdfast.clients.reachability import ConnectionTarget, Outcome, knock
 from holdfast.kube import Cluster
 from holdfast.kube.admission import NotAdmitted
 from holdfast.observer.probe_pods import CONTAINER, ECHO_PORT, ProbePods, remove_left
@@ -50,7 +51,7 @@ def _attempts(strangers: ProbePods) -> Attempts:
         "fenced": strangers.add_isolated("x", namespace, "fenced"),
     }
     addresses = strangers.wait([caller, *known.values()])
-    ways = [Way(word, addresses[one.name], ECHO_PORT) for word, one in known.items()]
+    ways = [ConnectionTarget(word, addresses[one.name], ECHO_PORT) for word, one in known.items()]
 
     def attempts() -> dict[str, Outcome]:
         tried = knock(strangers.cluster, namespace, caller.name, CONTAINER, ways, _ANSWER_S)

@@ -17,7 +17,6 @@ from holdfast.kube.rbac import Permission, lacking, may_do_anything
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
 from holdfast.runner import rbac_manifest
-from holdfast.runner.rbac_manifest import RIGHTS_FOR as RIGHTS_FOR
 from holdfast.runner.subjects import runs_for
 
 _TABLE = Path(__file__).with_name("rbac.yaml")

@@ -26,7 +26,7 @@ from holdfast.base.paths import is_own, shipped_dir, use_workspace_of, workspace
 from holdfast.base.stops import StopNote
 from holdfast.base.terminal import HEARTBEAT
 from holdfast.clusters import choice
-from holdfast.failover import provider_consent
+from holdfast.failover.external import opt_in
 from holdfast.profiles import GENERAL, load_profile, profile_names
 from holdfast.profiles.systems import SYSTEMS
 from holdfast.report import junit, result_files
@@ -375,7 +375,7 @@ def _irreversible(scenarios: Iterable[Any]) -> list[str]:
                 words = [profile.kind_of(name), *([entry.noun] if entry.all_promises else [])]
                 chosen = name in used or any(f"needs.{word}.fail_over" in tags for word in words)
                 found += (
-                    [provider_consent.warning(entry)] if chosen and not provider_consent.why_not(profile, entry) else []
+                    [opt_in.warning(entry)] if chosen and not opt_in.why_store_cannot_fail_over(profile, entry) else []
                 )
             for name, entry in profile.stores.items():
                 places = entry.restored_in() if f"needs.{profile.kind_of(name)}.restore" in tags else ()

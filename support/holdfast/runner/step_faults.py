@@ -8,7 +8,7 @@ from typing import Any
 
 from behave.step_registry import StepRegistry
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.profiles.systems import systems_in
 from holdfast.runner import vocabulary
 from holdfast.runner.grammar import is_disruptive

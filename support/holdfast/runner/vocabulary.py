@@ -45,7 +45,7 @@ from holdfast.runner.step_matchers import parse_matcher, team_types_kept
 from holdfast.scenario import incident
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.victim import Victim, merged
-from holdfast.scenario.judging import refusals
+from holdfast.scenario.inspections import refusals
 
 # Parameter type -> word -> meaning.
 WordsByType = dict[str, dict[str, object]]

@@ -20,7 +20,7 @@ from holdfast.faults.base import Fault, Injection
 from holdfast.kube import ApiError
 from holdfast.scenario.injection.injector import comeback_of, injector, warm_up
 from holdfast.scenario.judging.blame import blamed
-from holdfast.scenario.judging.judgement import Figure, Judged, Judgement, MeasuredWay, Scene
+from holdfast.scenario.judging.judgement import Figure, Judged, Judgement, MeasuredEndpoint, Scene
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
@@ -97,11 +97,11 @@ class Incident:
         self.bar = bar
         self.instances = {name: system.parts.ready_pods(name) for name in system.profile.workloads}
         self.hit = hit or ([self.leader] if self.leader else [])
-        runs = self.traffic.probes.own_runs
+        runs = self.traffic.running_probes.own_runs
         # Check the health early only in general scenarios. A system plugin's own health check may have side
         # effects, such as closing a circuit breaker.
         if system.subject:
-            self.traffic.watch.on_recovered = fault_injector.glance
+            self.traffic.fault_watch.on_recovered = fault_injector.glance
         self.traffic.raise_rate_for_fault()
         self.injection = fault_injector.inject(fault, runs, self.hit, alongside=alongside)
         return self
@@ -134,18 +134,18 @@ class Incident:
         causes = [*causes, *_describe_client_errors(self, worst, since)]
 
         _add_report_details(self, judgement, figures, since)
-        self.traffic.results.conclusions.append(judgement.conclude)
+        self.traffic.step_results.conclusions.append(judgement.conclude)
         return Judged(judgement.verdict, causes, judgement.figures())
 
     def _await_evidence(self, limit: float, since: Moment | None) -> None:
         """Keep the traffic running until the service is back for good, or has clearly missed the limit."""
         if self.shows_late:
             self.await_end()
-        self.traffic.watch.promised = PromisedReturn(limit, self.fault, since)
+        self.traffic.fault_watch.promised = PromisedReturn(limit, self.fault, since)
         try:
             self.settle(limit, since)
         finally:
-            self.traffic.watch.promised = None
+            self.traffic.fault_watch.promised = None
         if self.ends_early and self.lasts:
             self.traffic.judge_so_far()  # the ledger still needs the writes that follow the end of the fault
 
@@ -161,15 +161,15 @@ class Incident:
         judgement = Judgement(self.traffic, limit, endpoints, total_downtimes, after, self.bar, _describe_scene(self))
         return judgement.without_lost()
 
-    def way(self, probe: str, limit: float, since: Moment | None = None) -> MeasuredWay:
+    def way(self, probe: str, limit: float, since: Moment | None = None) -> MeasuredEndpoint:
         """Measure and judge the downtime at the endpoint that this probe uses."""
         measurement = self.measure(probe, since)
         journal = self.traffic.observed()
-        until = self.traffic.watch.settled_until
+        until = self.traffic.fault_watch.settled_until
         if since is None and limit < inf:
             verdict = self.decide(measurement, limit)
         else:  # a subclass's stricter rules apply only to a limit that counts from the fault
-            verdict = measurement.judge(limit, self.traffic.spec.min_successes)
+            verdict = measurement.judge(limit, self.traffic.specification.min_successes)
 
         def measure_again(corrected: Sequence[Attempt]) -> Measurement:
             return measure(journal.of(corrected), probe, self.fault, self.in_effect, since=since)
@@ -177,12 +177,14 @@ class Incident:
         finished = [attempt for attempt in journal.attempts(probe) if attempt.finished]
         attempts = [attempt for attempt in finished if journal.steady_since <= attempt.start < until]
         title = self.traffic.all_titles.get(probe, probe)
-        return MeasuredWay(title, measurement, verdict, attempts, self.fault, since, measure_again)
+        return MeasuredEndpoint(title, measurement, verdict, attempts, self.fault, since, measure_again)
 
     def measure(self, probe: str, since: Moment | None = None) -> Measurement:
         """Measure one probe's downtime. This stops the traffic, unless it is meant to continue after a verdict."""
         journal = self.traffic.observed()
-        return measure(journal, probe, self.fault, self.in_effect, until=self.traffic.watch.settled_until, since=since)
+        return measure(
+            journal, probe, self.fault, self.in_effect, until=self.traffic.fault_watch.settled_until, since=since
+        )
 
     def confirmed_after(self) -> list[Attempt]:
         """Return the successful writes that started after the fault took effect and name the member that answered."""
@@ -280,9 +282,9 @@ class Incident:
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
         """Return the verdict on one endpoint's downtime."""
-        return seen.judge(limit, self.traffic.spec.min_successes)
+        return seen.judge(limit, self.traffic.specification.min_successes)
 
-    def other_ways(self, ways: Sequence[MeasuredWay], limit: float) -> Sequence[MeasuredWay]:
+    def other_ways(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
         """Return further endpoints that must keep the limit, besides those of the traffic."""
         del ways, limit
         return ()
@@ -343,7 +345,7 @@ def let_happen(
         return fault_injector.inject(fault, [], hit, alongside=alongside)
     earlier = world.find_incident(Incident)
     if earlier and earlier.injection in fault_injector.open and earlier.injection.fault.seconds:
-        return fault_injector.inject(fault, traffic.probes.own_runs, hit, alongside=alongside)
+        return fault_injector.inject(fault, traffic.running_probes.own_runs, hit, alongside=alongside)
 
     warm_up(world)
     incident = WorkloadIncident(world, traffic, None, missing="missing after the failure", aftermath=aftermath)
@@ -403,7 +405,7 @@ def _describe_client_errors(incident: Incident, measurement: Measurement, since:
     descriptions = list(traffic.explain(set(error_counts)))
     errors = [error for error, _ in error_counts.most_common() if error]
     if errors:
-        descriptions.append(f"{traffic.spec.clients_noun} were told: {' | '.join(errors[:_MAX_ERRORS_SHOWN])}")
+        descriptions.append(f"{traffic.specification.clients_noun} were told: {' | '.join(errors[:_MAX_ERRORS_SHOWN])}")
     return descriptions
 
 

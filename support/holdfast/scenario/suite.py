@@ -8,9 +8,10 @@ from dataclasses import dataclass, field
 from typing import Generic, Protocol, TypeVar
 
 from holdfast.base.cleaning import CleanUps
+from holdfast.base.errors import Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.settings import Settings
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.clusters.base import ClusterProvider
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.stop import StopWatch

@@ -16,8 +16,9 @@ from hamcrest.core.matcher import Matcher
 
 from holdfast.base import waiting
 from holdfast.base.cleaning import CleanUps
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Broken, Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults.base import Injection
 from holdfast.findings.finding import Finding
@@ -32,7 +33,7 @@ T = TypeVar("T")
 Kind = TypeVar("Kind", bound=Component)
 
 # Errors that are retried: the API server, the observer or a database member did not answer this time.
-PASSING = (ApiError, ObserverError, QuestionFailed, Unknown)
+RETRIED_ERRORS = (ApiError, ObserverError, QuestionFailed, Unknown)
 
 
 class Things:
@@ -71,7 +72,7 @@ class Things:
         return cast(T | None, self._known.get((kind, "")))
 
 
-class Struck(Protocol):
+class IncidentView(Protocol):
     """The part of `Incident` that this module can name without importing it. `incident_of` returns the full type."""
 
     traffic: Traffic
@@ -105,7 +106,7 @@ class World:
     # The promises that apply to every scenario, and whether this one has seen them kept.
     invariants: dict[str, bool] = field(default_factory=dict)
     _traffic: Traffic | None = None
-    _incident: Struck | None = None
+    _incident: IncidentView | None = None
 
     @property
     def components(self) -> Sequence[Component]:
@@ -127,14 +128,14 @@ class World:
         self._traffic = traffic
 
     @property
-    def incident(self) -> Struck:
+    def incident(self) -> IncidentView:
         """The fault that was injected under the scenario's traffic. Raises Unknown before there is one."""
         if self._incident is None:
             raise Unknown("nothing was broken yet under traffic: a Given must start it before the When with the fault")
         return self._incident
 
     @incident.setter
-    def incident(self, incident: Struck) -> None:
+    def incident(self, incident: IncidentView) -> None:
         self._incident = incident
 
     @property
@@ -182,7 +183,7 @@ class World:
 
         try:
             return waiting.eventually(
-                poll, matcher, within, reason, lasting=lasting, retrying=PASSING, pause=pause, remark=remark
+                poll, matcher, within, reason, lasting=lasting, retrying=RETRIED_ERRORS, pause=pause, remark=remark
             )
         except Broken as broken:
             lines = [f"{sight.at:7.2f} s  {sight.text}" for sight in broken.timeline.sights]

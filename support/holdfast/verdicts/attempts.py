@@ -307,7 +307,7 @@ class Journal:
 
 
 @dataclass(frozen=True, slots=True)
-class Row:
+class Streak:
     """A streak of successful attempts."""
 
     confirmed: int
@@ -317,7 +317,7 @@ class Row:
     steady: int = 0  # how many of the confirmed attempts are not extra
 
 
-def newest_row(attempts: Sequence[Attempt], since: float = -inf) -> Row:
+def latest_streak(attempts: Sequence[Attempt], since: float = -inf) -> Streak:
     """Return the latest streak among the attempts that started at `since` or later, up to the first open one."""
     recent = [attempt for attempt in attempts if attempt.start >= since]
     horizon = min((attempt.start for attempt in recent if not attempt.finished), default=inf)
@@ -326,8 +326,8 @@ def newest_row(attempts: Sequence[Attempt], since: float = -inf) -> Row:
     last_failure = max((attempt.decided_from for attempt in finished if not attempt.ok), default=since)
     streak = [attempt for attempt in finished if attempt.ok and attempt.start >= last_failure]
     if not streak:
-        return Row(confirmed=0, since=last_failure, horizon=horizon, held=0.0)
-    return Row(
+        return Streak(confirmed=0, since=last_failure, horizon=horizon, held=0.0)
+    return Streak(
         confirmed=len(streak),
         since=min(attempt.start for attempt in streak),
         horizon=horizon,

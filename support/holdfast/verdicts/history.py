@@ -23,7 +23,7 @@ _UNREADABLE = "unreadable"  # stands for the client of a delivered message that 
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class ObservedAttempts:
     """The attempts of one observer on the history's clock, accurate to within `uncertainty` seconds."""
 
     attempts: Sequence[Attempt]
@@ -51,7 +51,7 @@ class Operation:
 class History:
     """Everything that the clients of one store did. `fault` divides it into before and after."""
 
-    observed: Sequence[Seen] = ()
+    observed: Sequence[ObservedAttempts] = ()
     fault: float = inf
     ledger: str = ""  # if given, messages of other ledgers are left out: an earlier scenario may have left some
 

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 from holdfast.verdicts.checkers import EVERYWHERE
 from holdfast.verdicts.downtime import HOLD_S
-from holdfast.verdicts.history import Checked, Checker, History, ReadBack, Seen
+from holdfast.verdicts.history import Checked, Checker, History, ObservedAttempts, ReadBack
 from holdfast.verdicts.verdict import Verdict
 
 
@@ -79,8 +79,10 @@ class OneWriter(Checker):
         return min(verdicts, key=lambda verdict: verdict.rank)
 
 
-def _only_partition(observer: Seen, partition: str) -> Seen:
-    return Seen([attempt for attempt in observer.attempts if attempt.key == partition], observer.uncertainty)
+def _only_partition(observer: ObservedAttempts, partition: str) -> ObservedAttempts:
+    return ObservedAttempts(
+        [attempt for attempt in observer.attempts if attempt.key == partition], observer.uncertainty
+    )
 
 
 def judge_overlap(found: Sequence[Term], nothing_lost: Callable[[], bool] = lambda: False) -> Verdict:
@@ -129,7 +131,7 @@ class _Confirmation(NamedTuple):
     latest: float
 
 
-def terms(seen: Iterable[Seen]) -> list[Term]:
+def terms(seen: Iterable[ObservedAttempts]) -> list[Term]:
     """Return the terms in the order of their timelines, or in the order of time if the store reports no timeline."""
     by_timeline_and_member: dict[tuple[int, str], list[_Confirmation]] = {}
     by_member: dict[str, list[_Confirmation]] = {}

@@ -82,7 +82,7 @@ def has_certain_failure(journal: Journal, since: float) -> bool:
     return any(experiment.is_outage for experiment in _evaluate_phases(attempts, phases))
 
 
-def latency_when_spared(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> float:
+def latency_at_lowest_rate(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> float:
     """Return the usual latency at the lowest rate, after the full rate brought trouble back. Infinite if it did not."""
     successes = sorted((attempt for attempt in attempts if attempt.ok), key=start_time)
     lowest = inf

@@ -86,7 +86,7 @@ class Measurement:
         verdict = judge(self.bounds, limit, self.evidence, needed)
         may_be_own_load = self.without_own is not None and self.without_own.lower <= limit
         if verdict.kind in ("broken", "inconclusive") and may_be_own_load:
-            return Verdict("invalid", came_with_our_rate(self.own_failures))
+            return Verdict("invalid", describe_own_failures(self.own_failures))
         if verdict.kind in ("unknown", "inconclusive") and self.evidence.slowed:
             return replace(verdict, reason=f"{verdict.reason}; holdfast had to slow down: {REMEDY}")
         return verdict
@@ -199,13 +199,13 @@ def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:
     return sorted(errors)[:_MAX_ERRORS_SHOWN]
 
 
-def came_with_our_rate(failures: int) -> str:
+def describe_own_failures(failures: int) -> str:
     """Describe failures that holdfast's own load has caused, with the remedy."""
     return f"{failures} failures came and went with holdfast's own rate, or were its requests' conflicts: {REMEDY}"
 
 
 @dataclass(frozen=True, slots=True)
-class Service:
+class ServiceStatistics:
     """Errors and latencies in a time window, for promises such as "without a single failure". Times are seconds."""
 
     attempts: int
@@ -220,7 +220,7 @@ class Service:
     served_unsent: float = 0.0
 
 
-def service(attempts: Sequence[Attempt], since: float, until: float) -> Service:
+def service(attempts: Sequence[Attempt], since: float, until: float) -> ServiceStatistics:
     """Return the statistics of the finished attempts that started in a window."""
     in_window = [attempt for attempt in attempts if attempt.finished and since <= attempt.start <= until]
     successes = [attempt for attempt in in_window if attempt.ok]
@@ -230,7 +230,7 @@ def service(attempts: Sequence[Attempt], since: float, until: float) -> Service:
         latencies.extend([success.seconds] * max(1, round(success.weight)))
     latencies.sort()
     last_end = max((attempt.end for attempt in in_window), default=until)
-    return Service(
+    return ServiceStatistics(
         attempts=len(in_window),
         failed=len(failures),
         p50=percentile(latencies, 0.5),

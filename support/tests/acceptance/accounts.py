@@ -18,7 +18,7 @@ from holdfast.base.paths import state_dir
 from holdfast.base.waiting import eventually
 from holdfast.kube import ApiError, Cluster
 from holdfast.observer.install import NAMESPACE
-from holdfast.runner.rbac import RIGHTS_FOR
+from holdfast.runner.rbac_manifest import RIGHTS_FOR
 from holdfast_lab import kubectl
 from holdfast_lab.embedded.layout import EmbeddedNode, Folders
 from holdfast_lab.embedded.platform import EmbeddedProvider

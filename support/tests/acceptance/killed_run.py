@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from holdfast.base.limits import Limits
 from holdfast.base.paths import state_dir
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.reachability import Way
+from holdfast.clients.reachability import ConnectionTarget
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import ProcessesKilled
 from holdfast.faults.nodes import NodeFault
@@ -33,7 +33,7 @@ _CHANGE = {"metadata": {"annotations": {"holdfast.dev/tried": "a release that no
 
 _WATCHER = {"app": "redis", "component": "sentinel"}
 _CACHE = {"app": "redis", "component": "server"}
-_WAY = Way(SERVER.pod, f"{SERVER.pod}.redis-headless.{_SHOP}", 6379, "resp")
+_WAY = ConnectionTarget(SERVER.pod, f"{SERVER.pod}.redis-headless.{_SHOP}", 6379, "resp")
 
 FAULTS: Mapping[str, Callable[[float], Fault]] = {
     "processes-frozen": lambda seconds: ProcessesFrozen([SERVER], [REDIS_SERVER], seconds),

@@ -14,7 +14,7 @@ from holdfast.observer.observer import Observer
 from holdfast.observer.probe_pods import ProbePods, remove_left
 from holdfast.profiles import Profile
 from holdfast.profiles.observer import OWN_IMAGE, Source
-from holdfast.scenario.platform.services import Addresses, unheard
+from holdfast.scenario.platform.services import Addresses, endpoints_without_listener
 from holdfast.scenario.platform.workloads import Parts
 from support.tests.acceptance.accounts import administrator
 from support.tests.acceptance.conftest import HOLDFAST, Run
@@ -84,7 +84,11 @@ def test_a_service_is_asked_where_it_leads(cluster: Cluster, target: int, told: 
 
     def heard(_: object) -> list[str]:
         arrivals = addresses.arrivals(f"till-{target}")
-        return [text.partition(":")[0] for text in unheard(observer, arrivals)] if arrivals else ["leads nowhere yet"]
+        return (
+            [text.partition(":")[0] for text in endpoints_without_listener(observer, arrivals)]
+            if arrivals
+            else ["leads nowhere yet"]
+        )
 
     eventually(heard, equal_to(told), SOON_S, "Whoever listens must be known")
 

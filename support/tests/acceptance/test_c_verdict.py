@@ -8,8 +8,8 @@ from types import SimpleNamespace
 
 import pytest
 
+from holdfast.base.matchers.base import mismatch
 from holdfast.base.paths import project_dir
-from holdfast.base.waiting import mismatch
 from holdfast.checks import diagnosis
 from holdfast.runner import lifecycle
 from holdfast.scenario.world import World

@@ -7,9 +7,9 @@ from typing import Any
 import pytest
 from hamcrest import equal_to
 
+from holdfast.base.errors import Broken
 from holdfast.base.expect import expect
 from holdfast.base.explanation import PROMISED, look_at
-from holdfast.base.waiting import Broken
 
 
 def test_a_kept_promise_says_nothing() -> None:

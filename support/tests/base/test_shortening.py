@@ -7,7 +7,7 @@ from dataclasses import dataclass
 import pytest
 from hamcrest import equal_to
 
-from holdfast.base.english import plainly, the
+from holdfast.base.english import format_value, the
 from holdfast.base.errors import Broken, Unknown, explanation_of, whole_of
 from holdfast.base.expect import expect
 from holdfast.base.explanation import PROMISED
@@ -91,8 +91,8 @@ def test_only_a_common_noun_or_a_phrase_gets_an_article() -> None:
 
 
 def test_collections_are_listed_without_pythons_brackets() -> None:
-    assert plainly({"a": ["x", "y"], "b": None}) == "a: (x, y), b: none"
-    assert (plainly({"b", "a"}), plainly([]), plainly("text")) == ("a, b", "none", "text")
+    assert format_value({"a": ["x", "y"], "b": None}) == "a: (x, y), b: none"
+    assert (format_value({"b", "a"}), format_value([]), format_value("text")) == ("a, b", "none", "text")
 
 
 def test_a_matcher_of_hamcrest_shows_no_repr_either() -> None:

@@ -7,8 +7,9 @@ from itertools import pairwise
 import pytest
 from hamcrest import equal_to, greater_than
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers import Final, without_complaints
-from holdfast.base.waiting import Broken, Deadline, OwnTrouble, Unknown, api_call, eventually, not_counted, throughout
+from holdfast.base.waiting import Deadline, OwnTrouble, api_call, eventually, not_counted, throughout
 
 
 class FakeClock:

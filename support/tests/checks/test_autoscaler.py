@@ -10,8 +10,9 @@ from typing import Any, cast
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks import nodes
 from holdfast.checks.autoscaler import autoscaler, latency, load_peak, samples, sizes
 from holdfast.checks.autoscaler.autoscaler import PodMetrics

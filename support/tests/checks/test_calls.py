@@ -12,7 +12,8 @@ from typing import Any
 import pytest
 from hamcrest import equal_to, has_property
 
-from holdfast.base.waiting import Unknown, eventually
+from holdfast.base.errors import Unknown
+from holdfast.base.waiting import eventually
 from holdfast.checks.calls import proxy_faults
 from holdfast.checks.calls.call_counts import called, count
 from holdfast.checks.calls.order import called_sequentially, held_up

@@ -8,9 +8,10 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks.configuration import configuration, in_use
-from holdfast.scenario.judging.inspection_results import is_as_agreed
+from holdfast.scenario.inspections.results import is_as_agreed
 from holdfast.scenario.platform.installation import Versions
 from support.tests.fakes.shop_profile import SHOP as PROFILE
 

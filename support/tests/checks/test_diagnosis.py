@@ -10,8 +10,9 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks import diagnosis
 from holdfast.checks.diagnosis import AreaDiagnosis
 from holdfast.kube.errors import NotFound, error_for

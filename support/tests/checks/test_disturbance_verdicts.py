@@ -7,12 +7,11 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.checks import maintenance, silence
 from holdfast.checks.silence import Silent
 from holdfast.checks.web.visitors import Visitors
-from holdfast.failover import isolation
+from holdfast.failover import isolated_member
 from holdfast.kube import ApiError
 from holdfast.scenario.traffic import DIRECT, MINORITY
 from holdfast_examples.jewelry_shop.binding.customers import SALES
@@ -62,11 +61,11 @@ def test_the_budget_of_another_team_is_only_a_caveat(monkeypatch: pytest.MonkeyP
 
 
 def stops(incident: Any, limit: float = 45, beside: Any = BESIDE, noun: str = "database") -> None:
-    isolation.demand_stopped(with_(incident, beside), noun, limit)
+    isolated_member.demand_stopped(with_(incident, beside), noun, limit)
 
 
 def test_writes_of_a_cut_off_primary_that_no_ledger_has_are_a_caveat(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(isolation, "attach_caveat", (caveats := list[str]()).append)
+    monkeypatch.setattr(isolated_member, "attach_caveat", (caveats := list[str]()).append)
     stops(incident := cut_off(6.0))
     assert caveats == []
     monkeypatch.setattr(type(incident.traffic), "writers", ())

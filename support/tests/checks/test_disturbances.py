@@ -8,8 +8,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Refusal, Skipped
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.checks import budgets, maintenance, places
 from holdfast.faults import drain, intents, means
 from holdfast.faults.base import FaultRunner
@@ -260,7 +259,7 @@ def test_a_lost_node_is_the_platforms_where_it_can_and_else_the_systems_pods_the
 def test_pods_that_a_lost_node_spares_are_named(scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(disturbances, "attach_caveat", (caveats := list[str]()).append)
     system = scenario().installation
-    disturbances.tell_spared(system, ["two"], system.parts.pods("server"))
+    disturbances.report_spared_pods(system, ["two"], system.parts.pods("server"))
     assert len(caveats) == 1
     assert "front-0" in caveats[0]
     assert "notes-0" not in caveats[0]
@@ -271,7 +270,7 @@ def test_on_a_node_that_is_only_cut_off_its_pods_still_reach_each_other(
     scenario: Any, cloud: Cloud, writers: list[str], more: set[str]
 ) -> None:
     world = scenario()
-    world.traffic = fake(probes=fake(required_writers=writers))
+    world.traffic = fake(running_probes=fake(required_writers=writers))
     rules = rules_of(lost_nodes.node_lost(world, "two", 60, "cut-off"), cloud)
     assert EVERYBODY.keys() - cut_from(rules) == {"front-0", "notes-0", *more}
 

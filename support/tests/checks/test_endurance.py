@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks import served
 from holdfast.checks.calls import backoff, call_counts
 from holdfast.checks.calls.proxy import CallProxy

@@ -16,9 +16,8 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.errors import Refusal
+from holdfast.base.errors import Refusal, Unknown
 from holdfast.base.progress import Steps
-from holdfast.base.waiting import Unknown
 from holdfast.checks import load_ramp
 from holdfast.checks.autoscaler import load_calibration, load_peak, samples
 from holdfast.checks.autoscaler.autoscaler import read_pod_metrics

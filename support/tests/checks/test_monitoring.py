@@ -11,10 +11,11 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks.quota import usage
 from holdfast.checks.web import logs, metrics, secrets_in_logs
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.kube import ApiError
 from holdfast_examples.jewelry_shop.binding import counters, health_pages, logged_day
 from support.tests.controls.control import fake
@@ -40,7 +41,8 @@ def pages(*changes: tuple[str, int, Mapping[str, Any]], seconds: float = 0.1) ->
     told = {path: (200, body) for path, body in BODIES.items()}
     told |= {path: (status, {**BODIES[path], **body}) for path, status, body in changes}
     answers = {
-        path: Answer("GET", path, status, json.dumps(body), seconds=seconds) for path, (status, body) in told.items()
+        path: HttpResponse("GET", path, status, json.dumps(body), seconds=seconds)
+        for path, (status, body) in told.items()
     }
     return health_pages.HealthPages([health_pages.Pages("django-a", answers)], "1.0.0", ["worker-a", "worker-b"])
 

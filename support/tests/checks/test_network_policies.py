@@ -9,10 +9,10 @@ from typing import Any, cast
 
 import pytest
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks import network_policies
-from holdfast.clients.reachability import Outcome, Tried, Way, judge, knock, try_targets
+from holdfast.clients.reachability import ConnectionTarget, Outcome, Tried, judge, knock, try_targets
 from holdfast.kube import Cluster
 from holdfast.kube.execution import ExecResult
 from support.tests.checks.test_views import POD
@@ -20,7 +20,7 @@ from support.tests.controls.control import fake
 from support.tests.fakes.shop_profile import SHOP
 from support.tests.profiles.test_outside_entries import loaded
 
-WAY = Way("redis-0:6379", "10.0.0.1", 6379, "resp")
+WAY = ConnectionTarget("redis-0:6379", "10.0.0.1", 6379, "resp")
 
 
 @pytest.mark.parametrize(
@@ -53,7 +53,12 @@ def container(stdout: str, stderr: str = "") -> Cluster:
 
 
 def test_answers_belong_to_their_ways_in_whatever_order_they_come() -> None:
-    ways = [Way("a", "h", 1, "resp"), Way("b", "h", 2, "sql"), Way("c", "h", 3, "name"), Way("d", "h", 4)]
+    ways = [
+        ConnectionTarget("a", "h", 1, "resp"),
+        ConnectionTarget("b", "h", 2, "sql"),
+        ConnectionTarget("c", "h", 3, "name"),
+        ConnectionTarget("d", "h", 4),
+    ]
     tried = try_targets(container("1 20000 0 N\n0 3000000 124 \n2 1 2 \n", "bash: broken"), "n", "p", None, ways, 3.0)
     assert [one.outcome for one in tried] == [Outcome.BLOCKED, Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID]
     assert [one.seconds for one in tried[:2]] == [3.0, 0.02]
@@ -61,7 +66,12 @@ def test_answers_belong_to_their_ways_in_whatever_order_they_come() -> None:
 
 
 def test_a_connection_counts_as_open_whatever_is_spoken_there() -> None:
-    ways = [Way("a", "h", 1), Way("b", "h", 2), Way("c", "h", 3), Way("d", "h", 4)]
+    ways = [
+        ConnectionTarget("a", "h", 1),
+        ConnectionTarget("b", "h", 2),
+        ConnectionTarget("c", "h", 3),
+        ConnectionTarget("d", "h", 4),
+    ]
     text = "0 0.001 0.002 1 Received HTTP/0.9\n1 0.000000 5.0 28 Connection timed out\n2 0.0 0.1 7 Failed\n"
     tried = knock(container(text), "n", "p", None, ways, 5.0)
     assert [one.outcome for one in tried] == [

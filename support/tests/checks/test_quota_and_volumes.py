@@ -10,11 +10,12 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks import volumes
 from holdfast.checks.quota import capacity, quota
-from holdfast.scenario.judging.inspection_results import is_as_agreed
-from holdfast.scenario.judging.refusals import TOO_MUCH, is_refused_because
+from holdfast.scenario.inspections.refusals import TOO_MUCH, is_refused_because
+from holdfast.scenario.inspections.results import is_as_agreed
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
 

@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 
 from holdfast.base.cleaning import CleanUps
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks import volumes
 from holdfast.checks.configuration import configuration, in_use
 from holdfast.checks.quota import quota
@@ -17,7 +18,7 @@ from holdfast.checks.workloads import restarts
 from holdfast.kube import ApiError, Json, NotFound
 from holdfast.kube.errors import error_for
 from holdfast.kube.execution import ExecResult
-from holdfast.scenario.judging.refusals import TOO_MUCH, is_refused_because
+from holdfast.scenario.inspections.refusals import TOO_MUCH, is_refused_because
 from holdfast.scenario.platform.installation import Versions, component_of
 from holdfast.scenario.platform.workloads import Parts
 from holdfast_examples.jewelry_shop.binding.settings import Own

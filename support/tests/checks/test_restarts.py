@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.matchers.base import mismatch
 from holdfast.base.ownership import MANAGED
-from holdfast.base.waiting import mismatch
 from holdfast.checks.workloads import restarts
 from holdfast.faults import history
 from holdfast.kube import Json, NotFound
-from holdfast.profiles.model import WorkloadSection
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.workloads import Parts
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod

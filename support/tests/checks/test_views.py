@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import mismatch
+from holdfast.base.matchers.base import mismatch
 from holdfast.kube import Json, NotFound
 from holdfast.kube.workloads import not_started
 from holdfast.scenario.platform.installation import Clients
-from holdfast.scenario.platform.services import Address, Arrival, lead_to_living_parts
+from holdfast.scenario.platform.services import Address, ServiceEndpoint, have_ready_endpoints
 from holdfast.scenario.platform.workloads import Parts, PartState, Pod, are_complete, read_pod
 from holdfast.stores.postgres.settings import failover_settings
 from holdfast.stores.postgres.view import ClusterView, Member, agrees_on_one_leader
@@ -143,7 +143,7 @@ def test_a_part_without_workload_is_missing() -> None:
     assert parts({}).state("scheduler").complaints() == ["scheduler celery-beat is missing"]
 
 
-ARRIVAL = Arrival("redis", 6379, "a", 6379)
+ARRIVAL = ServiceEndpoint("redis", 6379, "a", 6379)
 ADDRESS = Address(
     "redis", True, frozenset({6379}), frozenset({6379}), frozenset({"a"}), frozenset({"a"}), "cache", [ARRIVAL]
 )
@@ -165,8 +165,8 @@ ADDRESS = Address(
     ],
 )
 def test_a_wrong_address_is_named(change: dict[str, Any], words: str) -> None:
-    assert lead_to_living_parts().matches([ADDRESS])
-    assert words in mismatch(lead_to_living_parts(), [replace(ADDRESS, **change)])
+    assert have_ready_endpoints().matches([ADDRESS])
+    assert words in mismatch(have_ready_endpoints(), [replace(ADDRESS, **change)])
 
 
 def member(number: int, role: str, **others: Any) -> Member:

@@ -7,19 +7,20 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown, mismatch
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks.budgets import covering
 from holdfast.checks.workloads import hung_instance, replacement, rollout
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.verdicts.verdict import Service
+from holdfast.verdicts.verdict import ServiceStatistics
 from holdfast_examples.jewelry_shop.binding.sales import exports
 from support.tests.controls.control import fake
 from support.tests.fakes.shop_profile import SHOP
 
 POD = Pod("django-1", "u1", "10.0.0.1", "n1", True, "r1", {"component": "django"}, 0, False, "")
 OTHER = replace(POD, name="django-2", uid="u2", ip="10.0.0.2")
-SERVED = Service(200, 0, 0.1, 0.2, 0.3, 0.5, {})
+SERVED = ServiceStatistics(200, 0, 0.1, 0.2, 0.3, 0.5, {})
 
 # ---------------------------------------------------------------- hanging
 
@@ -122,7 +123,7 @@ def test_every_instance_must_report_the_version() -> None:
     assert "a of the former version still serves" in mismatch(matcher, replace(told, old=["a"]))
 
 
-LONG = Answer("GET", "/export", 200, "sku\nRING\n# end 20\n", {}, 8.0)
+LONG = HttpResponse("GET", "/export", 200, "sku\nRING\n# end 20\n", {}, 8.0)
 
 
 def test_long_requests_that_end_well_are_accepted() -> None:
@@ -141,7 +142,7 @@ def test_long_requests_that_end_well_are_accepted() -> None:
         ),
     ],
 )
-def test_a_long_request_that_was_cut_is_named(answer: Answer, words: str) -> None:
+def test_a_long_request_that_was_cut_is_named(answer: HttpResponse, words: str) -> None:
     text = mismatch(exports.end_well(), exports.Ended({"a": [LONG], "b": [LONG, answer]}, 20))
     assert text.startswith("instances are cut off in the middle of requests: b: ")
     assert words in text
@@ -157,12 +158,12 @@ def test_a_long_request_that_was_cut_is_named(answer: Answer, words: str) -> Non
         (replace(LONG, status=503, text='{"error": "cache_unavailable", "outcome": "not_done"}'), True),
     ],
 )
-def test_a_request_that_nobody_began_to_answer_cannot_be_cut_off(answer: Answer, begun: bool) -> None:
+def test_a_request_that_nobody_began_to_answer_cannot_be_cut_off(answer: HttpResponse, begun: bool) -> None:
     assert exports._has_begun(answer) is begun
 
 
 @pytest.mark.parametrize("answers", [{}, {"a": [LONG], "b": []}])
-def test_an_instance_without_a_long_request_proves_nothing(answers: dict[str, list[Answer]]) -> None:
+def test_an_instance_without_a_long_request_proves_nothing(answers: dict[str, list[HttpResponse]]) -> None:
     with pytest.raises(Unknown):
         exports.end_well().matches(exports.Ended(answers, 20))
 
@@ -218,7 +219,7 @@ class Leaving:
         return [replace(POD, leaving=self.looks < 0)]
 
 
-def requests(looks: int, answer: Answer) -> exports.LongRequests:
+def requests(looks: int, answer: HttpResponse) -> exports.LongRequests:
     way: Any = type("Way", (), {"send": lambda *_, **__: answer})()
     system: Any = type("System", (), {"parts": Leaving(looks), "at_instance": lambda *_: way})()
     store: Any = type("Store", (), {"owner": None})()

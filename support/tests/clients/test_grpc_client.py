@@ -12,7 +12,7 @@ import grpc
 import pytest
 
 from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Call
+from holdfast.clients.http import HttpRequest
 from holdfast.observer.agent.queries import ask
 from holdfast.observer.observer import Observer
 from holdfast.scenario.platform import grpc_health
@@ -60,8 +60,8 @@ def address() -> Iterator[str]:
     served.stop(0)
 
 
-def calls(*numbers: int) -> Sequence[Call]:
-    return [Call("", "GetListing", {"id": one}) for one in numbers]
+def calls(*numbers: int) -> Sequence[HttpRequest]:
+    return [HttpRequest("", "GetListing", {"id": one}) for one in numbers]
 
 
 def test_answers_are_those_of_a_website(address: str) -> None:

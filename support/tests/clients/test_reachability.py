@@ -11,7 +11,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.clients.reachability import Outcome, Way, try_targets
+from holdfast.clients.reachability import ConnectionTarget, Outcome, try_targets
 from holdfast.kube.execution import ExecResult
 
 pytestmark = pytest.mark.servers
@@ -44,7 +44,7 @@ def tried(port, *hows, within=10, path=os.environ["PATH"]):
         return ExecResult(done.stdout.decode(), done.stderr.decode(), done.returncode)
 
     return try_targets(
-        SimpleNamespace(exec=execute), "n", "p", None, [Way(how, HOME, port, how) for how in hows], within
+        SimpleNamespace(exec=execute), "n", "p", None, [ConnectionTarget(how, HOME, port, how) for how in hows], within
     )
 
 

@@ -11,7 +11,7 @@ from holdfast.checks.web.jobs.watch import Job, Jobs
 from holdfast.checks.web.sessions import SignedOut
 from holdfast.journeys.customer import Customer
 from holdfast.journeys.step_text import understood
-from holdfast.observer.agent.journeys.performer import Done
+from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.profiles import Profile
 from support.tests.controls.control import Control, fake, looked_at, thing
 
@@ -21,7 +21,7 @@ PROFILE = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": 
 
 def answered(**how: Any) -> Any:
     """A customer whose action the agent tells of so, and what that customer does."""
-    observer = fake(ask=lambda *_: asdict(Done({}, {}, {}, **how)))
+    observer = fake(ask=lambda *_: asdict(ActionResult({}, {}, {}, **how)))
     system = fake(profile=PROFILE, website=fake(base=_SITE["url"]), observer=observer)
     return Customer(system, PROFILE.site.actions), understood(PROFILE, "reads the small print")[1]
 

@@ -6,8 +6,8 @@ import json
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.refusals import RefusalAttempt
+from holdfast.clients.http import HttpResponse
+from holdfast.scenario.inspections.refusals import RefusalAttempt
 from holdfast_examples.jewelry_shop.binding.sales.refused_sales import try_impossible_sales
 from holdfast_examples.jewelry_shop.binding.sign_in.authentication import sign_in_with
 from holdfast_examples.jewelry_shop.binding.store import Store
@@ -54,8 +54,8 @@ class Answering:
     def __init__(self, status: int) -> None:
         self._status = status
 
-    def __getattr__(self, _: str) -> Callable[..., Answer]:
-        return lambda *_, **__: Answer("POST", "/x", self._status, '{"id": "b"}')
+    def __getattr__(self, _: str) -> Callable[..., HttpResponse]:
+        return lambda *_, **__: HttpResponse("POST", "/x", self._status, '{"id": "b"}')
 
 
 def shop(status: int) -> Store:

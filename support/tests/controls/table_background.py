@@ -12,7 +12,7 @@ from typing import Any
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.workloads.liveness import HungProcess
 from holdfast.checks.workloads.replacement import Deletion
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.faults.processes import ContainerState
 from holdfast.stores.redis.failover import MasterFailover
 from holdfast_examples.jewelry_shop.binding.background.gold_price import Watched
@@ -30,7 +30,7 @@ from support.tests.controls.customers import FAULT, NO_WORLD, attempts, customer
 # ---------------------------------------------------------------- valuations
 
 RINGS = [Piece(name, name, {"cost_price": cost, "quantity": 2}, {}) for name, cost in (("a", "5.00"), ("b", "10.00"))]
-ACCEPTED = Answer("POST", "/api/jobs/valuations/", 202, '{"id": "j1"}')
+ACCEPTED = HttpResponse("POST", "/api/jobs/valuations/", 202, '{"id": "j1"}')
 LOSS = LostWorker("worker", LOST, 0.0, RUNNING)
 OTHER = replace(LOST, name="worker-b", uid="v")
 
@@ -45,7 +45,7 @@ def valued(
     """A valuation of two kinds of rings, 30.00 in all, of which the shop tells so."""
     done = {"steps_done": 2 if status == "DONE" else 1, "steps_total": 2}
     told = {"status": status, "worker": worker, "deliveries": deliveries, "total": total, **done}
-    owner = fake(job=lambda _: Answer("GET", "/j", 200, json.dumps(told)))
+    owner = fake(job=lambda _: HttpResponse("GET", "/j", 200, json.dumps(told)))
     return Valuation(Store(SHOP, owner, owner, RINGS), ACCEPTED, 0.0, lost)
 
 
@@ -83,12 +83,12 @@ def at(seconds: float) -> str:
     return str(START + timedelta(seconds=seconds))
 
 
-def price(age: float, period: float = 50) -> Answer:
+def price(age: float, period: float = 50) -> HttpResponse:
     """A price of this age, of the period that began then."""
-    return Answer("GET", "/g", 200, json.dumps({"age_s": age, "period_start": at(period)}))
+    return HttpResponse("GET", "/g", 200, json.dumps({"age_s": age, "period_start": at(period)}))
 
 
-def priced(*told: Answer) -> Store:
+def priced(*told: HttpResponse) -> Store:
     """A shop that tells this price, or one after the other."""
     return Store(SHOP, fake(gold_price=Later(told[0], told[-1])), fake())
 

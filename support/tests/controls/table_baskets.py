@@ -47,7 +47,7 @@ def _during(outcome: Any, error: str = "") -> MasterFailover:
         run=run,
         stop=lambda: journal,
         settle=lambda *_: None,
-        watch=SimpleNamespace(settled_until=float("inf")),
+        fault_watch=SimpleNamespace(settled_until=float("inf")),
         ledger="l",
         leading="copied",
         endpoint_probes=("copied",),

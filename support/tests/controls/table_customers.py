@@ -9,10 +9,10 @@ from typing import Any
 from holdfast.checks.web.certificates import Certificates, Shown
 from holdfast.checks.web.ingress_nodes import Visits
 from holdfast.checks.workloads.replacement import Taken
-from holdfast.clients.http import Answer
-from holdfast.failover.ledger import ReadBack
-from holdfast.profiles.model import Web
-from holdfast.scenario.incident import Judged
+from holdfast.clients.http import HttpResponse
+from holdfast.profiles.website import Web
+from holdfast.scenario.judging.judgement import Judged
+from holdfast.verdicts.history import ReadBack
 from holdfast.verdicts.verdict import Verdict
 from holdfast_examples.jewelry_shop.binding.customers import LOOKS, SALES
 from holdfast_examples.jewelry_shop.tests.test_shop_matchers import LEDGER, LOST, SERVED
@@ -61,7 +61,7 @@ def sales(where: str, well: Any, broken: Any, *things: Any) -> Control:
 
 def visited(status: int = 200, seconds: float = 0.1) -> Visits:
     """What the page was answered through one entrance."""
-    page = Answer("GET", "/", status, "<h1>Notes</h1>", seconds=seconds)
+    page = HttpResponse("GET", "/", status, "<h1>Notes</h1>", seconds=seconds)
     return Visits(Web(url="http://notes.example.org", contains="Notes"), {"one": page}, list)
 
 

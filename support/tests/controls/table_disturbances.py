@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.maintenance import Drain
-from holdfast.failover.isolation import Beside
+from holdfast.failover.isolated_member import MemberWriter
 from holdfast.faults.drain import NodeDrained
 from holdfast.faults.node_agent.fault import JobSettings
 from holdfast.kube import ApiError
@@ -22,7 +22,7 @@ from support.tests.controls.control import THING, Control, thing
 from support.tests.controls.customers import IN_EFFECT, NO_WORLD, attempts, customers, failover, happened
 from support.tests.fakes.jobs_fake import BUDGET
 
-BESIDE = Beside(MINORITY, POD.name, ["no synchronous replica"])
+BESIDE = MemberWriter(MINORITY, POD.name, ["no synchronous replica"])
 
 
 def drain(staying: dict[tuple[str, str], ApiError | None], ago: float = 20.0, took: float = 10.0) -> Drain:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from holdfast.checks.served import Waits
 from holdfast.checks.web.logs import ContainerLog, LoggedDay, LoggedRequest
 from holdfast.checks.web.request_logs import RequestLogs
-from holdfast.scenario.judging.refusals import Asked
+from holdfast.scenario.inspections.refusals import Asked
 from holdfast_examples.common.binding.sales import Remaining
 from holdfast_examples.hello_dd.binding.busy_day import FORMAT
 from holdfast_examples.hello_dd.binding.reports import Report

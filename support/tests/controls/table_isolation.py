@@ -7,7 +7,7 @@ from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast_examples.jewelry_shop.binding.store import Store
 from holdfast_examples.jewelry_shop.binding.tenants.answers import SideBySide
 from holdfast_examples.jewelry_shop.tests.test_shop_admission import OTHER, OWN, SALE, SUSPENDED, heard
@@ -19,7 +19,7 @@ from support.tests.controls.control import Control, looked_at, thing
 def people(served: Callable[[str], bool]) -> Any:
     """A session whose calls of these paths are done; all others are refused because the shop is suspended."""
 
-    def send(method: str, path: str, *_: Any) -> Answer:
+    def send(method: str, path: str, *_: Any) -> HttpResponse:
         return replace(SALE if served(path) else SUSPENDED, method=method, path=path)
 
     return SimpleNamespace(send=send)

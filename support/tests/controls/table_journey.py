@@ -6,8 +6,8 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast.checks.web.request_logs import CustomerRequests
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.comparison import Compared
+from holdfast.clients.http import HttpResponse
+from holdfast.scenario.inspections.comparison import Compared
 from holdfast_examples.common.binding.sales import Remaining
 from holdfast_examples.jewelry_shop.binding.sales.concurrent_sales import Rush
 from holdfast_examples.jewelry_shop.binding.sales.goods import Search
@@ -27,14 +27,14 @@ DAY = WorkingDay(SALE, Remaining(10, 9, 9), 3.0)
 RUSH = Rush(STORE, PIECE, [SOLD, SOLD_TOO, FEW])
 ONE_READY: dict[str, Any] = {
     "installation.parts.ready_pods": [POD],
-    "installation.instance": fake(send=lambda *_: Answer("GET", "/health/ready/", 200, '{"status": "ready"}')),
+    "installation.instance": fake(send=lambda *_: HttpResponse("GET", "/health/ready/", 200, '{"status": "ready"}')),
 }
 
 
 def sold(total: str) -> Any:
     """A confirmed sale with these sums."""
     text = f'{{"status": "COMPLETED", "subtotal": "750.00", "tax": "75.00", "total": "{total}"}}'
-    return replace(SALE, answer=Answer("POST", "/api/sales/", 201, text, {}, 0.1))
+    return replace(SALE, answer=HttpResponse("POST", "/api/sales/", 201, text, {}, 0.1))
 
 
 CONTROLS: dict[str, Control] = {

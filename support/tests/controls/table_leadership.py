@@ -8,7 +8,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from holdfast.faults.base import Injection
-from holdfast.scenario.incident import Judged
+from holdfast.scenario.judging.judgement import Judged
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.stores.postgres.rejoin import Divergence

@@ -12,8 +12,8 @@ from holdfast.checks.autoscaler.autoscaler import HpaRules
 from holdfast.checks.network_policies import ConnectionAttempts
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.checks.workloads.readiness import InternalAddresses
-from holdfast.failover.leaders import Leader
-from holdfast.failover.outside import Identity, OutsideStore
+from holdfast.failover.external.store import Identity, OutsideStore
+from holdfast.failover.health_checks import Leader
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.stores.postgres.backup import LatestBackup

@@ -6,9 +6,9 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any
 
-from holdfast.failover.base import ReadPlace
-from holdfast.failover.outside import Identity
-from holdfast.failover.provider import ProviderFailover
+from holdfast.failover.base_store import ReadPlace
+from holdfast.failover.external.provider import ProviderFailover
+from holdfast.failover.external.store import Identity
 from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.verdicts.ledger import StoredRow
 from support.tests.controls.control import Control, fake, looked_at, thing

@@ -6,13 +6,13 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from holdfast.failover.leaders import Servers
+from holdfast.failover.health_checks import Servers
 from holdfast.observer.agent.ledger_ids import note
 from holdfast.observer.agent.result import Consumed
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.postgres.failover import PostgresFailover
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.history import History, ReadBack, Reading, Seen
+from holdfast.verdicts.history import History, ObservedAttempts, ReadBack, Reading
 from holdfast.verdicts.ledger import StoredRow
 from holdfast.verdicts.order import InOrder
 from holdfast_examples.jewelry_shop.binding.customers import SALES
@@ -49,7 +49,7 @@ def read_by(writes: Sequence[Attempt], reads: Sequence[Attempt]) -> PostgresFail
 def stored(writes: Sequence[Attempt], kept: Sequence[Attempt], reads: Sequence[Attempt] = ()) -> ReadBack:
     """Three places, each of which has the confirmed ones of `kept` in this order."""
     rows = [StoredRow(one.probe, one.seq, one.checksum) for one in kept if one.ok]
-    history = History([Seen([*writes, *reads], 0.0)], FAULT, "ledger")
+    history = History([ObservedAttempts([*writes, *reads], 0.0)], FAULT, "ledger")
     return ReadBack.of(history, [Reading(f"db-{number}", rows) for number in range(3)])
 
 
@@ -62,7 +62,7 @@ def servers(*wrong: str) -> Servers:
 _SENT = sent()
 _INCIDENT, _WHOLE = read_by(_SENT, polls(_SENT)), stored(_SENT, _SENT)
 _ORDERED: dict[str, Any] = {"readers.any_store_of": fake(checkers=[InOrder()])}
-_NO_MORE: dict[str, Any] = {"leaders._attach_findings": []}
+_NO_MORE: dict[str, Any] = {"health_checks._attach_findings": []}
 
 CONTROLS: dict[str, Control] = {
     "presence of all servers": thing(servers(), servers("log-1 does not answer")),

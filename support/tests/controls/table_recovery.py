@@ -10,7 +10,7 @@ from holdfast.base import waiting
 from holdfast.checks.cold_start import ColdStart
 from holdfast.checks.nodes import DoomedNode, LostNode
 from holdfast.checks.workloads.replacement import Deletion
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.failover.failover import SecondFailure
 from holdfast.scenario.cleanup.recovery import Restarts, SystemHealth
 from holdfast.scenario.injection.injector import Injector
@@ -115,17 +115,17 @@ def started(where: str, well: Any, broken: Any, **beside: Any) -> Control:
     return Control(where, lambda: well, lambda: broken, (STARTED,), beside)
 
 
-AT_REST: dict[str, Any] = {"cold_start.read_strength": WHOLE, "installation.parts.pods": [POD]}
-BASKET = Answer("GET", "/d", 200, '{"content": "two rings"}')
+AT_REST: dict[str, Any] = {"cold_start.read_system_health": WHOLE, "installation.parts.pods": [POD]}
+BASKET = HttpResponse("GET", "/d", 200, '{"content": "two rings"}')
 
 
-def kept(basket: Answer = BASKET) -> Keepsakes:
+def kept(basket: HttpResponse = BASKET) -> Keepsakes:
     """A sign-in, and a basket that the shop shows so."""
     store = fake(shop=SHOP, till=fake(send=lambda *_: basket))
     return Keepsakes(store, "e", "c", Value("b", "two rings"))
 
 
-PAGE, SIGN_IN_PAGE = replace(OK, text="dashboard of e"), Answer("GET", "/dashboard/", 302, "")
+PAGE, SIGN_IN_PAGE = replace(OK, text="dashboard of e"), HttpResponse("GET", "/dashboard/", 302, "")
 
 PARTS = ("application", "front", "background worker", "scheduler", "cache watcher")
 HALF_GONE = replace(STATE, pods=[], desired=0)
@@ -153,15 +153,15 @@ CONTROLS: dict[str, Control] = {
         {"installation.parts.bodies": [_MOVABLE]},
     ),
     "customers of a lost machine": thing(lost_node(), lost_node(away=45.0)),
-    "strength after a loss": strong("injector.read_strength", WHOLE, HALF),
+    "strength after a loss": strong("injector.read_system_health", WHOLE, HALF),
     "restarts after a loss": Control(
         THING,
         lambda: breaker_over(POD),
         lambda: breaker_over(RESTARTED),
         (),
-        AS_BEFORE | {"injector.read_strength": WHOLE},
+        AS_BEFORE | {"injector.read_system_health": WHOLE},
     ),
-    "settings after a loss": strong("injector.arrangement", {}, PAUSED, **{"injector.read_strength": WHOLE}),
+    "settings after a loss": strong("injector.arrangement", {}, PAUSED, **{"injector.read_system_health": WHOLE}),
     "settings alone": strong("injector.arrangement", {}, PAUSED),
     "recovery from two failures": thing(second_failure(15.0), second_failure(75.0), SECOND),
     "refusals until then": thing(
@@ -178,10 +178,10 @@ CONTROLS: dict[str, Control] = {
     "lives without a database": Control(
         "installation.parts.pods", lambda: [POD], lambda: [RESTARTED], (failover([], instances=[POD]),)
     ),
-    "cold start": started("cold_start.read_strength", WHOLE, HALF, **{"installation.parts.pods": [POD]}),
+    "cold start": started("cold_start.read_system_health", WHOLE, HALF, **{"installation.parts.pods": [POD]}),
     "sale after a cold start": started("installation.refused_write", "", "read-only transaction", **AT_REST),
     "restarts after a cold start": started(
-        "installation.parts.pods", [POD], [RESTARTED], **{"cold_start.read_strength": WHOLE}
+        "installation.parts.pods", [POD], [RESTARTED], **{"cold_start.read_system_health": WHOLE}
     ),
     "kept basket": thing(kept(), kept(replace(BASKET, status=404)), **{"installation.way.send": PAGE}),
     "kept sign-in": Control("installation.way.send", lambda: PAGE, lambda: SIGN_IN_PAGE, (kept(),)),

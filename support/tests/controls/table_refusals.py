@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from typing import Any
 
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.comparison import Compared
-from holdfast.scenario.judging.refusals import Reason, RefusalAttempt, Tried
+from holdfast.clients.http import HttpResponse
+from holdfast.scenario.inspections.comparison import Compared
+from holdfast.scenario.inspections.refusals import Reason, RefusalAttempt, Tried
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sales.goods import Adding
 from holdfast_examples.jewelry_shop.binding.sales.opening import Opening
@@ -19,7 +19,7 @@ from support.tests.controls.control import Control, Later, thing
 
 def tried(status: int, **told: object) -> RefusalAttempt:
     """Something that was tried once, and answered so."""
-    return RefusalAttempt("Trying it", [Tried("it", Answer("POST", "/x", status, json.dumps(told)))])
+    return RefusalAttempt("Trying it", [Tried("it", HttpResponse("POST", "/x", status, json.dumps(told)))])
 
 
 def refusal(reason: Reason) -> Control:

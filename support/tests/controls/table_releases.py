@@ -10,7 +10,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.workloads.hung_instance import Hanging
 from holdfast.checks.workloads.replacement import Maintenance
 from holdfast.checks.workloads.rollout import Release, Rollout
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.scenario.platform.workloads import Pod
 from holdfast_examples.jewelry_shop.binding.customers import LOOKS
 from holdfast_examples.jewelry_shop.binding.sales.exports import LongRequests
@@ -35,7 +35,7 @@ def rollout(reason: str, pods: Sequence[Pod], serving: Sequence[Pod] = ()) -> Ro
 
 def instance(version: str) -> Any:
     """An instance that tells this version."""
-    return fake(send=lambda *_, **__: Answer("GET", "/health/", 200, f'{{"version": "{version}"}}'))
+    return fake(send=lambda *_, **__: HttpResponse("GET", "/health/", 200, f'{{"version": "{version}"}}'))
 
 
 OLD = [POD, OTHER]
@@ -51,7 +51,7 @@ def looked(well: Rollout, broken: Rollout, **beside: Any) -> Control:
     return Control("rollout.look_at", lambda: well, lambda: broken, (STORY,), beside)
 
 
-def long_requests(last: Answer) -> LongRequests:
+def long_requests(last: HttpResponse) -> LongRequests:
     """Long requests at one instance, the last of which ended so."""
     made = LongRequests(fake(), fake(pieces=[None] * 20), [POD])
     made.answers = {POD.name: [LONG, last]}
@@ -97,7 +97,7 @@ CONTROLS: dict[str, Control] = {
     "service during a stuck release": looked(
         rollout(STUCK, [*OLD, NEW[0]], OLD),
         rollout(STUCK, [*OLD, NEW[0]], [POD, NEW[0]]),
-        **{"installation.instance": fake(send=lambda *_, **__: Answer("GET", "/health/ready/", 503, "{}"))},
+        **{"installation.instance": fake(send=lambda *_, **__: HttpResponse("GET", "/health/ready/", 503, "{}"))},
     ),
     "remains of a release": looked(rollout(COMPLETE, OLD), rollout(COMPLETE, [*OLD, NEW[0]], OLD)),
     "instances after a release": looked(rollout(COMPLETE, OLD), rollout(COMPLETE, [POD, replace(OTHER, restarts=1)])),

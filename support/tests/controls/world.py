@@ -89,7 +89,7 @@ class ControlWorld:
         self.suite: Any = MagicMock(name="suite", limits=Limits(at_rest=_SHORT_S), profile=self.installation.profile)
         self.traffic: Any = MagicMock(name="traffic")
         self.incident = cast(Any, MagicMock(name="incident", traffic=MagicMock(needed_writes=NEEDED)))
-        self.incident.traffic.spec = TrafficSpec()
+        self.incident.traffic.specification = TrafficSpec()
         self.incident.__class__, self.incident.system = PostgresFailover, self.installation
         self.incident.store, self.incident.world = self.installation.database, self
         self.blamed_findings: list[Any] = []

@@ -7,10 +7,9 @@ from typing import Any, NoReturn
 
 import pytest
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
-from holdfast.base.waiting import Unknown
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check.fault_plan.mechanisms import Mechanisms
 from holdfast.faults import means

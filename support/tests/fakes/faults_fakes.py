@@ -15,7 +15,7 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError, Conflict, NotFound
 from holdfast.kube.execution import ExecResult
 from holdfast.kube.rbac import Permission
-from holdfast.profiles.model import WorkloadSection
+from holdfast.profiles.workload import WorkloadSection
 from support.tests.fakes.api_fake import selected
 
 Json = dict[str, Any]

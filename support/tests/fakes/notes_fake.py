@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
-from holdfast.clients.http import Call
+from holdfast.clients.http import HttpRequest
 from holdfast.observer.observer import HttpAnswer
 
 PAGE = "<h1>Notes</h1>"
@@ -32,7 +32,9 @@ class Notes:
             return _answer(503, "upstream connect error")
         return self._answer(method, urlsplit(url).path, json)
 
-    def ask_http_often(self, base: str, calls: Sequence[Call], at_once: int, within: float = 5.0) -> list[HttpAnswer]:
+    def ask_http_often(
+        self, base: str, calls: Sequence[HttpRequest], at_once: int, within: float = 5.0
+    ) -> list[HttpAnswer]:
         """Several."""
         return [
             self.ask_http(base + one.path, method=one.method, headers=one.headers, json=one.body, within=within)

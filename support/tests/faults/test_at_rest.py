@@ -11,10 +11,10 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import Broken, ExitCode, Refusal
 from holdfast.base.limits import Limits
-from holdfast.base.waiting import Broken, Deadline, eventually
-from holdfast.failover import leaders
+from holdfast.base.waiting import Deadline, eventually
+from holdfast.failover import health_checks
 from holdfast.failover.failover import begin
 from holdfast.faults import history
 from holdfast.faults.base import FaultRunner
@@ -210,14 +210,14 @@ def test_restarts_that_are_over_are_waited_out(monkeypatch: pytest.MonkeyPatch) 
 def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
     """A scenario whose database has two members labelled as leader in every other second."""
     clock = Clock()
-    monkeypatch.setattr(leaders, "SYSTEM_CLOCK", clock, raising=False)
+    monkeypatch.setattr(health_checks, "SYSTEM_CLOCK", clock, raising=False)
     world: Any = world_of(shop())
     world.eventually, world.suite.limits = partial(eventually, clock=clock), Limits()
     world.installation.clients, world.installation.profile.allow = list, fake(data_loss="for tests")
     world.find_traffic = lambda: None
     world.installation.database = fake(
         labelled=True,
-        leadership=lambda _: leaders.Leadership("", [] if int(clock.time) % 2 else ["2 are labelled"], 2, []),
+        leadership=lambda _: health_checks.Leadership("", [] if int(clock.time) % 2 else ["2 are labelled"], 2, []),
         findings=lambda *_: [],
         entry=PARTS["database"],
     )
@@ -227,7 +227,7 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
 def test_looks_do_not_keep_step_with_a_label_that_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
     with pytest.raises(Broken, match="It is not certain who leads"):
-        leaders.demand_one_leader(world, world.installation.database)
+        health_checks.demand_one_leader(world, world.installation.database)
 
 
 def test_no_database_is_failed_over_while_its_label_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:

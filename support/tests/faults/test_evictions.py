@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks.workloads.replacement import Evictions, Maintenance, one_at_a_time
 from holdfast.faults import pods
 from holdfast.faults.proof import FaultFailed

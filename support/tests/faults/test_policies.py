@@ -9,7 +9,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Refusal
-from holdfast.clients.reachability import Way
+from holdfast.clients.reachability import ConnectionTarget
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.intents import ByPatch
 from holdfast.faults.policies import ConnectionKill, PolicyPartition, without
@@ -86,7 +86,7 @@ def policy(name: str, labels: dict[str, str], rules: list[Any]) -> dict[str, Any
 
 def cut_off() -> PolicyPartition:
     store = ConnectionKill(Place("shop", "store-0", "store"), ["end"])
-    way = Way("store-0", "10.0.0.1", 5432, "sql")
+    way = ConnectionTarget("store-0", "10.0.0.1", 5432, "sql")
     return PolicyPartition([Place("shop", "web-0", "web")], WEB, [way], STORE, [store], 30.0)
 
 

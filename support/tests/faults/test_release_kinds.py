@@ -14,7 +14,7 @@ from holdfast.faults.proof import FaultFailed
 from holdfast.faults.releases import DEFECTIVE, Released, rolled_out
 from holdfast.kube import Json
 from holdfast.kube.rollouts import gap_in_rollout, why_not_released
-from holdfast.profiles.model import WorkloadSection
+from holdfast.profiles.workload import WorkloadSection
 from support.tests.fakes.faults_fakes import FakeCluster, shop, waiting_pod
 from support.tests.faults.test_releases import CHANGE, TEMPLATE, WHOLE, NoMachines, runner
 

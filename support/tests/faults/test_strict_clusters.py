@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base.errors import Skipped
-from holdfast.clients.reachability import Outcome, Way, knock, try_targets
+from holdfast.clients.reachability import ConnectionTarget, Outcome, knock, try_targets
 from holdfast.faults import janitor
 from holdfast.faults.base import DeniedMidway, FaultRunner
 from holdfast.faults.changes import Change
@@ -221,7 +221,7 @@ def test_connections_from_a_pod_pass_the_proxy_by():
 
     with small_api() as server:
         for trying in (try_targets, knock):
-            ways = [Way("site", "127.0.0.1", server.port)]
+            ways = [ConnectionTarget("site", "127.0.0.1", server.port)]
             (tried,) = trying(SimpleNamespace(exec=execute), "shop", "pod", None, ways, HUNG_S)
             assert tried.outcome is Outcome.ANSWERED
 

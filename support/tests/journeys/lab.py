@@ -23,7 +23,7 @@ from holdfast.journeys import records, repeated
 from holdfast.observer import run
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
-from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import World
 from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.controls.control import fake
@@ -120,7 +120,7 @@ class Scenario:
 
     def comes(self, how: str) -> Any:
         """As in the shipped promises."""
-        traffic_guard.begin(self.world, self.world.installation.customers(how))
+        traffic_guard.start_traffic(self.world, self.world.installation.customers(how))
         return self.world.traffic
 
     def served(self, more: int = 5) -> None:

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 from behave.parser import parse_feature
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import sample
 from holdfast.checks.web import read_back
 from holdfast.checks.workloads.replacement import Taken
@@ -68,7 +68,7 @@ def test_the_observer_keeps_the_limit_and_the_ledger_is_then_not_green(lab):
     traffic.raise_rate_for_sample()
     assert "`most_journeys`" in traffic.run.wait_end(60).end_reason
     assert 8 < len(lab.shop.orders) <= 12
-    traffic.spec = replace(traffic.spec, min_writes=0)
+    traffic.specification = replace(traffic.specification, min_writes=0)
     scenario.world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=0.0)
     with pytest.raises(Unknown, match="`most_journeys`"):
         read_back.demand_all_there(scenario.world)

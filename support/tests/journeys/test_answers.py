@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Broken
+from holdfast.base.errors import Broken
 from holdfast.journeys.customer import EXPECTED
 from support.tests.journeys.lab import Lab, laboratory
 from support.tests.journeys.shop import Told

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from holdfast.journeys import records
 from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, changed
 from support.tests.journeys.shop import Asked, Told

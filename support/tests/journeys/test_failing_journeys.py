@@ -7,7 +7,7 @@ import pytest
 from holdfast.base.limits import Limits
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.scenario.traffic import DIRECT, Writers
-from holdfast.scenario.traffic.guard import TrafficFails, guard_of
+from holdfast.scenario.traffic.traffic_guard import TrafficFails, guard_of
 from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.controls.control import fake
 from support.tests.journeys.lab import API, WITHIN_S

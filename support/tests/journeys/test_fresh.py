@@ -2,7 +2,7 @@
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from support.tests.journeys.shop import Told
 
 KEY = {"Idempotency-Key": "{uuid}"}

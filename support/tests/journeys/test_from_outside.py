@@ -13,7 +13,7 @@ from types import SimpleNamespace
 import pytest
 from pydantic import ValidationError
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import served
 from holdfast.checks.web import outside
 from holdfast.checks.web.skipped_balancer import skipped_balancer

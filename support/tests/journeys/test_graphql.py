@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Broken
+from holdfast.base.errors import Broken
 from support.tests.journeys.lab import Lab
 from support.tests.journeys.shop import Told
 from support.tests.journeys.test_requests import once

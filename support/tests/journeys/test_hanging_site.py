@@ -5,8 +5,8 @@ from types import SimpleNamespace
 import pytest
 
 from holdfast.base import interrupts
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.errors import ExitCode, Refusal, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.scenario.cleanup import interrupted
 from holdfast.scenario.cleanup.recovery import SystemHealth
 from support.tests.journeys.lab import API

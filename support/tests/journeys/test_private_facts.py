@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from hamcrest import equal_to
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.observer.agent import private
 from holdfast.observer.agent.private import PrivateFacts
 from holdfast.observer.run import ObserverError

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from holdfast.checks.web import read_back
 from support.tests.controls.control import fake
 from support.tests.journeys.lab import API, ORDERS, changed
@@ -32,7 +32,7 @@ def stopped(lab, actions, attempts=5):
     scenario.served(attempts)
     world, traffic = scenario.world, scenario.world.traffic
     traffic.stop()
-    traffic.spec = replace(traffic.spec, min_writes=3)
+    traffic.specification = replace(traffic.specification, min_writes=3)
     world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"], felt_until=inf)
     return scenario
 

@@ -8,11 +8,11 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.terminal import current_activity
-from holdfast.base.waiting import Broken, Unknown
 from holdfast.journeys.customer import ACTION, EXPECTED, wrong_answer
 from holdfast.observer.agent.journeys.cookies import cookie_header, store_cookie
-from holdfast.observer.agent.journeys.performer import Done
+from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.observer.agent.masking import MASK
 from support.tests.journeys.lab import API, FORMS, Lab, changed
 from support.tests.journeys.shop import PASSWORDS, Told, moved, opened
@@ -344,7 +344,7 @@ def test_a_rate_limit_is_waited_for_unless_it_is_expected_or_too_long(lab: Lab) 
 
 
 def test_the_released_wrong_answer_is_text_without_a_headline_or_secret() -> None:
-    result = Done({}, {}, {}, step=0, expected="status 200", came="password=hunter22")
+    result = ActionResult({}, {}, {}, step=0, expected="status 200", came="password=hunter22")
     steps = [{"sentence": "looks", "verb": "get", "method": "GET", "target": "/x"}]
     action, expected, observed = wrong_answer(result, steps).splitlines()
     assert action.endswith("looks (GET /x)")

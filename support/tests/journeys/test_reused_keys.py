@@ -7,8 +7,7 @@ from unittest import mock
 
 import pytest
 
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import Broken
+from holdfast.base.errors import Broken, Refusal
 from holdfast.faults.releases import Released
 from holdfast.journeys import exposure, once, repeated
 from holdfast.profiles import Profile

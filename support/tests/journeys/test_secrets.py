@@ -11,7 +11,7 @@ from urllib.parse import quote_plus
 import allure
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from support.tests.journeys.lab import API, Lab, changed
 from support.tests.journeys.shop import PASSWORDS, Asked, Told
 from support.tests.journeys.test_requests import SIGN_INS

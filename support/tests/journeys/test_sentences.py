@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from holdfast.journeys.customer import ACTION, EXPECTED
 from holdfast.profiles import Profile
 from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, changed

@@ -8,9 +8,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.limits import Limits
-from holdfast.base.waiting import Broken, Unknown
 from holdfast.checks.web import sessions
 from holdfast.journeys import customer
 from holdfast.scenario.world import World

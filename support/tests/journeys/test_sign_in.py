@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Broken
+from holdfast.base.errors import Broken
 from holdfast.journeys.customer import Customer
 from holdfast.journeys.script import Script, said_in
 from holdfast.observer.agent.journeys import sign_in

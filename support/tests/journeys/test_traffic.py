@@ -12,7 +12,7 @@ from unittest.mock import patch
 
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from holdfast.checks.web import read_back
 from holdfast.scenario.injection.injector import Injector
 from holdfast.verdicts.ledger import LedgerVerdict
@@ -107,7 +107,7 @@ def test_the_step_is_green_or_red_and_says_what_it_cannot_see(lab: Lab, kind: st
     scenario = going(lab, KINDS[kind])
     scenario.served()
     world, traffic = scenario.world, scenario.world.traffic
-    traffic.spec = replace(traffic.spec, min_writes=3)
+    traffic.specification = replace(traffic.specification, min_writes=3)
     world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=traffic.run.marks["now"], felt_until=inf)
     with patch.object(read_back, "attach_caveat") as told:
         read_back.demand_all_there(world)
@@ -121,7 +121,7 @@ def test_the_step_is_green_or_red_and_says_what_it_cannot_see(lab: Lab, kind: st
     assert "missing: 1" in explanation.observations[0]
     assert "status 201: {" in explanation.observations[-1]
     assert not explanation.timeline
-    assert traffic.results.lost_writes == {("writes", 1)}
+    assert traffic.step_results.lost_writes == {("writes", 1)}
     assert re.findall(r"hf[0-9a-f]{8}(\d{6})\d{3}", explanation.advice.look_at[0].text) == ["000001"]
 
 
@@ -129,7 +129,7 @@ def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> No
     scenario = going(lab, API)
     scenario.served()
     world = scenario.world
-    world.traffic.spec = replace(world.traffic.spec, min_writes=3)
+    world.traffic.specification = replace(world.traffic.specification, min_writes=3)
     world.traffic.stop()
     with pytest.raises(Unknown, match="nothing was broken yet"):
         read_back.demand_all_there(world)

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from support.tests.journeys.lab import Lab, laboratory
 from support.tests.journeys.shop import Told, moved
 

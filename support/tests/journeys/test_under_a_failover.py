@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Broken
+from holdfast.base.errors import Broken
 from holdfast.report.model import read_run
 from holdfast.report.outages import PublishedOutage, read_failures
 from holdfast.report.summary import summary

@@ -8,8 +8,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import Broken
+from holdfast.base.errors import Broken, Refusal
 from holdfast.journeys.customer import EXPECTED
 from holdfast.profiles import load_profile
 from support.tests.journeys.lab import Lab, Scenario, laboratory

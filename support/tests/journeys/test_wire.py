@@ -11,7 +11,8 @@ from typing import Any
 import pytest
 from hamcrest import greater_than
 
-from holdfast.base.waiting import Broken, Unknown, eventually
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.waiting import eventually
 from holdfast.observer.agent import reading
 from holdfast.observer.agent.journeys import links
 from holdfast.observer.agent.journeys.pages import Page

@@ -10,7 +10,7 @@ import pytest
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.kube import Unreachable
 from holdfast.kube.workloads import instances, is_ready
-from holdfast.profiles.model import WorkloadSection
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.runner.needs import Needs
 from holdfast.runner.tags import needs
 from support.tests.controls.control import fake

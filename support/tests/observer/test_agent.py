@@ -17,13 +17,13 @@ from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.agent.probes import Probe, probe_from
 from holdfast.observer.agent.result import Result
 from holdfast.observer.agent.sql import Account, Connection, Late
-from holdfast.observer.plan import HttpProbe, Sign, StoreProbe, WriteProbe
+from holdfast.observer.plan import HttpProbe, ResponsePattern, StoreProbe, WriteProbe
 from holdfast.stores.postgres import probe as postgres_probe
 from holdfast.stores.postgres.writer import DirectProbe
 from holdfast_examples.jewelry_shop.binding.customers import read_probe
 from support.tests.fakes.observers_fakes import NOBODY, Talk, cut, http, played, silent
 
-REFUSED = (Sign(400, 499), Sign(503, 503, "outcome", "not_done"))
+REFUSED = (ResponsePattern(400, 499), ResponsePattern(503, 503, "outcome", "not_done"))
 
 
 def sale(port: int, within: float = 0.5) -> Probe:

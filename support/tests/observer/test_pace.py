@@ -11,19 +11,19 @@ from http.server import BaseHTTPRequestHandler
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import sample
 from holdfast.checks import served as judged
 from holdfast.checks.web import rate_limits
 from holdfast.checks.workloads import fault_window, rollout
-from holdfast.clients.http import Call
+from holdfast.clients.http import HttpRequest
 from holdfast.observer.agent import runs
 from holdfast.observer.agent.names import RecentNames
 from holdfast.observer.agent.pace import Pace
 from holdfast.observer.observer import Observer
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.scenario import traffic
-from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic import traffic_guard
 from holdfast.verdicts.attempts import Attempt
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
@@ -106,7 +106,7 @@ def quick_row(seconds):
 )
 def test_extra_attempts_shorten_the_watch_only_when_the_fault_is_spent(seconds, spent, settled):
     writers = traffic.Traffic(Run(quick_row(seconds)), "ledger", SALES)
-    assert (writers.watch.poll_recovery(0.0, lambda: spent) >= writers.spec.min_successes) is settled
+    assert (writers.fault_watch.poll_recovery(0.0, lambda: spent) >= writers.specification.min_successes) is settled
 
 
 class Limited(BaseHTTPRequestHandler):
@@ -155,7 +155,7 @@ def limited(tmp_path, monkeypatch):
 
 def look(world, needed):
     looking = world.installation.customers("looking at pages")
-    traffic_guard.begin(world, replace(looking, needed=needed, needed_in_release=needed, needed_in_effect=5))
+    traffic_guard.start_traffic(world, replace(looking, needed=needed, needed_in_release=needed, needed_in_effect=5))
     return world.traffic
 
 
@@ -182,7 +182,7 @@ def test_the_profile_caps_the_steady_rate_too(limited):
 def test_single_requests_wait_for_a_rate_limit(limited):
     website = limited(20).installation.website
     Limited.filled = math.inf  # the first request finds the bucket empty, however slowly the others follow
-    answers = website.send_all([Call("GET", "/")] * 20, 8)
+    answers = website.send_all([HttpRequest("GET", "/")] * 20, 8)
     assert Limited.refused
     assert [one.status for one in answers] == [200] * 20
 

@@ -8,8 +8,7 @@ from holdfast.observer.agent import runs
 from holdfast.observer.agent.result import Result
 from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan, StoreProbe
 from holdfast.observer.writer_limits import limit_writers
-from holdfast.scenario.traffic import guard as traffic_guard
-from holdfast.scenario.traffic import slow_traffic
+from holdfast.scenario.traffic import slow_traffic, traffic_guard
 from holdfast.verdicts.attempts import Attempt, unwatched
 from holdfast.verdicts.verdict import measure
 from support.tests.observer.simulated import BUSY, FAULT, OK, PAGE, REFUSED, Probed, Queue, simulate

@@ -7,7 +7,7 @@ from typing import Any, cast
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.kube.client import Cluster
 from holdfast.kube.errors import Unreachable
 from holdfast.observer.clock import ClockReading

@@ -37,7 +37,7 @@ def test_the_wait_before_a_fault_shows_its_progress():
 def test_the_wait_after_a_fault_shows_its_progress():
     shown = []
     world, success = MagicMock(), Attempt("page", 0, 1.0, 1.0, 1.1, "ok")
-    world.traffic.spec.groups = {}
+    world.traffic.specification.groups = {}
     world.traffic.run.journal.rates = {"page": 2.0}
     world.traffic.run.attempts.side_effect = ([success] * number for number in growing_counts(shown))
     world.eventually = lambda poll, *_, **__: [poll(None) for _ in EXPECTED]

@@ -43,7 +43,7 @@ def settle(attempts: list[Attempt]) -> tuple[int, float]:
     """How many count, and until when the verdict looks."""
     traffic = Traffic(cast(ProbeRun, Run(attempts)), "ledger", SALES)
     traffic.settle(0.0, 0.0)
-    return traffic.watch.poll_recovery(0.0, lambda: False), traffic.watch.settled_until
+    return traffic.fault_watch.poll_recovery(0.0, lambda: False), traffic.fault_watch.settled_until
 
 
 def test_two_hundred_in_a_row_settle_it() -> None:

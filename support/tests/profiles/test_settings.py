@@ -12,6 +12,8 @@ from holdfast.base.limits import Limits
 from holdfast.base.paths import project_dir
 from holdfast.base.settings import settings_from
 from holdfast.profiles import known_profiles, load_profile, model
+from holdfast.profiles.website import Web
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.stores.postgres.section import PostgresSection
 
 
@@ -141,8 +143,8 @@ def test_a_profile_may_promise_nothing_but_its_own_features(tmp_path: Path) -> N
 
 
 def test_what_can_mean_only_one_thing_is_understood() -> None:
-    assert model.Web(url="https://example.org/").host == "example.org"
-    assert model.WorkloadSection.model_validate({"deployment": "a", "health": "healthz"}).health == "/healthz"
+    assert Web(url="https://example.org/").host == "example.org"
+    assert WorkloadSection.model_validate({"deployment": "a", "health": "healthz"}).health == "/healthz"
     operated = PostgresSection.model_validate({"cnpg": {"cluster": "orders"}, "account": {"secret": "a/b"}})
     assert list(operated.services) == ["orders-rw"]
 

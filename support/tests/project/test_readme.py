@@ -193,7 +193,7 @@ def test_the_answers_shown_are_those_of_a_run() -> None:
     owner = re.search(r"^(.+): away for ", text, re.MULTILINE)
     assert owner
     source = (ROOT / "support/holdfast/failover/failover.py").read_text()
-    assert owner[1].replace("database", "{noun}").replace("new data", "{what}") in source
+    assert owner[1].replace("database", "{noun}").replace("new data", "{writes}") in source
 
 
 @pytest.mark.process

@@ -11,8 +11,8 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import read
-from holdfast.base.waiting import Unknown
 from holdfast.runner import vocabulary
 from holdfast_examples.common.binding.former_cells import mistakes_of
 from support.tests.releases.frozen import CHECKOUT

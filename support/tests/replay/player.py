@@ -14,8 +14,9 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.limits import Limits
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import served
 from holdfast.checks.web.visitors import Visitors
 from holdfast.failover.writers import WayWriters

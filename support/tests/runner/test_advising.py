@@ -11,8 +11,7 @@ import pytest
 from behave.model_core import Status
 from behave.parser import parse_feature
 
-from holdfast.base.errors import unsafe_target
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown, unsafe_target
 from holdfast.checks.advice import logs_to_read
 from holdfast.checks.web import causes
 from holdfast.checks.web.causes import causes_of_errors

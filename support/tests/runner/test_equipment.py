@@ -11,8 +11,7 @@ import pytest
 import yaml
 
 from holdfast.base.cleaning import CleanUps
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Refusal, Unknown
 from holdfast.faults import janitor
 from holdfast.kube.errors import ApiError, Unreachable
 from holdfast.observer import agents, install

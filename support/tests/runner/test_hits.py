@@ -30,8 +30,7 @@ from holdfast.faults.releases import Released
 from holdfast.kube.workloads import ZONE
 from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.systems import SYSTEMS
-from holdfast.runner import hooks, vocabulary
-from holdfast.runner import step_faults as sentences
+from holdfast.runner import hooks, step_faults, vocabulary
 from holdfast.runner.grammar import is_disruptive, when
 from holdfast.runner.installations import installation_for
 from holdfast.runner.misfits import misfits
@@ -85,7 +84,7 @@ def disruptive_steps(folder: str, profile: Profile, subject: str) -> Iterator[tu
                 match = registry.find_match(SimpleNamespace(step_type=step.step_type, name=name))
                 assert match, f"{step.location}: no such step"
                 if is_disruptive(match.func):
-                    yield name, sentences.located(match, world)
+                    yield name, step_faults.located(match, world)
 
 
 @pytest.mark.parametrize("folder", FOLDERS)
@@ -108,7 +107,7 @@ def test_every_disruptive_step_of_an_example_system_is_described(name: str) -> N
 
 def test_every_shipped_step_and_word_is_described_and_one_that_is_not_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     with vocabulary.everything():
-        assert sentences.undescribed(registry) == []
+        assert step_faults.undescribed(registry) == []
         monkeypatch.setitem(postgres.VICTIMS[0].troubles, "melts", lambda *_: None)
         release = registry.find_match(SimpleNamespace(step_type="when", name=RELEASE)).func
         monkeypatch.delattr(release, "hits")
@@ -123,10 +122,10 @@ def test_the_steps_of_an_earlier_release_are_not_refused_and_are_held_to_their_w
             vars(definition.func).pop("hits", None)
         world = world_of(FakeApi(), PROFILE, "orders")
         frozen, rush = (
-            sentences.announced(SimpleNamespace(step_type="when", name=name), world).hits
+            step_faults.announced(SimpleNamespace(step_type="when", name=name), world).hits
             for name in (FREEZES, "a rush of customers comes for 5 seconds")
         )
-        assert sentences.undescribed(registry) == []
+        assert step_faults.undescribed(registry) == []
     assert frozen == [Hit(means.FREEZE, Whom.PRIMARY, seconds=60, entries=("database",))]
     assert rush is None
 
@@ -134,7 +133,7 @@ def test_the_steps_of_an_earlier_release_are_not_refused_and_are_held_to_their_w
 def test_the_node_that_a_scenario_drains_is_known_before_its_first_step() -> None:
     steps = [SimpleNamespace(step_type="when", name=name) for name in ("the price list is torn up", DRAINED)]
     with vocabulary.only(scope_of(PROFILE)):
-        (hit,) = sentences.named_in(steps, world_of(FakeApi(), PROFILE, "orders"))
+        (hit,) = step_faults.named_in(steps, world_of(FakeApi(), PROFILE, "orders"))
     assert (hit.means, hit.whom) == (means.DRAIN, Whom.NODE_OF_PRIMARY)
 
 

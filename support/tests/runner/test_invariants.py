@@ -7,7 +7,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.runner import lifecycle
 from holdfast.scenario.injection.injector import Injector, after_a_loss
 from holdfast.scenario.world import World

@@ -12,13 +12,12 @@ from unittest import mock
 import pytest
 
 from holdfast import cli
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.commands.profile_check import trial as profile_trial
 from holdfast.commands.profile_check.check import Checked
 from holdfast.commands.profile_check.trial import observer_for, tried
-from holdfast.failover.led import LedStore
+from holdfast.failover.led_store import LedStore
 from holdfast.findings import rules
 from holdfast.findings.finding import as_findings
 from holdfast.observer import install, rollout

@@ -16,6 +16,7 @@ from holdfast.profiles import Profile, load_profile
 from holdfast.profiles.differences import Allow, Lacks
 from holdfast.profiles.observer import Source
 from holdfast.runner import rbac
+from holdfast.runner.rbac_manifest import RIGHTS_FOR
 from support.tests.fakes.jobs_fake import WithJobs
 from support.tests.fakes.nodes_fake import Nodes
 from support.tests.runner.test_rights import granted
@@ -116,7 +117,7 @@ def objects(namespace: str, user: str = "", **more: Any) -> dict[tuple[str, str,
 def test_what_two_teams_both_apply_is_the_same(first: Any, second: Any) -> None:
     ours, theirs = objects(*first, allow={"drain": "a test", "namespaces": "a test"}), objects(*second, allow=CORDON)
     assert [key for key in ours.keys() & theirs.keys() if ours[key] != theirs[key]] == []
-    assert {ours[key]["metadata"]["labels"][rbac.RIGHTS_FOR] for key in ours.keys() - theirs.keys()} == {first[0]}
+    assert {ours[key]["metadata"]["labels"][RIGHTS_FOR] for key in ours.keys() - theirs.keys()} == {first[0]}
 
 
 def test_the_label_that_another_teams_node_agent_needs_is_kept() -> None:

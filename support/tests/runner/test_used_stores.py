@@ -9,10 +9,9 @@ from behave.step_registry import registry
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.profile_check.fault_plan.listing import scope_of
-from holdfast.failover.base import any_store_of
+from holdfast.failover.base_store import any_store_of
 from holdfast.profiles import Profile
-from holdfast.runner import misfits, vocabulary
-from holdfast.runner import step_faults as sentences
+from holdfast.runner import misfits, step_faults, vocabulary
 from holdfast.runner.subjects import for_every_subject
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.runner.test_hits import world_of
@@ -41,7 +40,7 @@ def test_each_store_that_a_website_uses_crashes_and_falls_silent_by_its_name() -
             told = [step.name for one in feature.walk_scenarios() for step in one.steps if step.step_type == "when"]
             assert told == [f'the {noun} "{name}" that it uses {it}' for it in ("crashes", "is silent for 30 seconds")]
             matches = [registry.find_match(SimpleNamespace(step_type="when", name=one)) for one in told]
-            (crash,), (silence,) = (sentences.located(one, world) for one in matches)
+            (crash,), (silence,) = (step_faults.located(one, world) for one in matches)
             assert [[*one.workloads(world.installation)] for one in (crash, silence)] == [[name], ["site"]]
             assert any_store_of(world.installation, noun).name == name
 

@@ -10,9 +10,10 @@ from typing import Any
 import pytest
 
 from holdfast.base.cleaning import raise_first
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.limits import Limits
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import completeness
 from holdfast.checks.completeness import demand_complete
 from holdfast.clients.sql import QuestionFailed
@@ -82,7 +83,7 @@ class Story(Members):
         self.missing: Callable[[float], bool] = lambda at: 0 < at < 4  # whether a replica is
         patch.setattr(SYSTEM_CLOCK, "now", lambda: FAULT + self.time, raising=False)
         patch.setattr(SYSTEM_CLOCK, "sleep", self._sleep, raising=False)
-        patch.setattr(fault_injection, "read_strength", self._counted(fault_injection.read_strength))
+        patch.setattr(fault_injection, "read_system_health", self._counted(fault_injection.read_system_health))
         patch.setattr(rows, "rows_at", self._stored)
         self.world: Any = over(Recording(), self, written(folder, ORDERS))
         self.world.suite.limits, self.world.installation.subject = Limits(), STORE

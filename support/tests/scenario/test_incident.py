@@ -8,8 +8,9 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.limits import Limits
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks import served
 from holdfast.failover import ledger
 from holdfast.failover.failover import SecondFailure, judge_second

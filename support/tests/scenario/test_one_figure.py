@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.base.waiting import Broken
+from holdfast.base.errors import Broken
 from holdfast.failover.failover import demand_writes
 from holdfast.report import outages as published
 from holdfast.report.charts import FAIL, LOST, _brackets
@@ -61,7 +61,7 @@ def failed_early(found):
 
 def lose(incident, since, until):
     names = [name_of(SALES, seq) for seq in range(int(since * 10), int(until * 10))]
-    return lost_writes.of_store(incident, [LedgerVerdict("db-1", 1200, 300, 0, names, (), (), (), 0, 0)])
+    return lost_writes.record_store_losses(incident, [LedgerVerdict("db-1", 1200, 300, 0, names, (), (), (), 0, 0)])
 
 
 @pytest.mark.parametrize(
@@ -181,11 +181,11 @@ def test_lost_writes_are_placed_in_time_with_one_answer():
         "for example, one was answered by db-1 with status 200",
     ]
     some = [one for one in attempts(SALES) if one.seq in (310, 600)]
-    assert "1 during the fault (at +1.1 s), 1 after the fault (at +30." in lost_writes.placed(some, FAULT, 33)
+    assert "1 during the fault (at +1.1 s), 1 after the fault (at +30." in lost_writes.describe_timing(some, FAULT, 33)
 
 
 def test_the_answer_to_a_lost_write_is_short_and_has_no_secret():
-    told = lost_writes.answered("w", attempts(SALES)[0], "status 200: password=hunter" + "22 " + "x" * 900)
+    told = lost_writes.describe_response("w", attempts(SALES)[0], "status 200: password=hunter" + "22 " + "x" * 900)
     assert ("hunter" in told, len(told) < 250) == (False, True)
 
 

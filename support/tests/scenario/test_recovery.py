@@ -31,8 +31,8 @@ def problems(state: PartState, before: int = 3, **others: Sequence[str]) -> Sequ
     system.parts.state.return_value = state
     beside = [MagicMock(problems=lambda _, found=found: list(found)) for found in others.values()]
     system.components = [Workload(system, "application"), *beside]
-    seen = recovery.read_strength(system, Deadline(1), {"application": before})
-    return recovery.is_full().complaints(seen)
+    seen = recovery.read_system_health(system, Deadline(1), {"application": before})
+    return recovery.is_fully_recovered().complaints(seen)
 
 
 def test_everything_complete_is_whole() -> None:

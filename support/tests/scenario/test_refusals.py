@@ -7,10 +7,11 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown, mismatch
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks.web.request_logs import CustomerRequests
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.refusals import (
+from holdfast.clients.http import HttpResponse
+from holdfast.scenario.inspections.refusals import (
     Reason,
     RefusalAttempt,
     Tried,
@@ -24,7 +25,9 @@ TAKEN = Reason("the name is taken", 409, {"error": "taken"}, {"/sale": 400})
 
 
 def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", consequence: str = "") -> RefusalAttempt:
-    return RefusalAttempt("Taking a name", [Tried("a second name", Answer("POST", path, status, text), consequence)])
+    return RefusalAttempt(
+        "Taking a name", [Tried("a second name", HttpResponse("POST", path, status, text), consequence)]
+    )
 
 
 @pytest.mark.parametrize(
@@ -71,8 +74,8 @@ def test_a_table_of_mistakes_has_known_ones_only(table: Any) -> None:
 )
 def test_a_refusal_is_explained_without_technical_details(sentence: str, words: str) -> None:
     told = {"error": {"code": "pricing_error", "message": sentence}, "requestId": "r1"}
-    asked = CustomerRequests([Answer("POST", "/x", 502, json.dumps(told), sent_id="r1")])
+    asked = CustomerRequests([HttpResponse("POST", "/x", 502, json.dumps(told), sent_id="r1")])
     assert words in mismatch(is_explained(), asked)
     assert is_explained().matches(asked) == (not words)
-    nameless = CustomerRequests([Answer("POST", "/x", 502, json.dumps(told), sent_id="r2")])
+    nameless = CustomerRequests([HttpResponse("POST", "/x", 502, json.dumps(told), sent_id="r2")])
     assert "without its number" in mismatch(is_explained(), nameless)

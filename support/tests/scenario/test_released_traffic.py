@@ -32,8 +32,12 @@ def test_a_released_field_can_be_passed_read_and_set(old_name):
 
 def test_positional_arguments_keep_their_order():
     traffic = Traffic("run", "ledger", DIRECT, "journal", ["other"], ["pod"], 5.0, 7)
-    assert (traffic.probes.final_journal, traffic.probes.own_runs) == ("journal", ["run", "other"])
-    assert (traffic.probes.addressed_pods, traffic.watch.settled_until, traffic.spec.min_successes) == (["pod"], 5.0, 7)
+    assert (traffic.running_probes.final_journal, traffic.running_probes.own_runs) == ("journal", ["run", "other"])
+    assert (
+        traffic.running_probes.addressed_pods,
+        traffic.fault_watch.settled_until,
+        traffic.specification.min_successes,
+    ) == (["pod"], 5.0, 7)
 
 
 @pytest.mark.parametrize("slots", [True, False])
@@ -47,9 +51,9 @@ def test_a_derived_dataclass_sets_its_own_defaults(slots):
             self.target = self.shop
 
     buyers = Buyers(None, "", DIRECT, shop="corner", most=5.0)
-    spec = buyers.spec
+    spec = buyers.specification
     assert (spec.writes_noun, spec.target, spec.max_rate, spec.clients_noun) == ("sales", "corner", 5.0, "programs")
-    buyers.spec = replace(spec, writes_noun="orders")
+    buyers.specification = replace(spec, writes_noun="orders")
     assert buyers.written == "orders"
 
 
@@ -57,8 +61,8 @@ def test_a_change_in_place_reaches_only_its_own_traffic():
     changed, untouched = Traffic(None, "", DIRECT), Traffic(None, "", DIRECT)
     changed.others.append("run")
     changed.titles["pages"] = "reads pages"
-    assert (changed.probes.extra_runs, changed.spec.titles) == (["run"], {"pages": "reads pages"})
-    assert (untouched.probes.extra_runs, untouched.spec.titles) == ([], {})
+    assert (changed.running_probes.extra_runs, changed.specification.titles) == (["run"], {"pages": "reads pages"})
+    assert (untouched.running_probes.extra_runs, untouched.specification.titles) == ([], {})
 
 
 @pytest.mark.parametrize("duplicate", [replace, copy.copy])
@@ -67,13 +71,17 @@ def test_a_duplicate_has_the_same_values_and_its_own_parts(duplicate):
     second = duplicate(original)
     assert second == original
     second.run, second.settled_until = "joined", 6.0
-    assert second.watch.traffic is second
-    assert (second.probes.main_run, original.probes.main_run, original.settled_until) == ("joined", "run", 5.0)
+    assert second.fault_watch.traffic is second
+    assert (second.running_probes.main_run, original.running_probes.main_run, original.settled_until) == (
+        "joined",
+        "run",
+        5.0,
+    )
 
 
 def test_a_shared_specification_never_changes():
     spec = TrafficSpec(max_rate=9.0)
-    traffic = Traffic(None, "", DIRECT, spec=spec, who="guests")
+    traffic = Traffic(None, "", DIRECT, specification=spec, who="guests")
     assert (traffic.most, traffic.who, spec.clients_noun) == (9.0, "guests", "customers")
     with pytest.raises(FrozenInstanceError):
         spec.max_rate = 1.0

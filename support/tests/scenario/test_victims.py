@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import read
 from holdfast.base.paths import project_dir
-from holdfast.base.waiting import Unknown
 from holdfast.runner.vocabulary import all_victims
 from holdfast.scenario.injection.victim import IN_THE_NETWORK, Victim
 

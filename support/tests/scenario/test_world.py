@@ -8,7 +8,7 @@ from unittest import mock
 import pytest
 
 from holdfast.base.cleaning import CleanUpFailed, CleanUps, raise_first
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from holdfast.runner import vocabulary
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import Things, World

@@ -174,7 +174,7 @@ def stores(folder: Path, numbers: Sequence[int]) -> Iterator[Any]:
 def reader(kafka: Any, traffic: Any) -> KeptRun:
     """Starts the store's consumer."""
     kafka.read_beside(traffic)
-    return traffic.probes.extra_runs.pop()  # type: ignore[no-any-return]
+    return traffic.running_probes.extra_runs.pop()  # type: ignore[no-any-return]
 
 
 def end(kafka: Any) -> None:

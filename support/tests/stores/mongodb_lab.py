@@ -16,8 +16,9 @@ import yaml
 from pymongo import MongoClient
 from pymongo.errors import OperationFailure
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import without_complaints
-from holdfast.base.waiting import Unknown, eventually, steadily
+from holdfast.base.waiting import eventually, steadily
 from support.tests.patience import HUNG_S
 from support.tests.profiles.test_settings import written
 from support.tests.stores.lab import PASSWORD, SPACE, Namespace, NearObserver, address, free_port, until

@@ -7,7 +7,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Skipped, Unknown
-from holdfast.failover import base, led
+from holdfast.failover import base_store, led_store
 from holdfast.failover.store import Store
 from holdfast.findings import rules
 from holdfast.findings.finding import Stops
@@ -50,7 +50,7 @@ def test_a_store_may_list_its_abilities():
 
     store = make(Listed)
     assert abilities_of(store) == [SwitchesOver]
-    assert led.switchover_fault(store, "db-0", "db-1", awaited=True) == ("db-0", "db-1", True)
+    assert led_store.switchover_fault(store, "db-0", "db-1", awaited=True) == ("db-0", "db-1", True)
     assert isinstance(store, Listed)
     assert not isinstance(make(Minimal), Listed)
 
@@ -60,7 +60,7 @@ def test_listing_an_ability_does_not_provide_it():
         pass
 
     with pytest.raises(Unknown, match="switchover"):
-        led.switchover_fault(make(Listed), "db-0", "", awaited=False)
+        led_store.switchover_fault(make(Listed), "db-0", "", awaited=False)
 
 
 def test_a_released_override_is_called_and_may_call_super():
@@ -120,8 +120,8 @@ def test_an_override_of_a_former_method_replaces_the_function():
         def data_folder(self, pod):
             return super().data_folder(pod) + "/main"
 
-    assert base.main_data_folder(make(Released), MagicMock()) == "/data/main"
-    assert base.main_data_folder(make(Minimal), MagicMock()) == ""
+    assert base_store.main_data_folder(make(Released), MagicMock()) == "/data/main"
+    assert base_store.main_data_folder(make(Minimal), MagicMock()) == ""
 
 
 def test_the_former_methods_still_start_probes():
@@ -130,5 +130,5 @@ def test_the_former_methods_still_start_probes():
     writer = store.start_beside(traffic, pod=MagicMock(), probe=MagicMock())
     consumer = store.start_reader(traffic, MagicMock())
     assert writer in traffic.writers
-    assert list(traffic.spec.consumers) == [consumer]
-    assert len(traffic.probes.extra_runs) == 2
+    assert list(traffic.specification.consumers) == [consumer]
+    assert len(traffic.running_probes.extra_runs) == 2

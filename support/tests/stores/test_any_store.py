@@ -13,14 +13,15 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import Broken, ExitCode, Refusal
 from holdfast.base.limits import Limits
 from holdfast.base.matchers import Final
+from holdfast.base.matchers.base import mismatch
 from holdfast.base.paths import project_dir
-from holdfast.base.waiting import Broken, Deadline, eventually, mismatch
+from holdfast.base.waiting import Deadline, eventually
 from holdfast.checks import volumes
 from holdfast.clients.sql import QuestionFailed
-from holdfast.failover import failures, leaders, split_brain
+from holdfast.failover import failures, health_checks, split_brain
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
 from holdfast.faults.sizes import ScaledDown
@@ -118,20 +119,20 @@ def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leade
     with pytest.raises(
         Refusal, match=r"(?s)lost with the leader of the orders: replicas are asynchronous.*data_loss"
     ) as told:
-        leaders.refuse_loss(world, database)
+        health_checks.refuse_loss(world, database)
     assert told.value.exit_code == ExitCode.UNSAFE_TARGET
     allowed = system.profile.allow.model_copy(update={"data_loss": "a test"})
     system.profile = system.profile.model_copy(update={"allow": allowed})
-    leaders.refuse_loss(world, database)
+    health_checks.refuse_loss(world, database)
 
 
 def test_a_risk_that_passes_is_waited_for_and_a_setting_is_not(world: World) -> None:  # noqa: F811
     store = MagicMock()
     told = [["the record names no member as synchronous"], [], [Final("fsync is off")]]
     store.findings.side_effect = [as_findings(one, rules.UNSAFE_SETTING) for one in told]
-    leaders.refuse_loss(world, store)
+    health_checks.refuse_loss(world, store)
     with pytest.raises(Refusal, match="fsync is off"):
-        leaders.refuse_loss(world, store)
+        health_checks.refuse_loss(world, store)
     assert store.findings.call_count == 3
 
 
@@ -338,10 +339,12 @@ def test_a_sentinel_is_asked_at_its_own_port_with_its_own_password() -> None:
 
 
 def test_a_label_that_two_programs_set_in_turn_tells_no_leader() -> None:
-    sights = cycle([leaders.Leadership("", disputes, 2, []) for disputes in ([], ["2 members are labelled leader"])])
+    sights = cycle(
+        [health_checks.Leadership("", disputes, 2, []) for disputes in ([], ["2 members are labelled leader"])]
+    )
     scenario: Any = fake(suite=fake(limits=Limits(at_rest=0.5, steady=0.2)), eventually=eventually)
     with pytest.raises(Broken, match="It is not certain who leads"):
-        leaders.demand_one_leader(scenario, fake(labelled=True, leadership=lambda _: next(sights)))
+        health_checks.demand_one_leader(scenario, fake(labelled=True, leadership=lambda _: next(sights)))
 
 
 def test_a_copy_that_has_not_even_the_table_yet_is_behind() -> None:

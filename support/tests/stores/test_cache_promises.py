@@ -8,8 +8,9 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown, mismatch
-from holdfast.clients.http import Answer
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
+from holdfast.clients.http import HttpResponse
 from holdfast.observer.observer import ObserverError
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.redis import durability, failover, roles
@@ -262,7 +263,7 @@ def test_a_visitor_whom_an_instance_does_not_know_is_named_with_the_cause() -> N
 
 
 def test_the_sign_in_page_must_lead_to_the_dashboard_with_a_cookie() -> None:
-    good = Answer("POST", "/accounts/login/", 302, "", {"location": "/dashboard/"})
+    good = HttpResponse("POST", "/accounts/login/", 302, "", {"location": "/dashboard/"})
     assert web_session.lets_in().matches(web_session.SignInPage(good, True, []))
     assert not web_session.lets_in().matches(web_session.SignInPage(good, False, []))
     refused = web_session.SignInPage(replace(good, status=503, text='{"error": "cache_unavailable"}'), False, ["cause"])
@@ -328,7 +329,7 @@ def test_too_little_work_proves_nothing() -> None:
 
 def test_cookies_of_an_answer_are_sent_back() -> None:
     text = "csrftoken=abc; expires=Sat, 01 Jan 2027 00:00:00 GMT; Path=/, other=def; HttpOnly"
-    assert web_session._cookies(Answer("GET", "/", 200, "", {"set-cookie": text})) == "csrftoken=abc; other=def"
+    assert web_session._cookies(HttpResponse("GET", "/", 200, "", {"set-cookie": text})) == "csrftoken=abc; other=def"
 
 
 def test_a_server_that_does_not_answer_has_no_role() -> None:

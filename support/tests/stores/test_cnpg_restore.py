@@ -10,9 +10,8 @@ from unittest.mock import MagicMock
 import pytest
 from pydantic import ValidationError
 
-from holdfast.base.errors import Refusal
+from holdfast.base.errors import Refusal, Unknown
 from holdfast.base.paths import examples_dir
-from holdfast.base.waiting import Unknown
 from holdfast.faults.copies import COPY, RESTORES, Copy
 from holdfast.kube.errors import error_for
 from holdfast.profiles import load_profile

@@ -9,8 +9,9 @@ from typing import Any, cast
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks import cold_start, served
 from holdfast.kube.workloads import is_on_claim
 from holdfast.scenario.platform.installation import Clients

@@ -8,8 +8,8 @@ import pytest
 
 from holdfast.base.errors import AccessDenied
 from holdfast.base.explanation import REMEDY, SEEN
-from holdfast.failover.access import access_denied, all_obstacles, together
-from holdfast.failover.outside import Identity, NoAnswer, OutsideStore
+from holdfast.failover.access import access_denied, all_obstacles, merge_denials
+from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore
 
 DENIAL = access_denied("orders", "no such role", "Create the role.")
 PLAIN_DENIAL = AccessDenied(str(DENIAL), certain=True)  # as a plugin of an earlier release may raise it
@@ -19,7 +19,7 @@ PLAIN_DENIAL = AccessDenied(str(DENIAL), certain=True)  # as a plugin of an earl
 def test_merged_denials_give_each_remedy_once(denial):
     first = access_denied("orders", "db-0 is closed", "Open the port.", certain=False)
     repeated = access_denied("orders", "db-1 is closed", "Open the port.")
-    merged = together([first, together([repeated, denial]), denial])
+    merged = merge_denials([first, merge_denials([repeated, denial]), denial])
     assert merged.explanation.texts(SEEN) == ["db-0 is closed", "no such role"]
     assert merged.explanation.texts(REMEDY) == ["Open the port.", "Create the role."]
     assert str(merged).count(first.explanation.headline) == 1

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.failover.disks import nearly_full
+from holdfast.failover.disk_space import nearly_full
 from holdfast.faults.processes import Place
 from holdfast.kube.execution import ExecResult
 from support.tests.controls.control import fake

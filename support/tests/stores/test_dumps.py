@@ -17,8 +17,7 @@ from unittest.mock import MagicMock
 import psycopg
 import pytest
 
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Refusal, Unknown
 from holdfast.kube.workloads import claims_of
 from holdfast.profiles.observer import Source
 from holdfast.stores.postgres.restore import rules

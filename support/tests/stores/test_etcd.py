@@ -99,7 +99,7 @@ def test_an_agent_with_the_files_of_the_pod_writes_and_every_member_has_it(etcd,
         traffic.run.wait_confirmed(3, DIRECT, HUNG_S)
         if beside:
             assert store.write_beside(traffic, follower) == MINORITY
-            traffic.probes.extra_runs[0].wait_confirmed(3, MINORITY, HUNG_S)
+            traffic.running_probes.extra_runs[0].wait_confirmed(3, MINORITY, HUNG_S)
         traffic.stop_all()
         confirmed = {(one.probe, one.seq, one.checksum) for one in traffic.attempts(*traffic.writers) if one.ok}
         expected = ({DIRECT, MINORITY}, [None, follower.node]) if beside else ({DIRECT}, [None])

@@ -10,7 +10,7 @@ import pytest
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.failover.failover import begin, demand_writes_again
 from holdfast.report.outages import PublishedOutage
-from holdfast.scenario.guards.cordons import refuse_cordoned
+from holdfast.scenario.guards.cordons import reject_if_all_cordoned
 from holdfast.scenario.judging.outages import publish
 from holdfast.scenario.traffic import CACHE
 from holdfast.scenario.world import Things
@@ -59,4 +59,4 @@ def test_cordoned_nodes_refuse_before_any_write_is_waited_for(world: Any) -> Non
         begin(world, "database")
     assert refusal.value.exit_code == ExitCode.UNSAFE_TARGET
     cluster.objects["pods", SPACE, NAMES[0]]["spec"]["nodeName"] = "two"
-    refuse_cordoned(world.installation)
+    reject_if_all_cordoned(world.installation)

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from support.tests.marks import marks_tests
 from support.tests.stores import postgres_lab
 from support.tests.stores.lab import ADDRESSES, PROXY, Namespace, free_port, haproxy

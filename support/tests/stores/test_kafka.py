@@ -10,7 +10,8 @@ import pytest
 from kafka.protocol import admin, consumer, metadata, producer
 from kafka.record import MemoryRecordsBuilder
 
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.errors import AccessDenied, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.stores.kafka import queries
 from holdfast.verdicts.ledger import compare
 from support.tests.observer.pod import output_in_pod
@@ -138,7 +139,7 @@ def test_a_topic_that_has_gone_is_a_loss_of_all_that_it_had(store):
     assert kafka.unsettled(Deadline(1))
     verdict = compare(sent, kafka.read_places(traffic)[0].read(), "the topic", sent[-1].end)
     assert len(verdict.lost) == len(sent)
-    traffic.probes.final_journal = SimpleNamespace(attempts=traffic.run.attempts)
+    traffic.running_probes.final_journal = SimpleNamespace(attempts=traffic.run.attempts)
     assert kafka.why_lost([verdict]) == ["no broker knows the topic any more"]
     end(kafka)
 

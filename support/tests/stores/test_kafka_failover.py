@@ -7,7 +7,8 @@ from types import SimpleNamespace
 import pytest
 from kafka.protocol import admin, metadata
 
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.errors import AccessDenied, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.stores.kafka import queries
 from holdfast.verdicts.ledger import compare
 from support.tests.stores.kafka_lab import asked, node, reader, roles, stores
@@ -81,7 +82,7 @@ def test_what_only_the_leader_had_is_lost_with_it_and_the_cause_is_named(nodes, 
     consumer, leader, copied = reader(kafka, traffic), kafka.leading_pod(), traffic.run.next_ok()
     until(lambda: consumer.attempt().consumed, "the first message is on both brokers")
     kafka.write_beside(traffic, leader)
-    beside = traffic.probes.extra_runs.pop()
+    beside = traffic.running_probes.extra_runs.pop()
 
     nodes[SECOND].send_signal(signal.SIGSTOP)
     alone = [traffic.run.next_ok() for _ in range(10)]
@@ -98,7 +99,7 @@ def test_what_only_the_leader_had_is_lost_with_it_and_the_cause_is_named(nodes, 
     verdict = compare(traffic.run.attempts(), kafka.read_places(traffic)[0].read(), "the topic", after.start)
     assert f"direct-{alone[-1].seq:06d}" in verdict.lost
     assert not verdict.phantom
-    traffic.probes.final_journal = SimpleNamespace(attempts=traffic.run.attempts)
+    traffic.running_probes.final_journal = SimpleNamespace(attempts=traffic.run.attempts)
     (cause,) = kafka.why_lost([verdict])
     assert cause.startswith("a replica that was behind has taken over: kafka-1 lacked offsets")
     assert cause.endswith(f"to {alone[-1].position}, which kafka-0 had confirmed with acks=1")

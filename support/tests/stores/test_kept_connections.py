@@ -60,7 +60,7 @@ def test_postgres_is_written_to_on_a_connection_that_could_no_longer_be_opened(m
         members.do("ALTER ROLE holdfast NOLOGIN")
         assert await write() == "fail"
 
-    play(traffic.probes.extra_runs[-1], beside)
+    play(traffic.running_probes.extra_runs[-1], beside)
     play(traffic.run, usual)
     until(lambda: members.do(f"SELECT count(*) {SESSIONS}") == 0, "the kept connection is closed")
 
@@ -71,7 +71,7 @@ def test_a_connection_that_postgres_has_ended_is_replaced(members: Members, traf
         members.do(f"SELECT count(pg_terminate_backend(pid, 30000)) {SESSIONS}")
         assert [await write() for _ in range(2)] == ["info", "ok"]
 
-    play(traffic.probes.extra_runs[-1], story)
+    play(traffic.running_probes.extra_runs[-1], story)
 
 
 @pytest.fixture
@@ -85,7 +85,7 @@ def cache(servers: Servers) -> Any:
 def beside(cache: Any) -> Any:
     traffic = cache.write()
     cache.write_beside(traffic, cache.leading_pod())
-    return traffic.probes.extra_runs[-1]
+    return traffic.running_probes.extra_runs[-1]
 
 
 def test_redis_is_written_to_on_one_connection_without_a_replica_until_it_refuses(servers: Servers, cache: Any) -> None:

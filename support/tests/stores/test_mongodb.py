@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import pytest
 from pydantic import ValidationError
 
-from holdfast.base.waiting import AccessDenied
+from holdfast.base.errors import AccessDenied
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.mongodb import rules
 from holdfast.stores.mongodb.asking import Members

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.errors import AccessDenied, Skipped, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.observer.agent.probes import probe_from
 from holdfast.profiles.observer import Source
 from holdfast.scenario.traffic import DIRECT

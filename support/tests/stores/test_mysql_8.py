@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from holdfast.base.waiting import AccessDenied
+from holdfast.base.errors import AccessDenied
 from support.tests.fakes.certificates import Issued, issue
 from support.tests.observer.pod import output_in_pod
 from support.tests.stores.explained import raises_explained

@@ -7,9 +7,9 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Refusal, Skipped
-from holdfast.base.waiting import AccessDenied, Deadline
-from holdfast.failover.led import LedStore
+from holdfast.base.errors import AccessDenied, Refusal, Skipped
+from holdfast.base.waiting import Deadline
+from holdfast.failover.led_store import LedStore
 from holdfast.faults.crashes import PodsKilled
 from holdfast.scenario.guards.safety import demand_harmless
 from support.tests.stores.explained import raises_explained
@@ -93,11 +93,11 @@ def test_a_member_that_is_cut_off_confirms_nothing(lab: Servers) -> None:
     store: Any = world.installation.database
     traffic = store.write()
     name = store.write_beside(traffic, store.pods()[2])
-    assert (write(traffic), traffic.probes.extra_runs[0].attempt().outcome) == (("ok", "orders-0"), "ok")
+    assert (write(traffic), traffic.running_probes.extra_runs[0].attempt().outcome) == (("ok", "orders-0"), "ok")
     option(lab, 2, "gmcast.isolate=1")
     try:
         until(lambda: "orders-2 is non-Primary" in "".join(store.unsettled(Deadline(10))), "it is apart")
-        assert traffic.probes.extra_runs[0].attempt().outcome == "fail"
+        assert traffic.running_probes.extra_runs[0].attempt().outcome == "fail"
     finally:
         option(lab, 2, "gmcast.isolate=0")
     until(lambda: not store.unsettled(Deadline(10)), "it is whole")
@@ -120,7 +120,7 @@ def test_with_ignore_sb_both_sides_confirm(lab: Servers) -> None:
         lambda: "orders-1 is in a cluster of 2, orders-2 is in a cluster of 1" in "".join(store.unsettled(None)),
         "split",
     )
-    assert (write(traffic)[0], traffic.probes.extra_runs[0].attempt().outcome) == ("ok", "ok")
+    assert (write(traffic)[0], traffic.running_probes.extra_runs[0].attempt().outcome) == ("ok", "ok")
     assert [len(store.stored(pod, traffic)) for pod in store.caught_up_members(world)] == [1, 1, 1]
     end(world)
     until(lambda: not any(map(lab.traces, range(3))), "nothing is left on either side")

@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from holdfast.base.cleaning import raise_first
-from holdfast.base.errors import Refusal
+from holdfast.base.errors import AccessDenied, Refusal, Unknown
 from holdfast.base.ownership import NotOwned
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.observer.agent.queries import ask
 from holdfast.stores.mysql import client, pods
 from support.tests.patience import HUNG_S

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Refusal
+from holdfast.base.errors import Refusal, Unknown
 from holdfast.base.limits import Limits
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import Row
 from holdfast.faults.base import FaultRunner
 from holdfast.faults.guards import Guards

@@ -6,8 +6,9 @@ import re
 
 import pytest
 
-from holdfast.base.waiting import AccessDenied, Broken, Deadline
-from holdfast.failover import leaders
+from holdfast.base.errors import AccessDenied, Broken
+from holdfast.base.waiting import Deadline
+from holdfast.failover import health_checks
 from holdfast.report.advice import split
 from support.tests.stores.lab import ADDRESSES, PASSWORD
 from support.tests.stores.redis_lab import namespace
@@ -91,7 +92,7 @@ def test_an_unlogged_table_survives_a_crash_after_its_fix(members, tmp_path):
 def test_the_fix_for_a_role_of_an_external_postgresql(rented):  # noqa: F811
     def check():
         world = rented.scenario()
-        leaders.demand_safe_settings(world, world.installation.database)
+        health_checks.demand_safe_settings(world, world.installation.database)
 
     rented.members.do("ALTER ROLE app SET synchronous_commit = off")
     try:

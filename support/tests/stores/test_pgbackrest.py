@@ -16,7 +16,7 @@ import psycopg
 import pytest
 from pydantic import ValidationError
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.stores.postgres.restore import wal
 from holdfast.stores.postgres.restore.ways.pgbackrest import objects
 from holdfast.stores.postgres.restore.ways.pgbackrest.archive import Held, Repository, Unreadable

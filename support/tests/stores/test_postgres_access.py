@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import AccessDenied, Broken, Unknown
 from holdfast.base.limits import Limits
-from holdfast.base.waiting import AccessDenied, Broken, Unknown
-from holdfast.failover import leaders
+from holdfast.failover import health_checks
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import writer
@@ -25,11 +25,11 @@ pytestmark = pytest.mark.servers
 
 
 def one_leads(world: World) -> None:
-    leaders.demand_one_leader(world, world.installation.database)
+    health_checks.demand_one_leader(world, world.installation.database)
 
 
 def loses_nothing(world: World) -> None:
-    world.eventually(world.installation.database.risks, leaders.keeps_everything(), 0.1, "Data can be lost")
+    world.eventually(world.installation.database.risks, health_checks.keeps_everything(), 0.1, "Data can be lost")
 
 
 @pytest.fixture(scope="module")
@@ -146,7 +146,7 @@ def test_a_database_with_little_cpu_gets_fewer_connections(members, tmp_path, li
     system.cluster.objects["pods", SPACE, "db-0"]["spec"]["containers"][0]["resources"] = {"limits": limits}
     traffic = writer.write(system)
     system.database.own_table.forget(traffic.ledger)
-    assert (*traffic.run.journal.rates.values(), traffic.spec.dense_during_fault) == (rate, rate == 10)
+    assert (*traffic.run.journal.rates.values(), traffic.specification.dense_during_fault) == (rate, rate == 10)
 
 
 @pytest.mark.parametrize("recovers", [True, False])
@@ -158,4 +158,4 @@ def test_a_primary_that_the_writers_overload_is_unknown_and_one_that_hangs_is_re
     observer.dropped = {members.port}
     world.traffic = SimpleNamespace(stop=observer.dropped.clear if recovers else bool)
     with pytest.raises(Unknown if recovers else Broken, match="most_per_second" if recovers else "who leads"):
-        leaders.demand_one_leader_under_traffic(world, database)
+        health_checks.demand_one_leader_under_traffic(world, database)

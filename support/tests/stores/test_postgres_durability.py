@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import AccessDenied, Deadline
-from holdfast.failover import leaders
+from holdfast.base.errors import AccessDenied, Refusal
+from holdfast.base.waiting import Deadline
+from holdfast.failover import health_checks
 from holdfast.findings.finding import Stops
 from holdfast.kube.execution import ExecResult
 from holdfast.scenario.injection.injector import injector
@@ -102,10 +102,10 @@ def test_a_refusal_says_whether_something_was_stopped_before_it(members: Members
     world = members.scenario(tmp_path)
     database, ready = world.installation.database, injector(world)
     with pytest.raises(Refusal, match=r"(?s)off for the database app.*Nothing was stopped\."):
-        leaders.refuse_loss(world, database)
+        health_checks.refuse_loss(world, database)
     ready.struck = True
     with pytest.raises(Refusal, match=r"Nothing more was stopped after the earlier fault\."):
-        leaders.refuse_loss(world, database)
+        health_checks.refuse_loss(world, database)
 
 
 @pytest.mark.parametrize("name", ["fsync", "synchronous_commit"])

@@ -12,7 +12,8 @@ from typing import Any
 import psycopg
 import pytest
 
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.errors import AccessDenied, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import HOST_TIMEOUT_S
 from holdfast.observer.agent.probes import probe_from
 from holdfast.observer.agent.sql import Account, Connection

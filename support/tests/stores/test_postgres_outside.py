@@ -15,11 +15,12 @@ import yaml
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from holdfast.base.cleaning import raise_first
-from holdfast.base.errors import Refusal, Skipped
-from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
+from holdfast.base.errors import AccessDenied, Broken, Refusal, Skipped, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import QuestionFailed
-from holdfast.failover import failures, leaders, outside
-from holdfast.failover.base import begin_writing
+from holdfast.failover import failures, health_checks
+from holdfast.failover.base_store import begin_writing
+from holdfast.failover.external import store as outside
 from holdfast.observer.agent.sql import Account, Connection
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import slots
@@ -73,7 +74,7 @@ def test_the_harmless_checks_need_no_privilege_and_cause_no_error(rented: Rented
     before, store = log.read_text().count("ERROR"), world.installation.database
     assert store.try_out() == []  # type: ignore[attr-defined]
     outside.demand_primary_at_address(store)  # type: ignore[arg-type]
-    leaders.demand_safe_settings(world, store)  # type: ignore[arg-type]
+    health_checks.demand_safe_settings(world, store)  # type: ignore[arg-type]
     assert slots.cannot_fill_the_volume().matches(slots.read(store))  # type: ignore[arg-type]
     assert (log.read_text().count("ERROR"), rented.members.do(_LEFT)) == (before, 0)
 
@@ -109,7 +110,7 @@ def test_a_setting_of_another_role_is_red_with_its_sql(rented: Rented) -> None:
     rented.members.do("ALTER ROLE app SET synchronous_commit = off")
     try:
         with pytest.raises(Broken, match=r'(?s)is off for the role app.*ALTER ROLE "app" SET synchronous_commit = on;'):
-            leaders.demand_safe_settings(world, world.installation.database)  # type: ignore[arg-type]
+            health_checks.demand_safe_settings(world, world.installation.database)  # type: ignore[arg-type]
     finally:
         rented.members.do("ALTER ROLE app RESET synchronous_commit")
 
@@ -238,7 +239,7 @@ def test_a_run_of_another_cluster_keeps_its_table(rented: Rented) -> None:
 def test_what_needs_a_pod_is_skipped(rented: Rented) -> None:
     world = rented.scenario()
     store: Any = world.installation.database
-    for of_pods in (leaders.demand_copied, leaders.demand_one_leader):
+    for of_pods in (health_checks.demand_copied, health_checks.demand_one_leader):
         with pytest.raises(Skipped, match="outside the cluster"):
             of_pods(world, store)
     with pytest.raises(Skipped, match="outside the cluster"):

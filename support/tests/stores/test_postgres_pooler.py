@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import AccessDenied, Deadline
+from holdfast.base.errors import AccessDenied
+from holdfast.base.waiting import Deadline
 from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, PROXY, free_port, listening, write, wrong_with
 from support.tests.stores.postgres_lab import USER, Members, namespace, patroni, writing

@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.errors import AccessDenied, Unknown
+from holdfast.base.waiting import Deadline
 from support.tests.marks import marks_tests
 from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import (

@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from holdfast.base.waiting import Broken
+from holdfast.base.errors import Broken
 from holdfast.stores.postgres import ledger
 from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import address

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.failover.provider_command import Command, without_secrets
+from holdfast.failover.external.command import Command, without_secrets
 from holdfast.faults.proof import FaultFailed
 from support.tests.stores.lab import until
 
@@ -55,7 +55,7 @@ def test_one_that_hangs_is_killed_with_its_children(tmp_path):
 
 @pytest.mark.process
 def test_it_does_not_outlive_a_killed_run(tmp_path):
-    start = "from holdfast.failover.provider_command import Command"
+    start = "from holdfast.failover.external.command import Command"
     code = f"{start}; import sys; command = Command({WITH_A_CHILD}, '.'); sys.stdin.read()"
     with subprocess.Popen([sys.executable, "-c", code], cwd=tmp_path, stdin=subprocess.PIPE) as run:
         child = child_in(tmp_path)

@@ -10,18 +10,18 @@ from unittest.mock import MagicMock
 import pytest
 import yaml
 
-from holdfast.base.errors import Refusal, Skipped
+from holdfast.base.errors import Broken, Refusal, Skipped
 from holdfast.base.settings import IN_CLUSTER_VARIABLE
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken
-from holdfast.failover import provider, provider_consent
-from holdfast.failover.base import begin_writing
-from holdfast.failover.provider import FailedOver
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.failover.base_store import begin_writing
+from holdfast.failover.external import opt_in, provider
+from holdfast.failover.external.provider import ProviderFailoverFault
 from holdfast.faults.proof import FaultFailed
 from holdfast.profiles import load_profile
 from holdfast.runner.needs import Needs
 from holdfast.runner.subjects import Subject, worded_for
 from holdfast.runner.tags import needs
-from holdfast.scenario.judging.comparison import Compared
+from holdfast.scenario.inspections.comparison import Compared
 from holdfast.verdicts.ledger import compare
 from support.tests.controls.control import fake
 from support.tests.marks import marks_tests
@@ -83,15 +83,17 @@ def cache(servers: Servers, tmp_path: Path) -> Any:
     return store_at(tmp_path, "redis", servers.port, password="passwords/right")
 
 
-def fault(store: Any, folder: Path, script: str, patience: float = 5000.0, **more: Any) -> FailedOver:
+def fault(store: Any, folder: Path, script: str, patience: float = 5000.0, **more: Any) -> ProviderFailoverFault:
     """Checked, and ready to run a script that has the arguments `$0`, a password, and the function `point`."""
     words = ["sh", "-c", f"point() {{ echo $@ > next; mv next name; }}; {script}", PASSWORD]
-    made = FailedOver(SPACE, HOST, words, folder, lambda: provider.look_at(store), 4.0, patience, clock=Hasty(), **more)
+    made = ProviderFailoverFault(
+        SPACE, HOST, words, folder, lambda: provider.poll_address(store), 4.0, patience, clock=Hasty(), **more
+    )
     made.precheck(NOTHING)
     return made
 
 
-def proof_of(made: FailedOver) -> str:
+def proof_of(made: ProviderFailoverFault) -> str:
     made.inject(NOTHING)
     return made.verify_injected(NOTHING, 0).partition("; after, ")[2]
 
@@ -100,7 +102,7 @@ def redis(servers: Servers, address: str, command: str) -> str:
     return f"REDISCLI_AUTH=$0 redis-cli -h {address} -p {servers.port} {command}"
 
 
-def incident(store: Any, made: FailedOver) -> provider.ProviderFailover:
+def incident(store: Any, made: ProviderFailoverFault) -> provider.ProviderFailover:
     return provider.ProviderFailover(NOTHING, NOTHING, None, store, made)
 
 
@@ -169,7 +171,7 @@ def test_a_cache_may_lose_its_last_writes_but_not_all(cache, servers, tmp_path, 
 
 
 def test_silence_proves_it_only_beyond_the_promised_time(cache, tmp_path):
-    def silent_for(seconds: float) -> FailedOver:
+    def silent_for(seconds: float) -> ProviderFailoverFault:
         def meanwhile(now: float) -> None:
             (tmp_path / "name").write_text("127.0.0.1" if 5 < now < 5 + seconds else OLD)
 
@@ -232,11 +234,11 @@ def test_it_is_skipped_with_the_reason(tmp_path, monkeypatch, more, variable, wh
 def test_two_runs_do_not_fail_one_host_over_at_once(tmp_path, monkeypatch):
     monkeypatch.setattr(provider, "cache_dir", lambda: tmp_path)
     first, second = (over(Namespace(), NearObserver(), profile_in(tmp_path, **ALLOWED)) for _ in range(2))
-    provider.hold(first, HOST)
+    provider.lock_host(first, HOST)
     with pytest.raises(Refusal, match=f"{HOST} is being failed over by the run"):
-        provider.hold(second, HOST)
+        provider.lock_host(second, HOST)
     first.clean_ups.run()
-    provider.hold(second, HOST)
+    provider.lock_host(second, HOST)
     second.clean_ups.run()
     assert not list(tmp_path.glob("*.lock"))
 
@@ -245,7 +247,7 @@ def test_a_website_is_judged_under_the_failover_and_the_owner_is_warned(tmp_path
     profile = load_profile(profile_in(tmp_path, **ALLOWED))
     sentence = worded_for(Subject(store="store"), profile, "the database or cache that it uses crashes")
     assert sentence == 'the cache "store" that it uses is failed over by its provider'
-    told = provider_consent.warning(profile.stores["store"])
+    told = opt_in.warning(profile.stores["store"])
     assert f"fail {HOST} over with `cloud` (which is missing" in told
     assert "cannot be taken back" in told
     assert "sesame" not in told

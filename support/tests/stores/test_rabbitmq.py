@@ -8,8 +8,8 @@ import pytest
 import yaml
 from pydantic import ValidationError
 
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.errors import AccessDenied, Refusal, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.kube.execution import ExecResult
 from holdfast.stores.rabbitmq import store as module
 from holdfast.stores.rabbitmq.queues import Queue, unfit

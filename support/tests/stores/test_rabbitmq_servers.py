@@ -8,14 +8,14 @@ from dataclasses import replace
 import pytest
 
 from holdfast.base.cleaning import raise_first
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.errors import AccessDenied, Refusal, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.observer.observer import Observer
 from holdfast.profiles.observer import Source
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.rabbitmq import store as module
 from holdfast.verdicts.checkers import judge
-from holdfast.verdicts.history import History, ReadBack, Reading, Seen
+from holdfast.verdicts.history import History, ObservedAttempts, ReadBack, Reading
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
 from support.tests.stores.explained import raises_explained
@@ -99,7 +99,10 @@ def read_back(store, traffic):
     until(lambda: not store.unsettled(Deadline(1)), "the cluster is whole again")
     traffic.stop_all()
     (place,) = store.read_places(traffic)
-    history = History([Seen(traffic.attempts(*traffic.writers, *traffic.spec.consumers), 0.0)], ledger=traffic.ledger)
+    history = History(
+        [ObservedAttempts(traffic.attempts(*traffic.writers, *traffic.specification.consumers), 0.0)],
+        ledger=traffic.ledger,
+    )
     return ReadBack.of(history, [Reading(place.name, list(place.read()), place.drains)])
 
 

@@ -5,15 +5,14 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.failover import failover, ledger, readers
 from holdfast.findings.finding import Rule
 from holdfast.report.outages import failures_of, line_of
 from holdfast.report.verdict import PROMISE_PARAMETER
 from holdfast.verdicts import deliveries
 from holdfast.verdicts.checkers import AtLeastOnce
-from holdfast.verdicts.history import History, Seen
+from holdfast.verdicts.history import History, ObservedAttempts
 from support.tests.controls.customers import FAULT
 from support.tests.controls.table_queues import polls, read_by, sent, stored
 from support.tests.controls.world import ControlWorld
@@ -92,7 +91,7 @@ def test_a_message_that_comes_again_and_again_is_no_progress():
     stuck = [one if one.start < FAULT else replace(one, consumed=reads[0].consumed) for one in reads]
     with pytest.raises(AssertionError, match="at least 89"):
         again(stuck)
-    assert deliveries.repeats(History([Seen(stuck, 0.0)])) == 900
+    assert deliveries.repeats(History([ObservedAttempts(stuck, 0.0)])) == 900
 
 
 def test_one_partition_that_is_stuck_is_not_hidden_by_another():

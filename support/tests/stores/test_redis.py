@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
-from holdfast.failover import leaders
+from holdfast.base.errors import AccessDenied, Broken, Refusal, Unknown
+from holdfast.base.waiting import Deadline
+from holdfast.failover import health_checks
 from holdfast.scenario.world import World
 from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, NearObserver, free_port, until
@@ -19,7 +19,7 @@ from support.tests.stores.redis_lab import Servers, running
 
 
 def one_leads(world: World) -> None:
-    leaders.demand_one_leader(world, world.installation.cache)
+    health_checks.demand_one_leader(world, world.installation.cache)
 
 
 @pytest.mark.servers
@@ -36,7 +36,7 @@ def test_a_server_without_an_append_only_file_is_not_crashed(tmp_path: Path, set
     with running(tmp_path, settings) as servers:
         world = servers.scenario()
         with pytest.raises(Refusal, match="data_loss") as refusal:
-            leaders.refuse_loss(world, world.installation.cache)
+            health_checks.refuse_loss(world, world.installation.cache)
     assert f"redis-0 {told}" in str(refusal.value)
     assert f"redis-1 {told}" in str(refusal.value)
 

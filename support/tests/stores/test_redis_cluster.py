@@ -7,7 +7,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import AccessDenied, Deadline
+from holdfast.base.errors import AccessDenied
+from holdfast.base.waiting import Deadline
 from holdfast.stores.redis import shards
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
 from support.tests.stores.explained import raises_explained

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import Broken, Deadline
-from holdfast.failover import leaders
+from holdfast.base.errors import Broken, Refusal
+from holdfast.base.waiting import Deadline
+from holdfast.failover import health_checks
 from holdfast.faults.crashes import PodsKilled
 from holdfast.faults.node_agent.effects import PodsCutOff, both_ways
 from holdfast.findings.finding import Stops
@@ -77,9 +77,9 @@ def test_a_server_that_would_start_without_its_file_is_red_and_not_crashed(
     world = alone(servers, container, files, later=later)
     assert codes(world) == ["redis-aof-off-at-start"]
     with pytest.raises(Broken, match=r"(?s)starts without it.*Change: +\[redis-aof-off-at-start\]"):
-        leaders.demand_safe_settings(world, world.installation.cache)
+        health_checks.demand_safe_settings(world, world.installation.cache)
     with pytest.raises(Refusal, match="starts without it"):
-        leaders.refuse_loss(world, world.installation.cache)
+        health_checks.refuse_loss(world, world.installation.cache)
 
 
 @pytest.mark.parametrize(
@@ -187,7 +187,7 @@ def test_a_master_that_would_confirm_alone_breaks_that_promise_without_the_cut(s
         harmless(world, cut("redis-0", "10.0.0.9"))
     for other in (PodsKilled(SPACE, ["redis-0"]), cut("redis-1", "10.0.0.9"), cut("redis-0")):
         harmless(world, other)
-    leaders.demand_safe_settings(world, world.installation.cache)  # the smoke test stays green
+    health_checks.demand_safe_settings(world, world.installation.cache)  # the smoke test stays green
 
 
 @pytest.mark.parametrize("more", ["", 'rename-command CONFIG ""'])

@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 import yaml
 
-from holdfast.base.errors import Refusal, Skipped
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
-from holdfast.failover.base import begin_writing
-from holdfast.failover.outside import NoAnswer
+from holdfast.base.errors import AccessDenied, Refusal, Skipped, Unknown
+from holdfast.base.waiting import Deadline
+from holdfast.failover.base_store import begin_writing
+from holdfast.failover.external.store import NoAnswer
 from holdfast.findings.finding import Stops
 from holdfast.stores.redis import memory, rules
 from holdfast.verdicts.ledger import compare

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.errors import ExitCode, Refusal, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.observer import leftovers
 from holdfast.scenario.traffic import LONGEST_S
 from holdfast.stores.redis.answering import facts_of

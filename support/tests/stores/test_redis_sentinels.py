@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import AccessDenied, Deadline
+from holdfast.base.errors import AccessDenied, Skipped
+from holdfast.base.waiting import Deadline
 from holdfast.faults import scripts
 from holdfast.faults.node_agent.effects import ContainersFrozen
 from holdfast.faults.processes import ProcessesFrozen

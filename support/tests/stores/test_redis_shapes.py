@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from holdfast.base.waiting import AccessDenied, Broken, Deadline, Unknown
+from holdfast.base.errors import AccessDenied, Broken, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.checks.completeness import demand_complete
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
 from support.tests.stores.explained import raises_explained
@@ -120,7 +121,7 @@ def test_a_proxy_is_asked_where_it_leads(pair: Servers, tmp_path: Path, target: 
         for found in (wrong_with(cache), cache.try_out()):
             assert told in found[0] if told else found == []
         made = write(traffic := cache.write())
-    assert (made[0], traffic.spec.proxied_probes) == (outcome, [traffic.leading])
+    assert (made[0], traffic.specification.proxied_probes) == (outcome, [traffic.leading])
     assert told or made[1] == "redis-0", "named by the server itself"
 
 

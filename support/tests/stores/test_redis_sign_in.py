@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.explanation import REMEDY
-from holdfast.base.waiting import AccessDenied, Unknown
 from holdfast.stores.redis.memory import read_memory
 from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, certificate, until, write, wrong_with

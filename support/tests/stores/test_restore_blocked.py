@@ -6,7 +6,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from holdfast.stores.postgres.restore import pods
 from holdfast.stores.postgres.restore.arrival import Arrival
 

@@ -12,7 +12,7 @@ from typing import Any
 import psycopg
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from holdfast.clients.sql import Account, SqlClient
 from holdfast.stores.postgres.restore import freshness, rules
 from holdfast.stores.postgres.restore.judging import Restored

@@ -13,8 +13,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Refusal, Unknown
 from holdfast.profiles.section import Section
 from holdfast.stores.postgres.restore import wal, writing
 from holdfast.stores.postgres.restore.drill import Pinned, obstacles, risks, way_of

@@ -11,8 +11,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.errors import Refusal
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Refusal, Unknown
 from holdfast.kube import NotFound
 from holdfast.stores.postgres.restore import cron, pods, rules, schedule, wal, writing
 from holdfast.stores.postgres.restore.drill import Drill

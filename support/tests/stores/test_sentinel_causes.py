@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import AccessDenied
+from holdfast.base.errors import AccessDenied
 from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, address, until, wrong_with
 from support.tests.stores.redis_lab import SIGN_IN, Servers, namespace

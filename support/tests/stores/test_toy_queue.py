@@ -9,12 +9,11 @@ from types import SimpleNamespace
 import pytest
 import yaml
 
-from holdfast.base.errors import Refusal, Skipped
+from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.base.limits import Limits
-from holdfast.base.waiting import Unknown
 from holdfast.failover import failover, ledger
-from holdfast.failover.base import BaseStore, ReadPlace
-from holdfast.failover.led import Leadership
+from holdfast.failover.base_store import BaseStore, ReadPlace
+from holdfast.failover.led_store import Leadership
 from holdfast.failover.store import Kind, PartitionedStore
 from holdfast.findings.finding import Stops
 from holdfast.findings.printing import fixes

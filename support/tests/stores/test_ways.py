@@ -42,9 +42,9 @@ def both_ways(servers: Servers, behind: str) -> Any:
 def test_the_keys_of_every_way_are_read_back_and_removed(watched: Servers) -> None:
     cache = both_ways(watched, "redis-0")
     traffic = cache.write()
-    probes = [traffic.leading, *traffic.spec.peer_probes]
+    probes = [traffic.leading, *traffic.specification.peer_probes]
     assert [traffic.all_titles[one] for one in probes] == ["asking the Sentinels", "through the Service master"]
-    assert not traffic.spec.proxied_probes
+    assert not traffic.specification.proxied_probes
     assert [write(traffic, one)[1] for one in probes] == ["redis-0"] * 2
     until(lambda: write(traffic, probes[1])[0] == "ok", "a write is copied")
     watched.do(ADDRESSES[0], "DEL", max(watched.do(ADDRESSES[0], "KEYS", "*:way-2:*")))
@@ -58,7 +58,7 @@ def test_a_second_way_that_leads_to_a_replica(watched: Servers) -> None:
     cache = both_ways(watched, "redis-1")
     assert cache.try_out() == ["master leads to no master"]
     traffic = cache.write()
-    assert write(traffic, traffic.spec.peer_probes[0])[1].startswith("READONLY")
+    assert write(traffic, traffic.specification.peer_probes[0])[1].startswith("READONLY")
 
 
 def test_all_ways_together_keep_to_the_rate_of_the_profile(watched: Servers) -> None:
@@ -99,9 +99,9 @@ def test_a_former_primary_that_goes_on_confirming_loses_writes(monkeypatch: pyte
         writers=["copied", "way-2"],
         attempts=lambda *_: made,
         known=list,
-        spec=SimpleNamespace(consumers=()),
+        specification=SimpleNamespace(consumers=()),
         ledger="ledger",
-        probes=SimpleNamespace(extra_runs=[]),
+        running_probes=SimpleNamespace(extra_runs=[]),
         all_titles={"way-2": "through the Service master"},
     )
     incident: Any = Failover(NOTHING, traffic, SimpleNamespace(name="old"), None)

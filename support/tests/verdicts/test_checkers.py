@@ -12,7 +12,7 @@ from holdfast.observer.agent.ledger_ids import note
 from holdfast.observer.agent.result import Consumed, Result
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.checkers import AtLeastOnce, Converged, NothingLost, Unique, judge
-from holdfast.verdicts.history import History, ReadBack, Reading, Seen
+from holdfast.verdicts.history import History, ObservedAttempts, ReadBack, Reading
 from holdfast.verdicts.ledger import StoredRow
 from holdfast.verdicts.order import InOrder
 from holdfast.verdicts.overlap import OneWriter
@@ -37,7 +37,7 @@ def consume(at, *steps, outcome="ok"):
 
 def read(attempts, *places, drained=False, uncertainty=0.0):
     readings = [Reading(f"db-{number}", [*map(row, kept)], drained) for number, kept in enumerate(places)]
-    return ReadBack.of(History([Seen(attempts, uncertainty)]), readings)
+    return ReadBack.of(History([ObservedAttempts(attempts, uncertainty)]), readings)
 
 
 def verdict(checker, read_back):
@@ -153,7 +153,7 @@ def test_a_position_orders_only_writes_of_its_key_that_do_not_share_it():
     assert verdict(InOrder(), read([*tied, fetch(10, tied)], tied)).kept
     keyed = [write(seq, seq, seq + 0.5, key=f"k{seq % 2}", position=seq + 100 * (seq % 2)) for seq in range(6)]
     log = Reading("log", [replace(row(made), partition="p0") for made in keyed])
-    assert verdict(InOrder(), ReadBack.of(History([Seen(keyed, 0)]), [log])).kept
+    assert verdict(InOrder(), ReadBack.of(History([ObservedAttempts(keyed, 0)]), [log])).kept
 
 
 def test_what_may_be_a_second_copy_or_a_redelivery_breaks_no_order():
@@ -170,7 +170,7 @@ def test_what_may_be_a_second_copy_or_a_redelivery_breaks_no_order():
 def test_a_message_of_an_earlier_scenario_counts_for_nothing():
     sent = write(0, 0, 1)
     leftover = replace(consume(2), consumed=[Consumed(kind, str(note("old", "a", 0))) for kind in ("deliver", "ack")])
-    history = History([Seen([sent, leftover], 0)], ledger="l")
+    history = History([ObservedAttempts([sent, leftover], 0)], ledger="l")
     assert verdict(NothingLost(), ReadBack.of(history, [Reading("queue", [row(sent)], drained=True)])).kept
     assert " 1 is missing" in verdict(NothingLost(), ReadBack.of(history, [Reading("queue", [], drained=True)])).reason
 

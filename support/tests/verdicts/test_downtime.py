@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from holdfast.verdicts.attempts import Attempt, Journal, Outcome, newest_row, unwatched
+from holdfast.verdicts.attempts import Attempt, Journal, Outcome, latest_streak, unwatched
 from holdfast.verdicts.downtime import HOLD_S, downtime, longest_gap
 from holdfast.verdicts.verdict import measure
 
@@ -213,7 +213,7 @@ def test_the_wait_for_a_row_counts_no_success_that_the_verdict_leaves_out() -> N
     made[made.index(last)] = replace(last, sent=last.start + 0.5, end=last.start + 0.6)  # it was slow to connect
     journal = Journal()
     journal.rates, journal.attempts = {last.probe: 100.0}, lambda *_: made
-    assert newest_row(made, 9.0).confirmed == measure(journal, last.probe, 9.0).evidence.confirmed_after
+    assert latest_streak(made, 9.0).confirmed == measure(journal, last.probe, 9.0).evidence.confirmed_after
 
 
 def test_extra_attempts_narrow_an_outage_and_a_stray_one_does_not_lengthen_it() -> None:

@@ -5,12 +5,12 @@ import random
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import served
 from holdfast.checks.served import statistics_of, with_gaps
 from holdfast.observer.agent.result import Result
 from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.traffic.response_times import lowered_rate
+from holdfast.scenario.traffic.response_times import describe_lowered_rate
 from holdfast.verdicts.attempts import Attempt, unwatched
 from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.own_load import own_failures
@@ -215,8 +215,8 @@ def test_slow_requests_of_the_warm_up_that_a_fault_cuts_off_are_no_burst_of_ours
 
 
 def test_a_result_that_was_earned_at_a_lower_rate_says_so():
-    assert "times a second, not 50" in lowered_rate(simulate(Queue(from_the_fault(20)), 120).attempts(), 50)
-    assert not lowered_rate(simulate(down((FAULT, FAULT + 20)), 45).attempts(), 50)
+    assert "times a second, not 50" in describe_lowered_rate(simulate(Queue(from_the_fault(20)), 120).attempts(), 50)
+    assert not describe_lowered_rate(simulate(down((FAULT, FAULT + 20)), 45).attempts(), 50)
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from holdfast.scenario.judging.judgement import MeasuredWay
+from holdfast.scenario.judging.judgement import MeasuredEndpoint
 from holdfast.scenario.traffic import Traffic, Writers
 from holdfast.scenario.traffic.watch import PromisedReturn, Watch
 from holdfast.verdicts.attempts import Attempt, Journal
@@ -49,7 +49,7 @@ def watch(fails, since=BACK, kind=Traffic):
         patch.setattr(Watch, "await_successes", lambda _, *given: until_enough(*given))
         traffic.settle(since.before if since else FAULT, WATCH)
     seen = measure(run.journal, PAGE, FAULT, until=traffic.settled_until, since=since)
-    return MeasuredWay("pages", seen, seen.judge(LIMIT), [], FAULT, since), run.now - BACK.before
+    return MeasuredEndpoint("pages", seen, seen.judge(LIMIT), [], FAULT, since), run.now - BACK.before
 
 
 @pytest.mark.parametrize("since", [BACK, None])

@@ -10,13 +10,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.observer.agent.probes import HttpProbe as Probe
 from holdfast.observer.agent.result import Result
 from holdfast.observer.agent.runs import Runs, now
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.scenario.traffic import Writers
-from holdfast.verdicts.attempts import Journal, Outcome, newest_row
+from holdfast.verdicts.attempts import Journal, Outcome, latest_streak
 from holdfast.verdicts.downtime import downtime
 from holdfast.verdicts.ledger import compare
 from support.tests.verdicts.test_downtime import steady
@@ -31,7 +31,7 @@ def test_an_outage_ends_with_the_first_write_that_is_accepted(outcome: Outcome, 
 
 
 def test_it_does_not_break_a_row_of_served_clients() -> None:
-    assert newest_row([*attempts(10), *attempts(5, "uncopied", 10), *attempts(10, begin=15)]).confirmed == 25
+    assert latest_streak([*attempts(10), *attempts(5, "uncopied", 10), *attempts(10, begin=15)]).confirmed == 25
 
 
 @pytest.mark.parametrize("survives", [True, False])

@@ -11,7 +11,7 @@ from hamcrest.core.description import Description
 from hamcrest.core.matcher import Matcher
 from hamcrest.core.string_description import StringDescription
 
-from holdfast.base.english import plainly
+from holdfast.base.english import format_value
 from holdfast.base.explanation import PROMISED, Detail, Explanation, complaint_text, findings_among
 
 T = TypeVar("T")
@@ -35,7 +35,7 @@ class PlainDescription(StringDescription):
         """A text keeps its quotes, since it may be empty."""
         if isinstance(value, str) or hasattr(value, "describe_to"):
             return super().append_description_of(value)
-        return self.append_text(str(value).lower() if isinstance(value, bool) else plainly(value))
+        return self.append_text(str(value).lower() if isinstance(value, bool) else format_value(value))
 
 
 class ComplaintMatcher(BaseMatcher[T], Generic[T]):

@@ -11,8 +11,9 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.checks.quota import usage
 from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of, find
-from holdfast.profiles.model import Autoscaler, Profile
-from holdfast.scenario.judging.inspection_results import Agreement
+from holdfast.profiles.model import Profile
+from holdfast.profiles.workload import Autoscaler
+from holdfast.scenario.inspections.results import Agreement
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks.autoscaler.peak_record import LoadPeak
 from holdfast.checks.autoscaler.samples import ScalingSample, troubles
 from holdfast.report.attach import attach_figures, attach_table

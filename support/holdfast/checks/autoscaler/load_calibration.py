@@ -14,7 +14,7 @@ from statistics import median
 
 from holdfast.checks.autoscaler.autoscaler import CPU
 from holdfast.checks.autoscaler.samples import ScalingSample
-from holdfast.profiles.model import Autoscaler
+from holdfast.profiles.workload import Autoscaler
 from holdfast.scenario.traffic import Traffic
 
 _FIRST = 6  # divisor of the profile's peak rate: with the steady traffic, about half of what minReplicas can take

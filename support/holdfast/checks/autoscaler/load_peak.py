@@ -7,9 +7,10 @@ from dataclasses import dataclass, field
 from functools import partial
 from statistics import median
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.progress import Steps
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown, steadily
+from holdfast.base.waiting import SYSTEM_CLOCK, steadily
 from holdfast.checks.autoscaler import growth_picture
 from holdfast.checks.autoscaler.autoscaler import SLACK, must_have, needed, requested_cores
 from holdfast.checks.autoscaler.load_calibration import asked_for, first_rate, is_failing, missing

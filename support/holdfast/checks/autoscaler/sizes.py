@@ -4,13 +4,14 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.autoscaler.autoscaler import growing, requested_cores
 from holdfast.checks.autoscaler.samples import Sampler, ScalingSample
 from holdfast.faults.choice import FaultChoice
 from holdfast.faults.sizes import ReplicasSet
-from holdfast.profiles.model import Autoscaler
+from holdfast.profiles.workload import Autoscaler
 from holdfast.report.attach import attach_figures
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World

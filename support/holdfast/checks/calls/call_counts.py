@@ -7,11 +7,12 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from math import inf
 
+from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown, throughout
+from holdfast.base.waiting import Deadline, throughout
 from holdfast.checks.calls.proxy import CallProxy, proxy_of
-from holdfast.scenario.judging.inspection_results import Answers, Requests
+from holdfast.scenario.inspections.results import Answers, Requests
 from holdfast.scenario.world import World
 
 TIMES = {"once": 1, "twice": 2, "three times": 3}

@@ -10,7 +10,7 @@ from holdfast.base.expect import expect
 from holdfast.checks.calls.proxy import CallProxy, proxy_of
 from holdfast.faults.calls import ProxyFault
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.judging.inspection_results import Answers, come_within
+from holdfast.scenario.inspections.results import Answers, come_within
 from holdfast.scenario.world import World
 
 _NOTICEABLE_MS = 100  # a call this long adds noticeable latency

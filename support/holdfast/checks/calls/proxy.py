@@ -6,7 +6,7 @@ import json
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.faults.calls import ProxyFault
 from holdfast.faults.processes import Place
 from holdfast.kube import Json

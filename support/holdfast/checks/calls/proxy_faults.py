@@ -6,7 +6,8 @@ from collections.abc import Iterable, Mapping
 
 from hamcrest import anything
 
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.errors import Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.checks.calls.proxy import proxy_of
 from holdfast.scenario import incident
 from holdfast.scenario.injection.hits import calls_to

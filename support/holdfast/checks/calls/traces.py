@@ -9,11 +9,12 @@ from typing import Any
 
 import httpx
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.clients.http import trace_id
 from holdfast.report.attach import attach_table
-from holdfast.scenario.judging.inspection_results import Answers
+from holdfast.scenario.inspections.results import Answers
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 

@@ -8,14 +8,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.kube import Json, NotFound
 from holdfast.kube.lookups import find
 from holdfast.kube.workloads import objects_of
 from holdfast.profiles import Profile
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.judging.inspection_results import Agreement
+from holdfast.scenario.inspections.results import Agreement
 from holdfast.scenario.platform.installation import Installation
 
 # Placeholder words. "xxx" counts only as a whole word, because random text can contain it.

@@ -6,13 +6,13 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.checks.configuration.configuration import Kept, holds, read_secrets, read_settings, references, values
 from holdfast.kube import Json
 from holdfast.kube.workloads import is_ready
 from holdfast.profiles import Profile
-from holdfast.profiles.model import WorkloadSection
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.installation import Installation, Versions
 
 _ENVIRONMENT = ["cat", "/proc/1/environ"]  # the environment that PID 1 was started with

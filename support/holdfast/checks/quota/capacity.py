@@ -8,8 +8,8 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.checks.quota.quota import Amounts, ResourceQuota, read_quota
 from holdfast.kube import Json
 from holdfast.kube.quantities import amounts

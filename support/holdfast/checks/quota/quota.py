@@ -9,8 +9,9 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import ClassVar
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown, is_own_trouble
+from holdfast.base.waiting import is_own_trouble
 from holdfast.kube import ApiError, Json
 from holdfast.kube.admission import denial, not_admitted
 from holdfast.kube.quantities import amount, amounts
@@ -19,8 +20,8 @@ from holdfast.observer.own_pods import PROBES, outside_mesh
 from holdfast.profiles import Profile
 from holdfast.profiles.model import ContainerSizes
 from holdfast.profiles.observer import Source
-from holdfast.scenario.judging.inspection_results import Agreement
-from holdfast.scenario.judging.refusals import TOO_MUCH, Forbidden, Reason
+from holdfast.scenario.inspections.refusals import TOO_MUCH, Forbidden, Reason
+from holdfast.scenario.inspections.results import Agreement
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 

@@ -14,12 +14,12 @@ from urllib.parse import urlsplit
 import certifi
 from cryptography import x509
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.ingress import ingresses_of, unserved_ingresses
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.kube import ApiError
 from holdfast.kube.lookups import stored_text
 from holdfast.report.attach import attach_table
@@ -90,7 +90,7 @@ def look(system: Installation) -> Certificates:
     told = [(name, one) for name, way in system.ways.items() for one in _handshakes(system, way.base, authorities)]
     silent = [(name, one) for name, one in told if one.get("connected") is False and "distrust" not in one]
     if len(silent) == len(told):
-        pages = [Answer("GET", "/", 0, error=one["error"], failure=one["failure"]) for _, one in silent]
+        pages = [HttpResponse("GET", "/", 0, error=one["error"], failure=one["failure"]) for _, one in silent]
         refuse_if_blocked(system, pages)
     shown = [_shown(system, name, one) for name, one in told if (name, one) not in silent]
     rows = [

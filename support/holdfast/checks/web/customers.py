@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks.web import outside
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
@@ -16,8 +16,8 @@ from holdfast.journeys.customer import Customer, Shared
 from holdfast.journeys.once import perform
 from holdfast.journeys.step_text import filled, name_of, refuse_waiting, rows_of, understood
 from holdfast.profiles.sentences import Said
-from holdfast.scenario.traffic import guard as traffic_guard
-from holdfast.scenario.traffic.guard import guard_of
+from holdfast.scenario.traffic import traffic_guard
+from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.world import World
 
 
@@ -55,7 +55,7 @@ def repeat(world: World, who: str, text: str, table: Any = None) -> None:
         repeated.demand_room(customer, script)
     start_at_rate = partial(repeated.start, customer, script, text)
     traffic = outside.beside(customer.system, start_at_rate, customer.system.pace(repeated.RATE))
-    traffic_guard.begin(world, traffic)
+    traffic_guard.start_traffic(world, traffic)
 
 
 def _customer(world: World, who: str, text: str) -> tuple[Customer, list[Said]]:

@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.metrics import figures_of
 from holdfast.checks.workloads.replacement import Taken
 from holdfast.report.attach import attach_table
 from holdfast.scenario.incident import wait_until
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.traffic import guard as traffic_guard
-from holdfast.scenario.traffic.guard import guard_of
+from holdfast.scenario.traffic import traffic_guard
+from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Braked
 
@@ -54,12 +55,12 @@ def watch(world: World, doing: str, seconds: float) -> Endurance:
         )
     system = world.installation
     traffic = system.customers(doing)
-    traffic_guard.begin(world, traffic)
+    traffic_guard.start_traffic(world, traffic)
     traffic.warm_up(world.suite.limits.warm_up)
     traffic.run.keep_rate()
     started_at = SYSTEM_CLOCK.now()
     rates = traffic.run.journal.rates
-    needed = int(seconds * sum(rates[name] for name in traffic.spec.groups or rates))
+    needed = int(seconds * sum(rates[name] for name in traffic.specification.groups or rates))
     world.things.put(Taken(traffic.run.mark("watched"), needed))
     guard_of(world).arm()  # that mark is not the start of a fault
     _go_on(world, started_at + _SETTLED * seconds)

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from fnmatch import fnmatchcase
 
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.kube import Json
 from holdfast.kube.ingresses import class_of, without_controller
 from holdfast.kube.lookups import try_list
 from holdfast.kube.routes import of_host, routes_in, serving
-from holdfast.profiles.model import Web
+from holdfast.profiles.website import Web
 from holdfast.scenario.platform.installation import Installation
 
 _ROUTES = ("ingresses", "httproutes", "ingressroutes", "routes")
@@ -36,7 +36,7 @@ def unserved_ingresses(system: Installation, site: Web, *, guessing: bool = Fals
     return [told for one in ingresses if (told := without_controller(one, classes, pods))]
 
 
-def unserved_host(system: Installation, pages: Iterable[Answer]) -> list[str]:
+def unserved_host(system: Installation, pages: Iterable[HttpResponse]) -> list[str]:
     """The unserved Ingresses, if a response is what a controller gives for an unknown host (404 or none)."""
     unknown = any(page.status in (0, 404) for page in pages)
     return unserved_ingresses(system, system.profile.site, guessing=True) if unknown else []

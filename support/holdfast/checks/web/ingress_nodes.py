@@ -7,17 +7,17 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from holdfast.base.english import the
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.ingress import unserved_host
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page, wrong_with
-from holdfast.clients.http import Answer, Way
+from holdfast.clients.http import HttpResponse, HttpRoute
 from holdfast.kube.policies import isolating
-from holdfast.profiles.model import Web
-from holdfast.scenario.judging.inspection_results import Answers
+from holdfast.profiles.website import Web
+from holdfast.scenario.inspections.results import Answers
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.services import unheard
+from holdfast.scenario.platform.services import endpoints_without_listener
 from holdfast.scenario.platform.workloads import all_pods
 
 # Requests per address and backend pod: one faulty pod is missed once in e^10 = 22,000.
@@ -31,7 +31,7 @@ class Visits(Answers):
 
     unserved: ClassVar[str] = "A customer did not get the page of the website"
     site: Web
-    pages: Mapping[str, Answer]  # by ingress address: the first wrong response, else the slowest
+    pages: Mapping[str, HttpResponse]  # by ingress address: the first wrong response, else the slowest
     causes: Callable[[], Sequence[str]]  # asked only when something was wrong
 
     def trouble(self, limit: float) -> Sequence[str]:
@@ -60,7 +60,7 @@ def visit(system: Installation) -> Visits:
     return Visits(site, pages, lambda: _causes(system, pages.values()))
 
 
-def _worst(way: Way, site: Web, times: int) -> Answer:
+def _worst(way: HttpRoute, site: Web, times: int) -> HttpResponse:
     pages = []
     for _ in range(times):
         pages.append(open_page(way, site))
@@ -77,7 +77,7 @@ def _services(system: Installation) -> list[str]:
     return [name for name in dict.fromkeys([*named, asked]) if name in there]
 
 
-def _causes(system: Installation, pages: Collection[Answer]) -> list[str]:
+def _causes(system: Installation, pages: Collection[HttpResponse]) -> list[str]:
     found = [*unserved_host(system, pages), *_dead_services(system), *_foreign_pods(system)]
     return found or (_policies(system) if any(not page.status for page in pages) else [])
 
@@ -114,7 +114,10 @@ def _dead_services(system: Installation) -> list[str]:
         for service, arrivals in called.items()
         if not arrivals
     ]
-    return [*nowhere, *unheard(system.observer, [one for arrivals in called.values() for one in arrivals])]
+    return [
+        *nowhere,
+        *endpoints_without_listener(system.observer, [one for arrivals in called.values() for one in arrivals]),
+    ]
 
 
 def _unselected(system: Installation, service: str) -> str:

@@ -9,8 +9,8 @@ from dataclasses import dataclass
 from itertools import chain, pairwise
 
 from holdfast.base.english import the
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 

@@ -6,11 +6,11 @@ import contextlib
 from collections.abc import Collection
 from ipaddress import ip_address, ip_network
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
-from holdfast.base.waiting import Unknown
 from holdfast.checks.web.ingress import unserved_ingresses
 from holdfast.checks.web.site import SiteInstallation
-from holdfast.clients.http import Answer, Call
+from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.kube import ApiError, Json
 from holdfast.kube.meshes import SIDECARS
 from holdfast.kube.policies import letting_in
@@ -24,7 +24,7 @@ _NAME = "kubernetes.io/metadata.name"  # the label that every namespace has
 _RETRIES = 10  # retries per ingress address: a single response shows that the observer gets in
 
 
-def refuse_if_blocked(system: SiteInstallation, pages: Collection[Answer]) -> None:
+def refuse_if_blocked(system: SiteInstallation, pages: Collection[HttpResponse]) -> None:
     """Raise Unknown with the remedy if these responses, one per address, suggest that only the observer is blocked.
 
     A Service without endpoints or an Ingress without a controller fails real clients too, and is left to the caller.
@@ -40,7 +40,7 @@ def refuse_if_blocked(system: SiteInstallation, pages: Collection[Answer]) -> No
         obstacle = _by_network(system, pages)
     if not obstacle:
         return
-    retries = [Call("GET", site.page)] * _RETRIES
+    retries = [HttpRequest("GET", site.page)] * _RETRIES
     for client in system.ways.values():
         if any(_got_in(page) for page in client.send_all(retries)):
             return
@@ -48,7 +48,7 @@ def refuse_if_blocked(system: SiteInstallation, pages: Collection[Answer]) -> No
     raise Unknown(Explanation(headline, details=[Detail("", obstacle)]))
 
 
-def _got_in(page: Answer) -> bool:
+def _got_in(page: HttpResponse) -> bool:
     """Whether there is an answer, other than the refusal of Istio's or Linkerd's sidecar."""
     if page.status != 403 or page.error:  # a sidecar's refusal can be read
         return bool(page.status)
@@ -120,7 +120,7 @@ def _is_peer(peer: Json, pod: Json, home: Json) -> bool:
     return spaces is not None and selects(spaces, home) and selects(peer.get("podSelector") or {}, _labels(pod))
 
 
-def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
+def _by_mesh(system: Installation, pages: Collection[HttpResponse]) -> str:
     """A mesh that demands mutual TLS cuts a plain connection."""
     refused = all(page.status or page.failure == NetworkFailure.CUT for page in pages)
     specs = [pod["spec"] for pod in _endpoint_pods(system) if refused]
@@ -133,7 +133,7 @@ def _by_mesh(system: Installation, pages: Collection[Answer]) -> str:
     return ""
 
 
-def _by_network(system: Installation, pages: Collection[Answer]) -> str:
+def _by_network(system: Installation, pages: Collection[HttpResponse]) -> str:
     """DNS failures and dropped packets. A refused connection is a reply from the target, so it does not count."""
     site = system.profile.site
     if not site.service and all(page.failure == NetworkFailure.UNRESOLVED for page in pages):

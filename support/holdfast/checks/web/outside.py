@@ -9,12 +9,12 @@ from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import urlsplit
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import bracketed
-from holdfast.base.waiting import Unknown
 from holdfast.checks.web.pages import BROWSER, open_page, wrong_with
 from holdfast.checks.web.skipped_balancer import skipped_balancer
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.journeys.customer import target_of
 from holdfast.observer.host_network import HostNetwork
 from holdfast.observer.joint_run import joined
@@ -36,7 +36,7 @@ class _HostClient:
     base: str
     host: str
 
-    def send(self, method: str, path: str, *, headers: Any) -> Answer:
+    def send(self, method: str, path: str, *, headers: Any) -> HttpResponse:
         question = {
             "kind": "http",
             "url": self.base + path,
@@ -44,7 +44,7 @@ class _HostClient:
             "headers": {"Host": self.host, **headers},
         }
         told = self.agent.ask(question, ANSWER_S)
-        return Answer(
+        return HttpResponse(
             method, path, **{key: told[key] for key in ("status", "text", "headers", "seconds", "error", "failure")}
         )
 
@@ -70,8 +70,10 @@ def beside(system: Installation, begin: Callable[[float], Traffic], rate: float)
         rate = system.profile.most_per_second / 2
     probe = _page_probe(system, agent, rate)
     traffic = begin(rate)
-    timeout_s = traffic.spec.response_timeout_s
-    probe = replace(probe, sending_s=traffic.spec.sending_s, within=max(probe.within, timeout_s), connect_s=timeout_s)
+    timeout_s = traffic.specification.response_timeout_s
+    probe = replace(
+        probe, sending_s=traffic.specification.sending_s, within=max(probe.within, timeout_s), connect_s=timeout_s
+    )
     try:
         traffic.run = joined(traffic.run, agent, ProbePlan([probe], LONGEST_S, yields=True), network)
     except BaseException:  # no clean-up knows of that run yet
@@ -84,7 +86,7 @@ def beside(system: Installation, begin: Callable[[float], Traffic], rate: float)
 
 def _add_outside_group(traffic: Traffic, *, shares_rate_limit: bool) -> None:
     """Have the requests from outside judged as a group of their own, and enlarge the samples by that group's share."""
-    spec = traffic.spec
+    spec = traffic.specification
     inside = spec.groups or {traffic.leading: "inside"}
     if not shares_rate_limit:  # at a lowered rate, a larger sample could outlast the run
         spec = replace(
@@ -94,7 +96,7 @@ def _add_outside_group(traffic: Traffic, *, shares_rate_limit: bool) -> None:
         )
     titles = {name: f"{title} from inside the cluster" for name, title in spec.titles.items()}
     titles[OUTSIDE] = "looks at pages from outside the cluster"
-    traffic.spec = replace(
+    traffic.specification = replace(
         spec, peer_probes=[*spec.peer_probes, OUTSIDE], groups={**inside, OUTSIDE: OUTSIDE}, titles=titles
     )
 
@@ -107,7 +109,7 @@ def try_out(system: Installation) -> list[str]:
         return [f"{_page_probe(system, agent, 1.0).urls[0]} answers this machine"]
 
 
-def demand_reached(system: Installation, inside: Iterable[Answer]) -> None:
+def demand_reached(system: Installation, inside: Iterable[HttpResponse]) -> None:
     """For a check without traffic. Raises Unknown when the observer has got the page, and this machine does not."""
     if any(wrong_with(page, system.profile.site) for page in inside):
         return

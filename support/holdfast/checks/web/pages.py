@@ -6,12 +6,12 @@ from dataclasses import replace
 from typing import Any, Protocol, runtime_checkable
 from urllib.parse import urljoin, urlsplit
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.clients.answers import cause_of
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.reading import shows
-from holdfast.profiles.model import Web
+from holdfast.profiles.website import Web
 
 _REDIRECTS = 5  # redirects that are followed
 _MOVED = (301, 302, 303, 307, 308)
@@ -19,7 +19,7 @@ BROWSER = {"Accept": "text/html, */*"}  # some websites vary their response by t
 
 
 class Client(Protocol):
-    def send(self, method: str, path: str, *, headers: Any) -> Answer:
+    def send(self, method: str, path: str, *, headers: Any) -> HttpResponse:
         """One request."""
 
 
@@ -29,7 +29,7 @@ class _Securable(Protocol):
         """From now on it speaks HTTPS."""
 
 
-def open_page(way: Client, site: Web) -> Answer:
+def open_page(way: Client, site: Web) -> HttpResponse:
     """Requests the profile's page, following same-host redirects and adding up their time."""
     answer = way.send("GET", site.page, headers=BROWSER)
     for _ in range(_REDIRECTS):
@@ -45,7 +45,7 @@ def open_page(way: Client, site: Web) -> Answer:
     return answer
 
 
-def wrong_with(answer: Answer, site: Web) -> str:
+def wrong_with(answer: HttpResponse, site: Web) -> str:
     """Why the response is not the expected page; empty when it is. Raises Unknown when it cannot be read."""
     if answer.failure == NetworkFailure.UNREADABLE and (
         not answer.status or (answer.status == site.status and site.contains)

@@ -5,25 +5,28 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.clients.http import Answer, Call
-from holdfast.scenario.platform.installation import ANSWER_S, InClusterClient
+from holdfast.base.errors import Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.clients.http import HttpRequest, HttpResponse
+from holdfast.scenario.platform.installation import ANSWER_S, HttpClient
 
 _TOO_MANY = 429
 _PAUSE_S = 0.5  # where the answer has no Retry-After in seconds
 _PATIENCE_S = 65.0  # of waiting without any other answer: limits are often counted by the minute
 
 
-class YieldingClient(InClusterClient):
+class YieldingClient(HttpClient):
     """Never returns a 429. Raises Unknown when the website answers nothing else for a minute."""
 
-    def send(self, method: str, path: str, body: Any = None, headers: Any = None, within: float = ANSWER_S) -> Answer:
+    def send(
+        self, method: str, path: str, body: Any = None, headers: Any = None, within: float = ANSWER_S
+    ) -> HttpResponse:
         waited = 0.0
         while (answer := super().send(method, path, body, headers, within)).status == _TOO_MANY:
             waited = _wait(answer, waited)
         return answer
 
-    def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = ANSWER_S) -> list[Answer]:
+    def send_all(self, calls: Sequence[HttpRequest], at_once: int = 0, within: float = ANSWER_S) -> list[HttpResponse]:
         answers, waited = super().send_all(calls, at_once, within), 0.0
         places = [place for place, one in enumerate(answers) if one.status == _TOO_MANY]
         few = 1  # asking for all again would keep the limit exceeded
@@ -39,7 +42,7 @@ class YieldingClient(InClusterClient):
         return answers
 
 
-def _wait(answer: Answer, waited: float) -> float:
+def _wait(answer: HttpResponse, waited: float) -> float:
     """Waits as long as the answer asks for; returns the seconds waited so far."""
     asked = answer.headers.get("retry-after", "").strip()
     pause = max(_PAUSE_S, float(asked) if asked.isdecimal() else 0.0)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from math import inf
 
-from holdfast.base.errors import explanation_of
+from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Detail, Explanation, look_at
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, not_counted
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, not_counted
 from holdfast.checks.workloads import fault_window
 from holdfast.journeys.records import SHOWN_S
 from holdfast.journeys.repeated import Journeys
@@ -50,7 +50,7 @@ class _Change:
         return self.traffic.run.marks.get("over", inf)
 
     def stop_all(self) -> None:
-        if not self.traffic.probes.stopped:
+        if not self.traffic.running_probes.stopped:
             self.traffic.settle(fault_window.await_end(self.world), self.world.suite.limits.settle, lambda: True)
         self.traffic.stop_all()
 
@@ -142,7 +142,7 @@ def demand_all_there(world: World) -> None:
         within = traffic.shown_s
         _attach_blind_spots(traffic)
     reader = _Reader(incident, within)
-    all_there = is_all_there(traffic.spec.min_writes)
+    all_there = is_all_there(traffic.specification.min_writes)
 
     def complaints(ledger: LedgerVerdict) -> list[str]:
         if reader.stalled:
@@ -164,7 +164,7 @@ def demand_all_there(world: World) -> None:
             remedy = "Raise `wait_s` of the reading action, or lower most_per_second."
             raise Unknown(Explanation(headline, remedies=[remedy])) from broken
         raise _report_wrong_writes(incident, ledger, broken, reader.waited) from broken
-    journal = traffic.probes.final_journal
+    journal = traffic.running_probes.final_journal
     if journal and journal.end_reason == SPENT:  # the fault may have outlasted the writes
         raise Unknown(f"the customers were interrupted: {SPENT}")
     if reader.waited > within:
@@ -207,9 +207,9 @@ def _report_wrong_writes(incident: Incident | _Change, ledger: LedgerVerdict, br
     lost = [write for write in traffic.to_be_listed() if name_of(write.probe, write.seq) in lost_names]
     if lost:
         _count_as_failed(traffic, lost)
-        when = lost_writes.placed(lost, incident.fault, incident.felt_until)
+        when = lost_writes.describe_timing(lost, incident.fault, incident.felt_until)
         example = lost[len(lost) // 2]
-        response = lost_writes.answered("for example, one", example, _response_to(traffic, example))
+        response = lost_writes.describe_response("for example, one", example, _response_to(traffic, example))
         explanation = replace(
             explanation, headline=f"{headline} {when.capitalize()}.", observations=[*explanation.observations, response]
         )

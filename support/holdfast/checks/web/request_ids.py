@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
+from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.checks.web.logs import WRITTEN_S
 from holdfast.checks.web.request_logs import logged_every_request, read_request_logs
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.report.redaction import spellings
-from holdfast.scenario.judging.inspection_results import Requests
+from holdfast.scenario.inspections.results import Requests
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
@@ -46,7 +46,7 @@ def get_new_numbers() -> ComplaintMatcher[Requests]:
     return without_complaints("new request IDs in each response", complaints)
 
 
-def _ids_of(answer: Answer) -> Mapping[str, str]:
+def _ids_of(answer: HttpResponse) -> Mapping[str, str]:
     return {name: answer.headers.get(name, "") for name in _ID_HEADERS}
 
 

@@ -8,13 +8,14 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from holdfast.base.english import plainly, the
+from holdfast.base.english import format_value, the
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown, throughout
+from holdfast.base.waiting import throughout
 from holdfast.checks.web.logs import WRITTEN_S, parsed
-from holdfast.clients.http import Answer, request_id
+from holdfast.clients.http import HttpResponse, request_id
 from holdfast.kube import ApiError
-from holdfast.scenario.judging.inspection_results import Answers, Requests
+from holdfast.scenario.inspections.results import Answers, Requests
 from holdfast.scenario.platform.installation import Installation, Versions
 from holdfast.scenario.world import World
 
@@ -29,7 +30,7 @@ class CustomerRequests(Requests):
     """Requests that were sent, each with its ID."""
 
     unserved: ClassVar[str] = "A customer did not reach the system"
-    answers: Sequence[Answer]
+    answers: Sequence[HttpResponse]
     known_to: Sequence[str] = ()  # workloads that they must reach; empty: all behind the Ingress
 
     def trouble(self, limit: float) -> Sequence[str]:
@@ -43,7 +44,9 @@ class CustomerRequests(Requests):
         return found
 
     def __str__(self) -> str:
-        return f"{len(self.answers)} requests, answered {plainly(sorted({answer.status for answer in self.answers}))}"
+        return (
+            f"{len(self.answers)} requests, answered {format_value(sorted({answer.status for answer in self.answers}))}"
+        )
 
 
 def ask_from_the_front(system: Installation) -> CustomerRequests:
@@ -60,14 +63,14 @@ def ask_from_the_front(system: Installation) -> CustomerRequests:
     return CustomerRequests([_curl(system, pods[0].name, container, url) for url in urls], [serving])
 
 
-def _curl(system: Installation, pod: str, container: str, url: str) -> Answer:
+def _curl(system: Installation, pod: str, container: str, url: str) -> HttpResponse:
     asked = request_id(system.run)
     command = ["curl", "-s", "-S", "--noproxy", "*", "--max-time", "5", "-H", f"X-Request-ID: {asked}"]
     command += ["-w", f"\n{_MARK}%{{http_code}} %{{time_total}}", url]
     told = system.cluster.exec(system.namespace, pod, command, container=container)
     text, _, figures = told.stdout.rpartition(f"\n{_MARK}")
     status, seconds = figures.split() if figures else ("0", "0")
-    return Answer("GET", url, int(status), text, {"x-request-id": asked}, float(seconds), told.stderr.strip())
+    return HttpResponse("GET", url, int(status), text, {"x-request-id": asked}, float(seconds), told.stderr.strip())
 
 
 def open_as_customers(system: Installation, number: int, host: str = "") -> CustomerRequests:

@@ -7,8 +7,8 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.checks.web.logs import ContainerLog, parsed
 from holdfast.report.redaction import REDACTOR, spellings
 from holdfast.scenario.platform.installation import Installation

@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from math import inf
 
-from holdfast.base.errors import Skipped, explanation_of
+from holdfast.base.errors import Broken, Skipped, Unknown, explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page
@@ -19,12 +19,12 @@ from holdfast.journeys import script
 from holdfast.journeys.customer import Customer, explain_wrong_answer, request_of
 from holdfast.journeys.repeated import Journeys
 from holdfast.journeys.script import Script, Step
-from holdfast.observer.agent.journeys.performer import Done
+from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.profiles.actions import Action
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.traffic.guard import guard_of
+from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.world import World
 
 CUSTOMERS = 10  # so that each of a few pods has one, where sessions are sticky
@@ -45,7 +45,7 @@ class Page:
     step: Step
     refusal: int
 
-    def refuses(self, done: Done) -> bool:
+    def refuses(self, done: ActionResult) -> bool:
         return done.status == _UNAUTHORIZED or (done.status == self.refusal and (done.step >= 0 or done.signed_out))
 
 
@@ -55,7 +55,7 @@ class Session:
     ends: float  # as the website has announced, on the suite's clock
     status: int = 0  # of the page while it is signed in
 
-    def look(self, page: Page) -> list[Done]:
+    def look(self, page: Page) -> list[ActionResult]:
         return [_ask(self.customer, page.step) for _ in range(_LOOKS)]
 
 
@@ -139,7 +139,7 @@ def _pages(steps: Sequence[Step]) -> Iterator[Step]:
         yield get | {key: step[key] for key in keys + ["expect", "follow"] * (step["verb"] != "submit")}
 
 
-def _ask(customer: Customer, step: Step) -> Done:
+def _ask(customer: Customer, step: Step) -> ActionResult:
     customer.values |= {name: _NO_RECORD for name in script.needed([step]) if name not in customer.known}
     customer.cookies = (done := customer.perform([step])).cookies
     return done
@@ -151,7 +151,7 @@ def _recognised(sessions: Sequence[Session], page: Page) -> list[Session]:
     Raises Broken if it serves a session only now and then.
     """
     valid: list[Session] = []
-    sporadic_rejections: list[Done] = []
+    sporadic_rejections: list[ActionResult] = []
     for session in sessions:
         results = session.look(page)
         rejected = [result for result in results if page.refuses(result)]
@@ -175,7 +175,7 @@ def _recognised(sessions: Sequence[Session], page: Page) -> list[Session]:
     return valid
 
 
-def _describe(page: Page, done: Done) -> str:
+def _describe(page: Page, done: ActionResult) -> str:
     return f"{request_of(page.step)} is answered with {done.came or 'the page for signing in'}"
 
 
@@ -197,16 +197,16 @@ def signed_out(world: World) -> SignedOut:
     traffic = world.find_traffic()
     if incident := world.find_incident(Incident):
         incident.await_end()
-    elif traffic and not traffic.probes.stopped and guard_of(world).struck:
+    elif traffic and not traffic.running_probes.stopped and guard_of(world).struck:
         fault_window.await_end(world)
     if signed_in := world.things.find(SignedIn):
         return _of_sessions(world, signed_in)
     if not (isinstance(traffic, Journeys) and traffic.customer and traffic.customer.sign_in):
         raise Unknown('no customer has stayed signed in: begin with "Given several customers have signed in"')
-    if not traffic.probes.stopped:
+    if not traffic.running_probes.stopped:
         traffic.run.wait_confirmed(_LOOKS, traffic.leading, world.suite.limits.settle, traffic.run.mark("signed-in"))
     sign_ins = len(traffic.customer.signed_out())
-    if not sign_ins and traffic.probes.stopped:
+    if not sign_ins and traffic.running_probes.stopped:
         last_attempts = traffic.attempts(traffic.leading)[-_LOOKS:]
         if not any(attempt.ok for attempt in last_attempts):
             raise Unknown(
@@ -219,7 +219,7 @@ def _of_sessions(world: World, signed_in: SignedIn) -> SignedOut:
     """Request the page in each session, until the website has clearly served or rejected it."""
     page = signed_in.page
     undecided = list(signed_in.sessions)
-    rejections: list[Done] = []
+    rejections: list[ActionResult] = []
     expired: list[Session] = []
 
     def check_sessions(_: object) -> list[str]:

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from functools import cached_property
 
+from holdfast.base.errors import Unknown
 from holdfast.base.hosts import bracketed
-from holdfast.base.waiting import Unknown
 from holdfast.checks.web.rate_limits import YieldingClient
-from holdfast.scenario.platform.installation import InClusterClient, Installation, ingresses_by_node
+from holdfast.scenario.platform.installation import HttpClient, Installation, ingresses_by_node
 
 
 class SiteInstallation(Installation):
@@ -28,7 +28,7 @@ class SiteInstallation(Installation):
             return {site.host: site.host}
 
     @property
-    def ways(self) -> Mapping[str, InClusterClient]:
+    def ways(self) -> Mapping[str, HttpClient]:
         """An HTTP client for each ingress address, by name."""
         site = self.profile.site
         bases = {name: f"{site.scheme}://{address}" for name, address in self.entrances.items()}
@@ -38,5 +38,5 @@ class SiteInstallation(Installation):
         return {name: YieldingClient(self.observer, base, site.host, self.run) for name, base in bases.items()}
 
     @cached_property
-    def website(self) -> InClusterClient:
+    def website(self) -> HttpClient:
         return next(iter(self.ways.values()))

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from holdfast.base.english import the
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks.web import outside
 from holdfast.checks.web.ingress import unasked_paths, unserved_host
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
@@ -50,7 +50,7 @@ class Visitors(Traffic):
             for name, address in entrances.items()
         ]
         if probes:
-            self.probes.extra_runs.append(self.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
+            self.running_probes.extra_runs.append(self.system.observer.start(ProbePlan(probes, LONGEST_S, yields=True)))
 
 
 def _page_probe(system: SiteInstallation, name: str, rate: float, base: str = "") -> HttpProbe:
@@ -100,7 +100,7 @@ def _look(system: SiteInstallation, rate: float, sending_s: float = 0.0, patienc
         target=target_of(system),
         titles=titles,
     )
-    return Visitors(run, "", LOOKS, spec=spec, system=system)
+    return Visitors(run, "", LOOKS, specification=spec, system=system)
 
 
 def _look_slowly(system: SiteInstallation, rate: float) -> Visitors:
@@ -119,7 +119,7 @@ def _use(system: SiteInstallation, rate: float, patience: float = 0.0) -> Traffi
 def _use_patiently(system: SiteInstallation, rate: float) -> Traffic:
     """Start traffic with a long timeout. Its rate is not raised during a fault, because every request may hang."""
     traffic = _use(system, rate, _PATIENCE_S)
-    traffic.spec = replace(traffic.spec, response_timeout_s=_PATIENCE_S, dense_during_fault=False)
+    traffic.specification = replace(traffic.specification, response_timeout_s=_PATIENCE_S, dense_during_fault=False)
     return traffic
 
 

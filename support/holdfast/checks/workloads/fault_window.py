@@ -11,9 +11,9 @@ from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
 
-from holdfast.base.errors import explanation_of
+from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.workloads import rollout
 from holdfast.report.attach import attach_table
 from holdfast.scenario.incident import wait_until
@@ -61,7 +61,7 @@ def count(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: fl
     rates = [rate for name, rate in traffic.run.journal.lowest_rates.items() if name in probe_names]
     planned_pause = 1 / max(rates, default=inf)
     blind_s = sum(pause for pause in pauses if pause > planned_pause + _BLIND_S)
-    needed = traffic.spec.min_requests_in_effect
+    needed = traffic.specification.min_requests_in_effect
     rows = [
         ("in effect for", f"{until - since:.1f} s"),
         ("requests meanwhile", f"{len(starts)}, of {needed} that are needed"),
@@ -98,7 +98,7 @@ def roll_back(world: World, *, dense: bool = True) -> float:
     Without `dense`, the traffic stays at its steady rate.
     """
     releases = rollout.open_releases(world) if world.installation.is_website else []
-    if not releases or world.traffic.probes.stopped:
+    if not releases or world.traffic.running_probes.stopped:
         return inf
     begun = world.traffic.run.mark("rollback")
     for injection in releases:

@@ -6,9 +6,10 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.english import the
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, steadily
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, steadily
 from holdfast.checks.web.reach.proof import pods_with_traffic
 from holdfast.faults.base import Injection
 from holdfast.report.attach import attach_table
@@ -19,7 +20,7 @@ from holdfast.scenario.platform.grpc_health import SERVING
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
-from holdfast.verdicts.verdict import Service, service
+from holdfast.verdicts.verdict import ServiceStatistics, service
 
 HANGS_S = 150.0  # seconds: far longer than a restart may take; the restart ends it
 _LOOK_EVERY_S = 0.25  # between two reads of the EndpointSlices
@@ -169,7 +170,7 @@ def demand_back(world: World, limit: float) -> None:
 class Others:
     """Results of the requests to the other pods, from the fault to the end."""
 
-    services: Mapping[str, Service]  # by pod
+    services: Mapping[str, ServiceStatistics]  # by pod
 
     def __str__(self) -> str:
         return ", ".join(f"{name} {one.failed} of {one.attempts} failed" for name, one in self.services.items())
@@ -185,7 +186,7 @@ def looks_at_others(world: World) -> Others:
         raise Unknown(f"the traffic was interrupted: {journal.end_reason}")
     probe_prefix = traffic.leading.rpartition("-")[0]
     service_by_pod = {}
-    for number, pod_name in enumerate(traffic.probes.addressed_pods):
+    for number, pod_name in enumerate(traffic.running_probes.addressed_pods):
         if pod_name != hung.pod.name:
             attempts = journal.attempts(f"{probe_prefix}-{number}")
             until = max((attempt.start for attempt in attempts), default=since)
@@ -206,6 +207,6 @@ def all_served() -> ComplaintMatcher[Others]:
     return without_complaints("every request to the other pods answered", complaints)
 
 
-def _failed(name: str, seen: Service) -> str:
+def _failed(name: str, seen: ServiceStatistics) -> str:
     errors: Sequence[str] = [f"{count} x {text}" for text, count in seen.errors.items()]
     return f"{name}: {seen.failed} of {seen.attempts} requests failed: {'; '.join(errors)}"

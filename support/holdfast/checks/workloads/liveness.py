@@ -7,8 +7,9 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast.base.english import the
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.processes import ContainerState, Place, ProcessesFrozen, container_state
 from holdfast.faults.scripts import Processes
 from holdfast.kube.workloads import failed_probes, objects_of

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from holdfast.base.waiting import Deadline
-from holdfast.scenario.judging.inspection_results import Answers
+from holdfast.scenario.inspections.results import Answers
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.platform.services import Address, unheard
-from holdfast.scenario.platform.workloads import PartState, Workload, since_delivery
+from holdfast.scenario.platform.services import Address, endpoints_without_listener
+from holdfast.scenario.platform.workloads import PartState, Workload, seconds_since_deploy
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,7 +46,7 @@ class States(list[PartState]):
 
 def read(system: Installation) -> WorkloadsReadiness:
     states = system.parts.states()
-    return WorkloadsReadiness(states, since_delivery(states, system.cluster.now()))
+    return WorkloadsReadiness(states, seconds_since_deploy(states, system.cluster.now()))
 
 
 def observer_of(system: Installation) -> Callable[[Deadline], Sequence[PartState]]:
@@ -74,4 +74,4 @@ def _silent(system: Installation, within: float) -> list[str]:
     told = [f"{one.service}: {one.ip}:{one.target} {trouble}" for one, trouble in silent.items()]
     # Of a workload without a health page nothing is known but whether it accepts a connection.
     doubtful = [one for part, one in called if one in silent or not part.entry.health]
-    return [*unheard(system.observer, doubtful), *told]
+    return [*endpoints_without_listener(system.observer, doubtful), *told]

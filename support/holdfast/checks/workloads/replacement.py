@@ -6,9 +6,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast.base.english import the
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.budgets import covering
 from holdfast.checks.web.reach.proof import has_website_traffic, pods_with_traffic
 from holdfast.faults.pods import PodsEvicted
@@ -111,7 +112,7 @@ def begin_to_count(world: World) -> None:
     if traffic and world.things.find(Taken) is None:
         warm_up(world)
         traffic.raise_rate_for_fault()
-        world.things.put(Taken(traffic.run.mark("taken"), traffic.spec.min_requests_in_release, by_fault=True))
+        world.things.put(Taken(traffic.run.mark("taken"), traffic.specification.min_requests_in_release, by_fault=True))
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from functools import partial
 
 from holdfast.base.english import the
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.explanation import Detail, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, steadily
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, steadily
 from holdfast.checks.workloads.hung_instance import in_service
 from holdfast.checks.workloads.replacement import begin_to_count
 from holdfast.clients.answers import cause_of

@@ -14,7 +14,7 @@ from holdfast.base.feature_files import features_that_may_run
 from holdfast.clusters import lab
 from holdfast.clusters.asleep import is_asleep
 from holdfast.clusters.base import ClusterProvider
-from holdfast.commands.profile_check import skips as profile_skips
+from holdfast.commands.profile_check import skips
 from holdfast.commands.profile_check.endpoints import wrong_ways
 from holdfast.commands.profile_check.skips import Skip, why_skipped
 from holdfast.discovery.declared import declared_in
@@ -133,7 +133,7 @@ class Checked:
             yield f"{tried} of them need network policies that are enforced, which only a run can find out."
         if self.hindered:
             yield f"{self.hindered} of them would end before their fault while the findings above hold."
-        yield from profile_skips.lines(self.skipped, running)
+        yield from skips.lines(self.skipped, running)
         run = "Without those findings, a full run" if 0 < self.hindered == len(self.breaking) else "A full run"
         yield from _listed(f"{run} would stop, for a while:", self.hit)
         yield from self.faults

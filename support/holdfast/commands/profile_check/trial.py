@@ -8,10 +8,10 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from itertools import takewhile
 
-from holdfast.base.errors import AccessDenied, Refusal, explanation_of
+from holdfast.base.errors import AccessDenied, Refusal, Unknown, explanation_of
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.checks.web import outside
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
@@ -20,8 +20,8 @@ from holdfast.clients.sql import QuestionFailed
 from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.check import Checked
 from holdfast.discovery.namespace import Namespace
-from holdfast.failover.base import any_store_of
-from holdfast.failover.led import LedStore
+from holdfast.failover.base_store import any_store_of
+from holdfast.failover.led_store import LedStore
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding
 from holdfast.journeys import script

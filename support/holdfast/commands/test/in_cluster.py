@@ -16,14 +16,14 @@ from pathlib import Path
 from hamcrest import equal_to
 
 from holdfast.base import interrupts
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.paths import cache_dir, shipped_dir, workspace_dir
 from holdfast.base.progress import Steps
 from holdfast.base.settings import IN_CLUSTER_VARIABLE, new_run, settings_from
 from holdfast.base.stops import StopNote
 from holdfast.base.terminal import write
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
 from holdfast.clusters import choice, load_generator
 from holdfast.clusters.existing import EXISTING
 from holdfast.commands.test import archives

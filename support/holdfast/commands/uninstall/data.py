@@ -13,7 +13,7 @@ from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.trial import TROUBLE, no_faults
 from holdfast.commands.uninstall.removal import Removal
 from holdfast.commands.uninstall.workloads import earlier_run
-from holdfast.failover.base import any_store_of
+from holdfast.failover.base_store import any_store_of
 from holdfast.observer.install import INSTANCE, ROLE
 from holdfast.observer.instances import DAEMONSETS, installed, users_of
 from holdfast.observer.observer import Observer, ObserverError

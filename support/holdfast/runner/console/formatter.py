@@ -190,7 +190,7 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
                 self.send("activity", activity)
             world = self._world
             traffic = world.find_traffic() if hasattr(world, "find_traffic") else None
-            if traffic is None or not traffic.watch.fault_began or traffic.probes.stopped:
+            if traffic is None or not traffic.fault_watch.fault_began or traffic.running_probes.stopped:
                 news, served = ("", "") if served else None, None
             else:
                 served = served if served and served.traffic is traffic else Served(traffic)

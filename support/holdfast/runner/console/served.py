@@ -38,7 +38,7 @@ class Served:
     def look(self) -> tuple[State, str]:
         """One request to each agent. The state of the worst way in, and a sentence. Raises nothing."""
         self._looks += 1
-        who = self.traffic.spec.clients_noun
+        who = self.traffic.specification.clients_noun
         try:
             lines = list(self._newest())
             if any(line["event"] == "end" for line in lines):

@@ -12,8 +12,8 @@ from typing import Any
 import yaml
 from hamcrest import equal_to
 
-from holdfast.base.errors import ExitCode, Refusal, explanation_of
-from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
+from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown, explanation_of
+from holdfast.base.waiting import Deadline, eventually
 from holdfast.kube import ApiError, Cluster, NotFound
 from holdfast.kube.admission import NotAdmitted, admitting, denial
 from holdfast.kube.errors import Unreachable

@@ -20,8 +20,8 @@ from math import inf
 from holdfast.base.errors import Broken, explanation_of
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, throughout
 from holdfast.observer.install import NAMESPACE
-from holdfast.scenario.cleanup.recovery import SystemHealth, is_full
-from holdfast.scenario.world import PASSING, World
+from holdfast.scenario.cleanup.recovery import SystemHealth, is_fully_recovered
+from holdfast.scenario.world import RETRIED_ERRORS, World
 
 _MIN_WAIT_S = 2.0  # even a system whose time is up is polled for this long
 _HEALTH_CHECK_TIMEOUT_S = 5.0
@@ -119,7 +119,7 @@ class Comeback:
             return
         healthy_for_s = self._take_healthy_time()
         is_healthy = False
-        with suppress(*PASSING):
+        with suppress(*RETRIED_ERRORS):
             is_healthy = not look(Deadline(_HEALTH_CHECK_TIMEOUT_S)).problems
         if is_healthy and healthy_for_s is not None:
             # Only the planned interval counts, and not the real one: checks that are further apart prove less.
@@ -137,8 +137,8 @@ class Comeback:
         if healthy_for_s is None:
             return False
         try:
-            throughout(look, is_full(), max(0.0, seconds - healthy_for_s), "Calm", clock=SYSTEM_CLOCK)
-        except (Broken, *PASSING):
+            throughout(look, is_fully_recovered(), max(0.0, seconds - healthy_for_s), "Calm", clock=SYSTEM_CLOCK)
+        except (Broken, *RETRIED_ERRORS):
             return False
         return True
 

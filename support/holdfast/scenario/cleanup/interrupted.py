@@ -20,7 +20,7 @@ _MAX_WAIT_S = 5.0  # from the first check that finds only the website unhealthy
 def end_traffic(world: World) -> None:
     """Stop sending requests, without waiting. Those that hang can time out while the faults are reverted."""
     traffic = world.find_traffic()
-    if traffic and not traffic.probes.stopped:
+    if traffic and not traffic.running_probes.stopped:
         with contextlib.suppress(ObserverError, Unknown):  # a later clean-up waits for the traffic to end
             traffic.run.stop(0.0)
 

@@ -28,7 +28,9 @@ class SystemHealth:
         return "; ".join(self.problems) or "everything whole"
 
 
-def read_strength(system: Installation, deadline: Deadline, before: Mapping[str, int] | None = None) -> SystemHealth:
+def read_system_health(
+    system: Installation, deadline: Deadline, before: Mapping[str, int] | None = None
+) -> SystemHealth:
     """Check every component. An autoscaled workload that has more replicas than `before` is a problem too."""
     problems: list[str] = []
     for component in system.components:
@@ -47,7 +49,7 @@ def sizes(system: Installation) -> dict[str, int]:
     return {name: system.parts.state(name).desired for name in autoscaled}
 
 
-def is_full() -> ComplaintMatcher[SystemHealth]:
+def is_fully_recovered() -> ComplaintMatcher[SystemHealth]:
     """Match a system without problems."""
     return without_complaints("every component whole, with all its replicas", lambda health: health.problems)
 

@@ -13,7 +13,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.faults.base import FaultRunner
 from holdfast.findings.finding import Finding
 from holdfast.kube.workloads import is_ready
-from holdfast.scenario.guards.cordons import refuse_cordoned
+from holdfast.scenario.guards.cordons import reject_if_all_cordoned
 from holdfast.scenario.judging.blame import changes_of
 from holdfast.scenario.platform.workloads import Workload, all_pods
 from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
@@ -36,7 +36,7 @@ def require_disruptive_tag(world: World) -> None:
 def require_healthy_system(world: World, runner: FaultRunner) -> None:
     """Wait until the system has settled. Raise Refusal if it does not, or Broken if its settings never let it."""
     system = world.installation
-    refuse_cordoned(system)
+    reject_if_all_cordoned(system)
     await_arrivals(world)
     await_departures(world)
     runner.check(system.namespace)

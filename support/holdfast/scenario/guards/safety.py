@@ -7,9 +7,9 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.english import the
-from holdfast.base.errors import Refusal, unsafe_target
+from holdfast.base.errors import Broken, Refusal, Unknown, unsafe_target
 from holdfast.base.explanation import Advice, Explanation
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.faults.base import Fault, reach_of
 from holdfast.faults.node_agent.effects import PodsCutOff
 from holdfast.findings.finding import Finding, Stops

@@ -17,8 +17,9 @@ from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlencode, urlsplit
 
+from holdfast.base.errors import Unknown
 from holdfast.base.stops import Trip
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.kube import Cluster
 from holdfast.kube.lookups import stored_certificates, stored_text
 from holdfast.observer.agent.failure import NetworkFailure

@@ -190,13 +190,13 @@ def pods_on(parts: Parts, names: Collection[str], nodes: Collection[str]) -> lis
     return [pods_by_name[name] for name in sorted(pods_by_name)]
 
 
-def system_on(world: World, nodes: Collection[str]) -> list[Pod]:
+def system_pods_on(world: World, nodes: Collection[str]) -> list[Pod]:
     """Return the running pods of the whole profile on these nodes, whichever entry the scenario is about."""
     profile = world.suite.profile
     return pods_on(Parts(world.installation.cluster, profile), profile.entries, nodes)
 
 
-def tell_spared(system: Installation, nodes: Collection[str], hit: Sequence[Pod]) -> None:
+def report_spared_pods(system: Installation, nodes: Collection[str], hit: Sequence[Pod]) -> None:
     """Report the namespace's ready pods on these nodes that were not hit. One may be a proxy that everything needs."""
     ready_names = set()
     for pod in system.cluster.list("pods", system.namespace):

@@ -12,8 +12,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum
 from typing import Any, TypeVar
 
-from holdfast.base.errors import unsafe_target
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown, unsafe_target
 from holdfast.faults import means
 from holdfast.faults.base import Fault, reach_of
 from holdfast.faults.drain import NodeDrained

@@ -11,10 +11,10 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from math import inf
 
-from holdfast.base.errors import Refusal, Skipped
+from holdfast.base.errors import Broken, Refusal, Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Detail, complaint_text
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clusters.base import NodeFaults
 from holdfast.faults import history
 from holdfast.faults.base import DeniedMidway, Fault, FaultRunner, Injection, LeavesTraces, Marker
@@ -32,16 +32,16 @@ from holdfast.scenario.cleanup.recovery import (
     Restarts,
     SystemHealth,
     count_restarts,
-    is_full,
+    is_fully_recovered,
     none_unexpected,
-    read_strength,
+    read_system_health,
     sizes,
 )
 from holdfast.scenario.guards import preconditions, safety
 from holdfast.scenario.injection.hits import announced_hits
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
-from holdfast.scenario.traffic.guard import guard_of
+from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast.scenario.world import World
 
@@ -195,7 +195,7 @@ class Injector:
                 pod_problems.extend(state.complaints())
             if pod_problems:
                 return SystemHealth(pod_problems)
-            return read_strength(self.system, deadline, self.sizes)
+            return read_system_health(self.system, deadline, self.sizes)
 
         self.comeback.glance(read_health)
 
@@ -219,18 +219,18 @@ class Injector:
         impatience = Impatience(self.system)
 
         def read_health(deadline: Deadline) -> SystemHealth:
-            health = read_strength(self.system, deadline, self.sizes)
+            health = read_system_health(self.system, deadline, self.sizes)
             self.last_problems = health.problems
             return impatience.check(health, deadline)
 
         reason = self._with_promise_id("The system has not returned to full strength by itself")
 
         def await_health(timeout: float) -> SystemHealth:
-            return self.world.eventually(read_health, is_full(), timeout, reason)
+            return self.world.eventually(read_health, is_fully_recovered(), timeout, reason)
 
         if not self.comeback.stays_calm(read_health, self.calm):
             self.comeback.demand_in_time(await_health, within)
-            self.world.eventually(read_health, is_full(), within, reason, lasting=self.calm)
+            self.world.eventually(read_health, is_fully_recovered(), within, reason, lasting=self.calm)
 
         restarts = self.restarts.unexpected(self.system)
         expect(restarts, none_unexpected(), self._with_promise_id("An instance has restarted although no fault hit it"))

@@ -38,7 +38,7 @@ def pods_lost(world: World, nodes: Collection[str], seconds: float, where: str, 
     With `beside`, the pods still reach each other and a writer on their node, as they would on a partitioned node.
     """
     system = world.installation
-    pods = disturbances.system_on(world, nodes)
+    pods = disturbances.system_pods_on(world, nodes)
     bodies = {pod.name: system.cluster.get("pods", pod.name, system.namespace) for pod in pods}
     _require_readiness_probes(system, bodies)
 
@@ -47,12 +47,12 @@ def pods_lost(world: World, nodes: Collection[str], seconds: float, where: str, 
         for body in bodies.values():
             reachable.extend(addresses_of(body))
         traffic = world.find_traffic()
-        if traffic and MINORITY in traffic.probes.required_writers:
+        if traffic and MINORITY in traffic.running_probes.required_writers:
             reachable.extend(disturbances.observers_on(system, nodes))
 
     fault = disturbances.isolated(system, pods, seconds, reachable)
     attach_caveat(f"The system's pods {where} were cut off from the network. No machine lost its power.")
-    disturbances.tell_spared(system, nodes, pods)
+    disturbances.report_spared_pods(system, nodes, pods)
     return fault
 
 

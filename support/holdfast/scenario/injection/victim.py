@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.faults import means
 from holdfast.scenario.injection import disturbances
 from holdfast.scenario.injection.disturbances import CUT_OFF, Aim, Maker
@@ -23,7 +23,7 @@ Trouble = Callable[[World, float], None]  # injects a fault that lasts for some 
 
 # The features' words for the members of `PodLoss`.
 CRASHES = "crashes"
-REMOVED = "is killed without warning"
+KILLED_WITHOUT_WARNING = "is killed without warning"
 SHUT_DOWN = "is shut down"
 
 IN_THE_NETWORK = "loses or delays packets"  # stands for the steps that give a percentage or a delay
@@ -161,7 +161,7 @@ def hits_of_words(world: World, /, **arguments: Any) -> Hits:
                 return hits_of(argument, world)
         return None
 
-    loss, trouble = fate_in(arguments)
+    loss, trouble = fault_words_in(arguments)
     if reason := victim.impossible(loss, trouble):
         raise Unknown(reason)
     if loss:
@@ -175,7 +175,7 @@ def hits_of_words(world: World, /, **arguments: Any) -> Hits:
     return [replace(hit, seconds=hit.seconds or float(arguments.get("span", 0.0))) for hit in hits]
 
 
-def fate_in(arguments: Mapping[str, Any]) -> tuple[str, str]:
+def fault_words_in(arguments: Mapping[str, Any]) -> tuple[str, str]:
     """Return the words of the loss and of the trouble in a step's arguments. At least one of them is empty."""
     affects_packets = "share" in arguments or "late" in arguments
     implied_trouble = IN_THE_NETWORK if affects_packets else ""
@@ -197,5 +197,5 @@ def merged(victims: Iterable[Victim]) -> list[Victim]:
 
 
 # Compatibility: tables that plugins of earlier releases import.
-LOSSES = {CRASHES: PodLoss.CRASH, REMOVED: PodLoss.KILL, SHUT_DOWN: PodLoss.SHUTDOWN}
+LOSSES = {CRASHES: PodLoss.CRASH, KILLED_WITHOUT_WARNING: PodLoss.KILL, SHUT_DOWN: PodLoss.SHUTDOWN}
 LOSS_BY = {loss.means: loss for loss in PodLoss}

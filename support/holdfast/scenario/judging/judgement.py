@@ -1,8 +1,8 @@
 """A step's verdict on downtime, and what the report shows of it.
 
 Clients may reach a service through several endpoints, such as a Service and a connection pooler. Each has its own
-measurement and verdict, a `MeasuredWay`. A `Judgement` takes the worst of them. The step receives that verdict as a
-`Judged`, and asserts it with `keeps_the_promise`.
+measurement and verdict, a `MeasuredEndpoint`. A `Judgement` takes the worst of them. The step receives that verdict
+as a `Judged`, and asserts it with `keeps_the_promise`.
 
 The figures are published only when the scenario ends. A later step may find that confirmed writes were lost, and these
 then count as failures, which can make the downtime longer.
@@ -75,9 +75,9 @@ class Judgement:
 
     traffic: Traffic
     limit: float
-    ways: Sequence[MeasuredWay]  # one for each endpoint
+    ways: Sequence[MeasuredEndpoint]  # one for each endpoint
     # If the limit counts from a later moment than the fault:
-    whole: Sequence[MeasuredWay]  # the total downtime at each endpoint
+    whole: Sequence[MeasuredEndpoint]  # the total downtime at each endpoint
     after: str  # the name of that moment, such as "the cache was back"
     # For the report:
     bar: RecoveryBudget
@@ -91,13 +91,13 @@ class Judgement:
         return verdict_of(self.ways)
 
     @property
-    def worst(self) -> MeasuredWay:
+    def worst(self) -> MeasuredEndpoint:
         return worst_first(self.ways)[0]
 
     @property
     def allowed(self) -> float:
         """The worst endpoint's recovery budget in seconds. Infinite behind a proxy, which adds an unknown delay."""
-        if self.worst.seen.probe in self.traffic.spec.proxied_probes:
+        if self.worst.seen.probe in self.traffic.specification.proxied_probes:
             return inf
         return self.bar.seconds
 
@@ -116,7 +116,7 @@ class Judgement:
     def conclude(self) -> ReportedOutages:
         """Judge again with all that is known at the end of the scenario, and publish the result in its step."""
         final = self.without_lost()
-        if self.traffic.results.invalid and final.worst.valid:
+        if self.traffic.step_results.invalid and final.worst.valid:
             invalid = Verdict("invalid", "the traffic was found faulty afterwards")
             final = replace(final, ways=[replace(endpoint, verdict=invalid) for endpoint in final.ways])
         if final.verdict != self.verdict and any(endpoint.lost for endpoint in final.ways):
@@ -131,11 +131,11 @@ class Judgement:
             return
         broken = verdict.kind == "broken"
         outcome = "were not served again in time" if broken else "may not have been served again in time"
-        headline = f"Counting the lost writes, {self.traffic.spec.clients_noun} {outcome}: {verdict.reason}."
+        headline = f"Counting the lost writes, {self.traffic.specification.clients_noun} {outcome}: {verdict.reason}."
         self.step.take_back(Explanation(headline), broken=broken)
 
 
-def verdict_of(ways: Sequence[MeasuredWay]) -> Verdict:
+def verdict_of(ways: Sequence[MeasuredEndpoint]) -> Verdict:
     """Return the verdict of the worst endpoint. If there are several endpoints, its reason names that one."""
     worst = worst_first(ways)[0]
     if len(ways) == 1:
@@ -143,10 +143,10 @@ def verdict_of(ways: Sequence[MeasuredWay]) -> Verdict:
     return replace(worst.verdict, reason=f"{worst.title}: {worst.verdict.reason}")
 
 
-def worst_first(ways: Sequence[MeasuredWay]) -> list[MeasuredWay]:
+def worst_first(ways: Sequence[MeasuredEndpoint]) -> list[MeasuredEndpoint]:
     """Sort the endpoints by their verdict, then by whether they recovered, then by the bound that decided it."""
 
-    def rank(endpoint: MeasuredWay) -> tuple[int, bool, float]:
+    def rank(endpoint: MeasuredEndpoint) -> tuple[int, bool, float]:
         bounds = endpoint.seen.bounds
         deciding_bound = bounds.lower if endpoint.verdict.kind == "broken" else bounds.upper
         return _WORST_FIRST.index(endpoint.verdict.kind), bounds.recovered, -deciding_bound
@@ -155,7 +155,7 @@ def worst_first(ways: Sequence[MeasuredWay]) -> list[MeasuredWay]:
 
 
 @dataclass(frozen=True, slots=True)
-class MeasuredWay:
+class MeasuredEndpoint:
     """The downtime at one endpoint, and the verdict on it. Times are on the clock of the attempts."""
 
     title: str
@@ -172,7 +172,7 @@ class MeasuredWay:
         """Whether the measurement is good enough for its bounds to be shown."""
         return self.verdict.kind not in ("invalid", "unknown")
 
-    def without_lost(self, traffic: Traffic, limit: float) -> MeasuredWay:
+    def without_lost(self, traffic: Traffic, limit: float) -> MeasuredEndpoint:
         """Measure and judge again with lost writes as failures. Writes before the fault are not part of its outage."""
         attempts = []
         newly_lost = 0
@@ -245,7 +245,7 @@ def _publish(judgement: Judgement) -> ReportedOutages:
     endpoints = []
     if judgement.worst.valid:
         endpoints = [endpoint for endpoint in worst_first(judgement.ways) if endpoint.valid]
-    totals: list[MeasuredWay] = []
+    totals: list[MeasuredEndpoint] = []
     for endpoint in endpoints:
         _describe_outage(judgement, endpoint).attach()
         if judgement.verdict.kept and endpoint.relapses:
@@ -264,7 +264,7 @@ def _publish(judgement: Judgement) -> ReportedOutages:
     return reported
 
 
-def _describe_outage(judgement: Judgement, endpoint: MeasuredWay) -> PublishedOutage:
+def _describe_outage(judgement: Judgement, endpoint: MeasuredEndpoint) -> PublishedOutage:
     bounds = endpoint.seen.bounds
     streak_length, streak_seconds = endpoint.streak
     start = endpoint.since.after if endpoint.since else endpoint.fault
@@ -295,12 +295,12 @@ def _downtime_figures(judgement: Judgement) -> list[Figure]:
             downtime = "not measured"
         else:
             downtime = str(endpoint.seen.bounds)
-        name = endpoint.title if len(judgement.ways) > 1 else judgement.traffic.spec.clients_noun
+        name = endpoint.title if len(judgement.ways) > 1 else judgement.traffic.specification.clients_noun
         figures.append((f"{name} away", downtime))
     figures.append(("promised", f"{judgement.limit:g} s"))
     if judgement.bar is not NOT_DERIVED:
         budget = str(judgement.bar)
-        if judgement.traffic.spec.proxied_probes:
+        if judgement.traffic.specification.proxied_probes:
             budget += "; for the store alone, without the time that a proxy takes"
         figures.append(("bar", budget))
     return figures
@@ -335,7 +335,7 @@ class Scene:
     attempts: Sequence[Attempt]  # of every probe
 
 
-def chart_of(judged: Judgement, ways: Sequence[MeasuredWay], whole: Sequence[MeasuredWay]) -> FailoverChart:
+def chart_of(judged: Judgement, ways: Sequence[MeasuredEndpoint], whole: Sequence[MeasuredEndpoint]) -> FailoverChart:
     """Describe the chart. `ways` are the endpoints whose bounds it shows, and `whole` their total downtimes."""
     worst = judged.worst
     after = f" after {judged.after}" if judged.after else ""
@@ -352,7 +352,7 @@ def chart_of(judged: Judgement, ways: Sequence[MeasuredWay], whole: Sequence[Mea
         leader_before=judged.scene.leader_before,
         leader_after=judged.scene.leader_after,
         marks=[(worst.since.before - worst.fault, judged.after)] if worst.since else (),
-        answer_limit=judged.traffic.results.response_limit_s,
+        answer_limit=judged.traffic.step_results.response_limit_s,
     )
 
 
@@ -380,7 +380,7 @@ def _chart_point(judgement: Judgement, attempt: Attempt) -> ChartPoint:
     return ChartPoint(attempt.planned - judgement.scene.at, outcome, attempt.seconds)
 
 
-def _chart_bounds(judgement: Judgement, endpoints: Iterable[MeasuredWay], suffix: str) -> list[Bounds]:
+def _chart_bounds(judgement: Judgement, endpoints: Iterable[MeasuredEndpoint], suffix: str) -> list[Bounds]:
     bounds = []
     for endpoint in endpoints:
         name = endpoint.title if len(judgement.ways) > 1 else "away"

@@ -24,10 +24,10 @@ _MAX_RESPONSE_LENGTH = 160
 
 def note(traffic: Traffic, lost: Sequence[Attempt]) -> None:
     """Record these writes as lost, so that outages and error rates count them as failures from now on."""
-    traffic.results.lost_writes.update((write.probe, write.seq) for write in lost)
+    traffic.step_results.lost_writes.update((write.probe, write.seq) for write in lost)
 
 
-def of_store(incident: Incident, verdicts: Sequence[LedgerVerdict]) -> list[str]:
+def record_store_losses(incident: Incident, verdicts: Sequence[LedgerVerdict]) -> list[str]:
     """Record the writes that a store has lost, and return observations about the place that lacks the most.
 
     The first place is the primary. Only the writes that it lacks are lost to the clients, so only these are recorded.
@@ -43,7 +43,7 @@ def of_store(incident: Incident, verdicts: Sequence[LedgerVerdict]) -> list[str]
     lost = [write for name, write in writes.items() if name in lost_names]
     if not lost:
         return []
-    return [placed(lost, incident.fault, incident.felt_until), answered("for example, one", lost[0])]
+    return [describe_timing(lost, incident.fault, incident.felt_until), describe_response("for example, one", lost[0])]
 
 
 def attach_wrong(places: Sequence[LedgerVerdict]) -> None:
@@ -52,7 +52,7 @@ def attach_wrong(places: Sequence[LedgerVerdict]) -> None:
         attach_text("Wrong writes", "\n".join(place.listing() for place in places))
 
 
-def placed(lost: Sequence[Attempt], fault: float, over: float) -> str:
+def describe_timing(lost: Sequence[Attempt], fault: float, over: float) -> str:
     """Describe how many lost writes were confirmed before, during and after a fault that lasted until `over`."""
     offsets_by_phase: dict[str, list[float]] = {"before": [], "during": [], "after": []}
     for write in lost:
@@ -76,7 +76,7 @@ def _format_range(offsets: Sequence[float]) -> str:
     return f"at {first} s" if first == last else f"{first} to {last} s"
 
 
-def answered(name: str, write: Attempt, answer: str = "") -> str:
+def describe_response(name: str, write: Attempt, answer: str = "") -> str:
     """Describe the response to a write. `answer` is its text, if the probe has kept that."""
     response = redact(" ".join(answer.split()))
     if not response:
@@ -95,11 +95,11 @@ def judge_again_after_a_loss(traffic: Traffic, demand: Callable[[], None]) -> No
     A check that raises Unknown now is not repeated: it stays inconclusive.
     """
     step = EarlierStep()
-    lost_so_far = len(traffic.results.lost_writes)
+    lost_so_far = len(traffic.step_results.lost_writes)
     first_failure: Explanation | None = None
 
     def check_again() -> ReportedOutages:
-        if len(traffic.results.lost_writes) > lost_so_far:
+        if len(traffic.step_results.lost_writes) > lost_so_far:
             try:
                 demand()
             except (Broken, Unknown) as error:
@@ -112,6 +112,6 @@ def judge_again_after_a_loss(traffic: Traffic, demand: Callable[[], None]) -> No
         demand()
     except Broken as error:
         first_failure = error.explanation
-        traffic.results.conclusions.append(check_again)
+        traffic.step_results.conclusions.append(check_again)
         raise
-    traffic.results.conclusions.append(check_again)
+    traffic.step_results.conclusions.append(check_again)

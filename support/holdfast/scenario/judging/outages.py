@@ -17,8 +17,8 @@ _Period = tuple[float, float]  # start and end
 
 def publish(traffic: Traffic, *, struck: bool) -> None:
     """Publish the outages. If no fault has `struck`, publish the unjudged ones only if there was real downtime."""
-    reported = [conclude() for conclude in traffic.results.conclusions]
-    traffic.results.conclusions.clear()
+    reported = [conclude() for conclude in traffic.step_results.conclusions]
+    traffic.step_results.conclusions.clear()
     outages = outages_of(traffic, reported)
     if struck or any(outage.least for outage in outages):
         attach_observed(outages)
@@ -29,8 +29,8 @@ def outages_of(traffic: Traffic, told: Sequence[ReportedOutages] = ()) -> list[P
 
     There are none if the traffic was not observed to its end, is invalid, or nothing was done to the system.
     """
-    journal = traffic.probes.final_journal
-    results = traffic.results
+    journal = traffic.running_probes.final_journal
+    results = traffic.step_results
     if journal is None or journal.interrupted or results.invalid or not journal.marks:
         return []
     if results.gap_limit_s is not None and results.gaps_judged_since is not None:
@@ -84,8 +84,8 @@ def _group_by_endpoint(traffic: Traffic, apart: Collection[str]) -> list[list[st
     shared: list[str] = []
     separate: list[list[str]] = []
     for probe in traffic.judged_probes:
-        is_further_path = probe in traffic.spec.groups and probe.startswith(f"{traffic.leading}-")
-        has_own_endpoint = probe in traffic.spec.peer_probes and not is_further_path
+        is_further_path = probe in traffic.specification.groups and probe.startswith(f"{traffic.leading}-")
+        has_own_endpoint = probe in traffic.specification.peer_probes and not is_further_path
         if probe in apart or isinstance(traffic, Writers) or has_own_endpoint:
             separate.append([probe])
         else:
@@ -106,7 +106,7 @@ def _endpoint_outages(
 
     outages = []
     listed = list(reported)
-    if traffic.results.gap_limit_s is not None:  # a step has judged each probe's longest gap
+    if traffic.step_results.gap_limit_s is not None:  # a step has judged each probe's longest gap
         for probe, probe_gaps in gaps_by_probe.items():
             worst = longest(probe_gaps)
             outages.append(_describe_judged_gap(traffic, probe, worst, interruptions, since))
@@ -132,7 +132,7 @@ def _describe_judged_gap(
     traffic: Traffic, probe: str, gap: Unserved, interruptions: Sequence[Interruption], since: float
 ) -> PublishedOutage:
     """Describe the longest time without any success, which a step has judged, and a longer outage around it."""
-    outage = replace(_describe_gap(traffic, [probe], gap, since), promised=traffic.results.gap_limit_s)
+    outage = replace(_describe_gap(traffic, [probe], gap, since), promised=traffic.step_results.gap_limit_s)
     for interruption in interruptions:
         contains_gap = probe in interruption.probes and interruption.overlaps(gap.start, gap.end)
         if contains_gap and interruption.bounds.lower >= gap.lower + NOTICED_S:
@@ -171,7 +171,7 @@ def _describe_gap(
         last_failure = max((attempt.start for attempt in since_fault if not attempt.ok), default=-inf)
         streak_starts = [attempt.start for attempt in since_fault if attempt.start > last_failure]
 
-    titles = dict.fromkeys(traffic.all_titles.get(probe, traffic.spec.clients_noun) for probe in probes)
+    titles = dict.fromkeys(traffic.all_titles.get(probe, traffic.specification.clients_noun) for probe in probes)
     return PublishedOutage(
         who=" and ".join(titles),
         least=gap.lower,
@@ -183,7 +183,7 @@ def _describe_gap(
         in_a_row=len(streak_starts),
         held=max(streak_starts) - min(streak_starts) if streak_starts else 0.0,
         failed=None if another and failure_count else failure_count,  # the main outage reports the count
-        lost=sum((attempt.probe, attempt.seq) in traffic.results.lost_writes for attempt in in_gap),
+        lost=sum((attempt.probe, attempt.seq) in traffic.step_results.lost_writes for attempt in in_gap),
     )
 
 
@@ -192,7 +192,7 @@ def _final_attempts(traffic: Traffic, probe: str, since: float) -> list[Attempt]
 
     A lost write that was confirmed before the fault at `since` is not part of the outage, so it stays a success.
     """
-    journal = traffic.probes.final_journal or traffic.stop()
+    journal = traffic.running_probes.final_journal or traffic.stop()
     attempts = []
     for recorded in journal.attempts(probe):
         if recorded.start >= journal.steady_since:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.kube.lookups import stored_certificates
 from holdfast.scenario.platform.installation import Installation
 

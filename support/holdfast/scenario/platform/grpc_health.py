@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 
-from holdfast.clients.http import Call
+from holdfast.clients.http import HttpRequest
 from holdfast.observer.observer import Observer
 
 SERVING = "SERVING"
@@ -17,7 +17,7 @@ def say(observer: Observer, address: str, within: float, service: str = "") -> s
     """Return the health status that host:port reports for a service or itself, or else the gRPC code or the error."""
     name = service.encode()
     message = b"\n" + bytes([len(name)]) + name if name else b""  # field 1 of the request, a string
-    request = Call("POST", _CHECK, base64.b64encode(message).decode())
+    request = HttpRequest("POST", _CHECK, base64.b64encode(message).decode())
     (response,) = observer.ask_grpc(f"http://{address}", [request], within=within)
     if not response.status and response.duration >= within:
         return f"the health answer came too late: none within {within:g} s"

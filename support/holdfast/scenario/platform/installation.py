@@ -9,10 +9,11 @@ from functools import cached_property
 from typing import Any, ClassVar, TypeVar, cast
 from urllib.parse import urlsplit
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import bracketed, with_port
-from holdfast.base.waiting import Deadline, Unknown
-from holdfast.clients.http import Answer, Call, IngressClient, numbered
+from holdfast.base.waiting import Deadline
+from holdfast.clients.http import HttpRequest, HttpResponse, IngressClient, numbered
 from holdfast.clients.sql import SqlClient
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.workloads import is_ready
@@ -24,7 +25,7 @@ from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.profiles.subject import about
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.cleanup.left_data import LeftData
-from holdfast.scenario.judging.refusals import OF_THE_PLATFORM, Reason
+from holdfast.scenario.inspections.refusals import OF_THE_PLATFORM, Reason
 from holdfast.scenario.platform.services import Addresses
 from holdfast.scenario.platform.store_workload import StoreWorkload, component_of
 from holdfast.scenario.platform.workloads import Parts, Pod, Workload
@@ -188,21 +189,21 @@ class Installation:
         return list(self.entrances.values())
 
     @cached_property
-    def website(self) -> InClusterClient:
+    def website(self) -> HttpClient:
         """An in-cluster client for the website. It uses the Ingress, unless the site's host is its Service."""
         site = self.profile.site
         hostname = site.host.partition(":")[0]
         if hostname in self.profile.entry(self.application).services:
             return self.service(self.application)
-        return InClusterClient(self.observer, f"{site.scheme}://{self.entrance_addresses[0]}", site.host, self.run)
+        return HttpClient(self.observer, f"{site.scheme}://{self.entrance_addresses[0]}", site.host, self.run)
 
-    def service(self, part: str) -> InClusterClient:
+    def service(self, part: str) -> HttpClient:
         """Return a client for a workload's first Service. Raise ValueError if the profile names none."""
         services = self.profile.entry(part).services
         if not services:
             raise ValueError(f"the profile names no Service in front of the {part}")
         name, ports = next(iter(services.items()))
-        return InClusterClient(self.observer, f"http://{name}.{self.namespace}:{min(ports)}", name, self.run)
+        return HttpClient(self.observer, f"http://{name}.{self.namespace}:{min(ports)}", name, self.run)
 
     def instance(self, pod: Pod, part: str = "") -> PodClient:
         """Return a client for one pod of the application or the named workload, bypassing Ingress and proxies."""
@@ -377,7 +378,7 @@ class EndToEndHealth:
         return []
 
 
-class InClusterClient:
+class HttpClient:
     """An HTTP client for one address, which sends its requests from the observer. It omits empty headers."""
 
     def __init__(self, observer: Observer, base: str, host: str, run: str) -> None:
@@ -386,18 +387,20 @@ class InClusterClient:
         self._observer = observer
         self._run = run
 
-    def send(self, method: str, path: str, body: Any = None, headers: Any = None, within: float = ANSWER_S) -> Answer:
+    def send(
+        self, method: str, path: str, body: Any = None, headers: Any = None, within: float = ANSWER_S
+    ) -> HttpResponse:
         """Send one request. The arguments are those of `IngressClient.send`."""
-        call = numbered(Call(method, path, body, headers or {}), self._run, Host=self.host)
+        call = numbered(HttpRequest(method, path, body, headers or {}), self._run, Host=self.host)
         url = self.base + path
         response = self._observer.ask_http(url, method=method, headers=call.headers, json=body, within=within)
         return _to_answer(call, response)
 
-    def ask(self, call: Call, within: float = ANSWER_S) -> Answer:
+    def ask(self, call: HttpRequest, within: float = ANSWER_S) -> HttpResponse:
         """Send one prepared request."""
         return self.send(call.method, call.path, call.body, call.headers, within)
 
-    def send_all(self, calls: Sequence[Call], at_once: int = 0, within: float = ANSWER_S) -> list[Answer]:
+    def send_all(self, calls: Sequence[HttpRequest], at_once: int = 0, within: float = ANSWER_S) -> list[HttpResponse]:
         """Send each request on its own connection. `at_once` limits the concurrency, and 0 means no limit."""
         requests = [numbered(call, self._run, Host=self.host) for call in calls]
         responses = self._observer.ask_http_often(self.base, requests, at_once or len(requests), within)
@@ -409,7 +412,7 @@ class InClusterClient:
         self.base = f"https://{host}:{port}" if port else f"https://{host}"
 
 
-class PodClient(InClusterClient):
+class PodClient(HttpClient):
     """An in-cluster client for one pod."""
 
     def __init__(self, observer: Observer, pod: Pod, port: int, host: str, run: str) -> None:
@@ -417,10 +420,10 @@ class PodClient(InClusterClient):
         self.pod = pod
 
 
-def _to_answer(call: Call, response: HttpAnswer) -> Answer:
+def _to_answer(call: HttpRequest, response: HttpAnswer) -> HttpResponse:
     headers = {name.lower(): value for name, value in response.headers.items()}
     request_id = call.headers.get("X-Request-ID", "")
-    return Answer(
+    return HttpResponse(
         call.method,
         call.path,
         response.status or 0,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from holdfast.base.english import plainly
+from holdfast.base.english import format_value
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.kube import Cluster, Json
 from holdfast.kube.lookups import find
@@ -16,7 +16,7 @@ from holdfast.scenario.platform.workloads import Parts, Pod
 
 
 @dataclass(frozen=True, slots=True)
-class Arrival:
+class ServiceEndpoint:
     """One endpoint of one port of a Service."""
 
     service: str
@@ -36,7 +36,7 @@ class Address:
     leads_to: frozenset[str]  # the IP addresses of its ready endpoints
     should_lead_to: frozenset[str]
     part: str = ""  # the profile's name for its workload
-    arrivals: Sequence[Arrival] = ()  # the endpoints of the ports in the profile
+    arrivals: Sequence[ServiceEndpoint] = ()  # the endpoints of the ports in the profile
     strangers: Mapping[str, str] = field(default_factory=dict)  # the names of foreign pods behind it, by IP address
     owner: str = ""  # the workload that the pods belong to, such as "Deployment orders"
 
@@ -51,11 +51,13 @@ class Address:
 
         problems = []
         if missing_ports:
-            problems.append(f"{self.name} lacks the ports {plainly(sorted(missing_ports))}")
+            problems.append(f"{self.name} lacks the ports {format_value(sorted(missing_ports))}")
         if not self.leads_to:
             problems.append(f"{self.name} leads nowhere")
         elif ports_without_target:
-            problems.append(f"{self.name} leads from {plainly(sorted(ports_without_target))} to a port that no pod has")
+            problems.append(
+                f"{self.name} leads from {format_value(sorted(ports_without_target))} to a port that no pod has"
+            )
         problems += self.intrusions()
         if stale_ips:
             problems.append(f"{self.name} leads to {', '.join(sorted(stale_ips))}, where no ready part of it is")
@@ -91,7 +93,7 @@ class Addresses:
                 states.append(self._read_service(workload, service, ports))
         return states
 
-    def arrivals(self, service: str) -> list[Arrival]:
+    def arrivals(self, service: str) -> list[ServiceEndpoint]:
         """Return the endpoints of each port of a Service. Raise NotFound if it does not exist."""
         body = self._cluster.get("services", service, self._namespace)
         return _endpoints(body, self._slices(service))
@@ -217,12 +219,12 @@ def _ready_backends(slices: Iterable[Json]) -> dict[str, str]:
     return backends
 
 
-def _endpoints(service: Json, slices: Sequence[Json]) -> list[Arrival]:
+def _endpoints(service: Json, slices: Sequence[Json]) -> list[ServiceEndpoint]:
     endpoints = []
     for endpoint_slice in slices:
         for port, target_port in _target_ports(service["spec"], endpoint_slice).items():
             for ip in _ready_backends([endpoint_slice]):
-                endpoints.append(Arrival(service["metadata"]["name"], port, ip, target_port))
+                endpoints.append(ServiceEndpoint(service["metadata"]["name"], port, ip, target_port))
     return endpoints
 
 
@@ -235,7 +237,7 @@ def _target_ports(service_spec: Json, endpoint_slice: Json) -> dict[int, int]:
     return {number: int(pod_ports[name]) for name, number in service_ports.items() if pod_ports.get(name)}
 
 
-def lead_to_living_parts() -> ComplaintMatcher[Sequence[Address]]:
+def have_ready_endpoints() -> ComplaintMatcher[Sequence[Address]]:
     """Match if every Service's endpoints are exactly its workload's ready pods. An empty list never matches."""
 
     def complaints(services: Sequence[Address]) -> list[str]:
@@ -249,7 +251,7 @@ def lead_to_living_parts() -> ComplaintMatcher[Sequence[Address]]:
     return without_complaints("every address leads to exactly the ready parts behind it", complaints)
 
 
-def unheard(observer: Observer, arrivals: Iterable[Arrival]) -> list[str]:
+def endpoints_without_listener(observer: Observer, arrivals: Iterable[ServiceEndpoint]) -> list[str]:
     """Describe the Services that have endpoints at which no process listens."""
     endpoints = list(arrivals)
     refused = observer.refusing({(endpoint.ip, endpoint.target) for endpoint in endpoints})

@@ -13,8 +13,7 @@ from functools import wraps
 from typing import TYPE_CHECKING, Any, NoReturn, Protocol, TypeVar, cast
 
 from holdfast.base.english import the
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.ledger import LedgerVerdict

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import ClassVar, Protocol, cast
 
 from holdfast.base.english import the
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.clients.sql import SqlClient
 from holdfast.profiles import Profile
 from holdfast.profiles.section import Section

@@ -12,9 +12,10 @@ from datetime import datetime
 from typing import Protocol
 
 from holdfast.base.english import the
+from holdfast.base.errors import Unknown
 from holdfast.base.hosts import with_port
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.faults import history, means
 from holdfast.faults.base import Fault
 from holdfast.faults.choice import FaultChoice, unknown_choice
@@ -32,7 +33,8 @@ from holdfast.findings.finding import Finding, Stops, as_findings
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.workloads import crash_looping, desired_of, instances, not_started, objects_of, replica_sets
 from holdfast.observer.observer import Observer
-from holdfast.profiles import Profile, model
+from holdfast.profiles import Profile
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform import grpc_health
 
 
@@ -131,7 +133,7 @@ class Workload:
     # Pods and processes
 
     @classmethod
-    def processes_of(cls, entry: model.WorkloadSection) -> Sequence[Processes]:
+    def processes_of(cls, entry: WorkloadSection) -> Sequence[Processes]:
         """Return the processes that do the work of such an entry, and that a fault kills or freezes."""
         del entry
         return (Processes.APPLICATION,)
@@ -458,7 +460,7 @@ class Parts:
             return pod
         return replace(pod, trouble=f"restarts again and again: {', '.join(unexplained)}")
 
-    def _current_revision(self, entry: model.WorkloadSection, workload: Json) -> str:
+    def _current_revision(self, entry: WorkloadSection, workload: Json) -> str:
         if entry.kind != "Deployment":
             return str(workload.get("status", {}).get("updateRevision", ""))
         newest = max(replica_sets(self._cluster, self.namespace, entry), key=_revision_number, default=None)
@@ -467,7 +469,7 @@ class Parts:
         return str(newest["metadata"]["labels"].get("pod-template-hash", ""))
 
 
-def _wanted_replicas(entry: model.WorkloadSection, desired: int) -> tuple[int, bool]:
+def _wanted_replicas(entry: WorkloadSection, desired: int) -> tuple[int, bool]:
     """Return how many replicas the workload must have, and whether more than that are wrong."""
     if entry.autoscaler:
         return min(max(desired, entry.autoscaler.min), entry.autoscaler.max), True
@@ -489,7 +491,7 @@ def _last_progress(workload: Json) -> datetime:
     return max(datetime.fromisoformat(timestamp) for timestamp in timestamps)
 
 
-def since_delivery(states: Sequence[PartState], now: datetime) -> float:
+def seconds_since_deploy(states: Sequence[PartState], now: datetime) -> float:
     """Return the seconds since any of these workloads was last deployed, or infinity if none exists."""
     changes = [state.changed for state in states if state.changed]
     if not changes:

@@ -2,13 +2,15 @@
 
 Start with `Traffic` below. Steps call it, and systems and stores subclass it. Its state is in four parts:
 
-    traffic.spec      spec.py      what it is meant to do: rates, sample sizes, wording; frozen
-    traffic.probes    probes.py    the observer's runs: setting their rate, reading and stopping them
-    traffic.watch     watch.py     how long to wait before and after a fault
-    traffic.results   results.py   what steps have established, such as lost writes
+    traffic.specification    spec.py      what it is meant to do: rates, sample sizes, wording; frozen
+    traffic.running_probes   probes.py    the observer's runs: setting their rate, reading and stopping them
+    traffic.fault_watch      watch.py     how long to wait before and after a fault
+    traffic.step_results     results.py   what steps have established, such as lost writes
 
-`guard.py` makes traffic the scenario's own, and rejects a fault while it already fails. `slow_traffic.py` adapts waits
-to low rates, `response_times.py` reports latency, and `compat.py` keeps the names of earlier releases working.
+These names are long so that they do not collide with the fields of a plugin's subclass.
+
+`traffic_guard.py` makes traffic the scenario's own, and rejects a fault while it already fails. `slow_traffic.py`
+adapts waits to low rates, `response_times.py` reports latency, and `compat.py` keeps released names working.
 """
 
 from __future__ import annotations
@@ -48,7 +50,7 @@ _TITLES = {DIRECT: "writes to the leader", MINORITY: "writes on its node", CACHE
 class Traffic(ReleasedTraffic):
     """Running probes, and the ledger that they write to.
 
-        Traffic(observer.start(plan), ledger, "orders", spec=TrafficSpec(max_rate=100.0))
+        Traffic(observer.start(plan), ledger, "orders", specification=TrafficSpec(max_rate=100.0))
 
     Read state from the parts, but call the methods here rather than those of a part: a subclass may override them.
     """
@@ -56,43 +58,43 @@ class Traffic(ReleasedTraffic):
     run: ProbeRun
     ledger: str  # the name under which the writes are found again; empty if nothing is written
     leading: str  # the probe that verdicts are about
-    spec: TrafficSpec = field(default_factory=TrafficSpec, kw_only=True)
+    specification: TrafficSpec = field(default_factory=TrafficSpec, kw_only=True)
     members: Workload | None = None  # the store, if its confirmations name a member only by address
 
     # The parts are made on first use, because a subclass may replace `__post_init__` without calling ours.
 
     @cached_property
-    def probes(self) -> Probes:
+    def running_probes(self) -> Probes:
         return Probes(self.run)
 
     @cached_property
-    def watch(self) -> Watch:
+    def fault_watch(self) -> Watch:
         return Watch(self)
 
     @cached_property
-    def results(self) -> TrafficResults:
+    def step_results(self) -> TrafficResults:
         return TrafficResults()
 
     # The course of a scenario, in order.
 
     def warm_up(self, within: float) -> None:
         """Wait for the successes that a verdict needs before the fault. Raise Unknown if there are too few."""
-        self.watch.warm_up(within)
+        self.fault_watch.warm_up(within)
 
     def settle(self, since: float, within: float, spent: Callable[[], bool] = lambda: False) -> None:
         """Wait for the successes that a verdict needs after the moment `since`. A timeout raises nothing.
 
         `spent` returns whether the fault can do no more harm, which lets the wait end sooner.
         """
-        self.watch.settle(since, within, spent)
+        self.fault_watch.settle(since, within, spent)
 
     def judge_so_far(self) -> None:
         """Limit the next verdict to the finished attempts, so that it does not stop traffic that should continue."""
-        self.watch.settle_now()
+        self.fault_watch.settle_now()
 
     def observed(self) -> Journal:
-        """Return the journal for a verdict, valid up to `watch.settled_until`. Stop the traffic unless it continues."""
-        if self.watch.leaves_traffic_running:
+        """Return the journal for a verdict, as far as it has settled. Stop the traffic unless it continues."""
+        if self.fault_watch.leaves_traffic_running:
             return self.run.journal
         return self.stop()
 
@@ -101,96 +103,96 @@ class Traffic(ReleasedTraffic):
 
         Probes on an unreachable node keep running; `stop_all` waits for them.
         """
-        return self.probes.stop()
+        return self.running_probes.stop()
 
     def stop_all(self) -> Journal:
         """Stop every probe, including those on a partitioned node. Raise Unknown if one stays unreachable."""
         journal = self.stop()
-        self.probes.await_extra_runs_stopped()
+        self.running_probes.await_extra_runs_stopped()
         return journal
 
     def abandon(self) -> None:
         """Stop reading from an observer that is lost. What was read so far is all that will be known."""
-        self.probes.abandon()
+        self.running_probes.abandon()
 
     # The rate.
 
     def raise_rate_for_sample(self, most: float = inf) -> None:
         """Speed up as far as the target takes it without strain, to collect a sample while no fault is in effect."""
-        self.probes.allow_rate(min(most, self.spec.max_rate), dense=False)
+        self.running_probes.allow_rate(min(most, self.specification.max_rate), dense=False)
 
     def raise_rate_for_fault(self) -> None:
         """Return to the highest rate reached so far, if attempts are cheap enough. Call it just before a fault."""
-        if self.spec.dense_during_fault:
-            self.probes.allow_rate(self.spec.max_rate, dense=True)
+        if self.specification.dense_during_fault:
+            self.running_probes.allow_rate(self.specification.max_rate, dense=True)
         else:
-            self.probes.allow_rate(0.0, dense=False)
+            self.running_probes.allow_rate(0.0, dense=False)
 
     def lower_rate(self) -> None:
         """Return to the steady rate."""
-        self.probes.allow_rate(0.0, dense=False)
+        self.running_probes.allow_rate(0.0, dense=False)
 
     def rate_limit(self) -> list[str]:
         """Describe how a rate limit or an overload has slowed the traffic, with the remedy. Empty if neither has."""
-        return describe_slowdown(self.run.journal, self.spec.target)
+        return describe_slowdown(self.run.journal, self.specification.target)
 
     # Which probes there are.
 
     @property
     def endpoint_probes(self) -> Sequence[str]:
         """The leading probe and its peers. A verdict on downtime is about the worst of them."""
-        return (self.leading, *self.spec.peer_probes)
+        return (self.leading, *self.specification.peer_probes)
 
     @property
     def judged_probes(self) -> Sequence[str]:
         """The probes of every endpoint and of every group of customers."""
-        return tuple(dict.fromkeys((*self.endpoint_probes, *self.spec.groups)))
+        return tuple(dict.fromkeys((*self.endpoint_probes, *self.specification.groups)))
 
     @property
     def writers(self) -> Sequence[str]:
         """Every probe whose confirmed writes are read back, starting with the leading one."""
-        return tuple(dict.fromkeys((self.leading, INSTANCES, DIRECT, MINORITY, *self.spec.extra_writers)))
+        return tuple(dict.fromkeys((self.leading, INSTANCES, DIRECT, MINORITY, *self.specification.extra_writers)))
 
     @property
     def writes_directly(self) -> bool:
         """Whether any probe is one of holdfast's own writers, whose rows are in a separate table."""
-        return any(DIRECT in run.journal.rates or MINORITY in run.journal.rates for run in self.probes.own_runs)
+        return any(DIRECT in run.journal.rates or MINORITY in run.journal.rates for run in self.running_probes.own_runs)
 
     @property
     def all_titles(self) -> Mapping[str, str]:
         """The title of each probe in charts."""
-        return {**self.spec.titles, **_TITLES}
+        return {**self.specification.titles, **_TITLES}
 
     @property
     def runs(self) -> list[ProbeRun]:
         """Every run that must be healthy before a fault, starting with the main one."""
-        return [*self.probes.own_runs, *self.probes.companion_runs]
+        return [*self.running_probes.own_runs, *self.running_probes.companion_runs]
 
     # What the probes have recorded. Times are on the main run's clock.
 
     def attempts(self, *probes: str) -> list[Attempt]:
         """Fetch all attempts of these probes, sorted by their planned time."""
-        attempts = self.named(self.probes.read_attempts(probes))
+        attempts = self.named(self.running_probes.read_attempts(probes))
         return sorted(attempts, key=lambda attempt: attempt.planned)
 
     def failures(self) -> list[Attempt]:
         """Return the attempts that have failed since the warm-up, as far as the journals were read."""
-        attempts = self.probes.guarded_attempts(other_runs=self.runs[1:])
+        attempts = self.running_probes.guarded_attempts(other_runs=self.runs[1:])
         return [attempt for attempt in attempts if not self.noticed(attempt).ok]
 
     def named(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
         """Return the attempts with the name of the pod that answered in place of its address."""
         if self.members is None:
             return attempts
-        return self.probes.with_pod_names(attempts, self.members)
+        return self.running_probes.with_pod_names(attempts, self.members)
 
     def in_the_end(self, attempt: Attempt) -> Attempt:
         """Return the attempt as outages and error rates count it: a lost write is a failure."""
-        return self.results.fail_if_lost(attempt)
+        return self.step_results.fail_if_lost(attempt)
 
     def known(self, rows: Iterable[StoredRow]) -> list[StoredRow]:
         """Return the stored rows that the journal can account for: all of them, unless the observer was lost."""
-        return self.probes.without_unrecorded(rows)
+        return self.running_probes.without_unrecorded(rows)
 
     # Hooks for a system's own traffic.
 
@@ -242,11 +244,11 @@ class Traffic(ReleasedTraffic):
 class Writers(Traffic):
     """holdfast's own writers to a store."""
 
-    spec: WritersSpec = field(default_factory=WritersSpec, kw_only=True)
+    specification: WritersSpec = field(default_factory=WritersSpec, kw_only=True)
 
     def __post_init__(self) -> None:
         if self.members:
-            self.spec = replace(self.spec, target=f'the store "{self.members.name}"')
+            self.specification = replace(self.specification, target=f'the store "{self.members.name}"')
 
     @property
     def all_titles(self) -> Mapping[str, str]:
@@ -259,8 +261,8 @@ class Writers(Traffic):
     def warm_up(self, within: float) -> None:
         """Warm up, and raise Unknown if writes keep failing before the first fault, which could then not be judged."""
         super().warm_up(within)
-        needed = self.spec.min_successes
-        if not self.run.journal.marks and self.watch.poll_warm_up() < needed:
+        needed = self.specification.min_successes
+        if not self.run.journal.marks and self.fault_watch.poll_warm_up() < needed:
             headline = f"writes keep failing before any fault, so nothing was stopped: never {needed} in a row"
             remedy = "If they time out, lower most_per_second in the profile, or raise the CPU limit of its pods."
             raise Unknown(Explanation(headline, remedies=[remedy]))

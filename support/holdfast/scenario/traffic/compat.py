@@ -18,47 +18,47 @@ from holdfast.verdicts.ledger import StoredRow
 
 # Released field -> the part of Traffic that has it now, and its name there.
 MOVED_FIELDS = {
-    "needed": ("spec", "min_successes"),
-    "beside": ("spec", "peer_probes"),
-    "needed_writes": ("spec", "min_writes"),
-    "needed_in_failure": ("spec", "min_requests_since_fault"),
-    "needed_in_release": ("spec", "min_requests_in_release"),
-    "needed_in_effect": ("spec", "min_requests_in_effect"),
-    "titles": ("spec", "titles"),
-    "who": ("spec", "clients_noun"),
-    "written": ("spec", "writes_noun"),
-    "groups": ("spec", "groups"),
-    "most": ("spec", "max_rate"),
-    "dense": ("spec", "dense_during_fault"),
-    "goes_on": ("spec", "continues_after_verdict"),
-    "patience": ("spec", "response_timeout_s"),
-    "sending_s": ("spec", "sending_s"),
-    "target": ("spec", "target"),
-    "gives_up": ("spec", "gives_up_early"),
-    "proxied": ("spec", "proxied_probes"),
-    "more_writers": ("spec", "extra_writers"),
-    "consumers": ("spec", "consumers"),
-    "journal": ("probes", "final_journal"),
-    "others": ("probes", "extra_runs"),
-    "instances": ("probes", "addressed_pods"),
-    "must_write": ("probes", "required_writers"),
-    "abandoned": ("probes", "abandoned"),
-    "names": ("probes", "pod_names"),
-    "companions": ("probes", "companion_runs"),
-    "companion_targets": ("probes", "companion_targets"),
-    "_allowed": ("probes", "ceiling"),
-    "settled_until": ("watch", "settled_until"),
-    "faulted": ("watch", "fault_began"),
-    "promised": ("watch", "promised"),
-    "given_up": ("watch", "given_up"),
-    "meanwhile": ("watch", "on_recovered"),
-    "promised_gap": ("results", "gap_limit_s"),
-    "judged_since": ("results", "gaps_judged_since"),
-    "promised_answer": ("results", "response_limit_s"),
-    "lost": ("results", "lost_writes"),
-    "conclusions": ("results", "conclusions"),
-    "invalid": ("results", "invalid"),
-    "drained": ("results", "drained"),
+    "needed": ("specification", "min_successes"),
+    "beside": ("specification", "peer_probes"),
+    "needed_writes": ("specification", "min_writes"),
+    "needed_in_failure": ("specification", "min_requests_since_fault"),
+    "needed_in_release": ("specification", "min_requests_in_release"),
+    "needed_in_effect": ("specification", "min_requests_in_effect"),
+    "titles": ("specification", "titles"),
+    "who": ("specification", "clients_noun"),
+    "written": ("specification", "writes_noun"),
+    "groups": ("specification", "groups"),
+    "most": ("specification", "max_rate"),
+    "dense": ("specification", "dense_during_fault"),
+    "goes_on": ("specification", "continues_after_verdict"),
+    "patience": ("specification", "response_timeout_s"),
+    "sending_s": ("specification", "sending_s"),
+    "target": ("specification", "target"),
+    "gives_up": ("specification", "gives_up_early"),
+    "proxied": ("specification", "proxied_probes"),
+    "more_writers": ("specification", "extra_writers"),
+    "consumers": ("specification", "consumers"),
+    "journal": ("running_probes", "final_journal"),
+    "others": ("running_probes", "extra_runs"),
+    "instances": ("running_probes", "addressed_pods"),
+    "must_write": ("running_probes", "required_writers"),
+    "abandoned": ("running_probes", "abandoned"),
+    "names": ("running_probes", "pod_names"),
+    "companions": ("running_probes", "companion_runs"),
+    "companion_targets": ("running_probes", "companion_targets"),
+    "_allowed": ("running_probes", "ceiling"),
+    "settled_until": ("fault_watch", "settled_until"),
+    "faulted": ("fault_watch", "fault_began"),
+    "promised": ("fault_watch", "promised"),
+    "given_up": ("fault_watch", "given_up"),
+    "meanwhile": ("fault_watch", "on_recovered"),
+    "promised_gap": ("step_results", "gap_limit_s"),
+    "judged_since": ("step_results", "gaps_judged_since"),
+    "promised_answer": ("step_results", "response_limit_s"),
+    "lost": ("step_results", "lost_writes"),
+    "conclusions": ("step_results", "conclusions"),
+    "invalid": ("step_results", "invalid"),
+    "drained": ("step_results", "drained"),
 }
 RENAMED_METHODS = {"hurry": "raise_rate_for_sample", "thicken": "raise_rate_for_fault", "thin_out": "lower_rate"}
 
@@ -70,10 +70,10 @@ class ReleasedTraffic:
     """Accepts the released constructor arguments in their order, and forwards each moved field to its part.
 
     They remain dataclass fields, because plugins derive dataclasses from `Traffic` and call `dataclasses.replace`.
-    That function passes every one of them, which overrides a `spec` given to it: assign `traffic.spec` instead.
+    That function passes every one of them, which overrides a `specification` given to it. Assign that instead.
     """
 
-    spec: TrafficSpec = field(default_factory=TrafficSpec, kw_only=True)  # first, because later arguments amend it
+    specification: TrafficSpec = field(default_factory=TrafficSpec, kw_only=True)  # later arguments amend it
     run: ProbeRun
     ledger: str
     leading: str
@@ -135,7 +135,7 @@ class ReleasedTraffic:
         """Return a shallow copy with parts of its own, so that setting a field leaves the original alone."""
         duplicate = object.__new__(type(self))
         for name in (*(declared.name for declared in fields(self)), *vars(self)):
-            if name not in ("probes", "watch", "results") and hasattr(self, name):
+            if name not in ("running_probes", "fault_watch", "step_results") and hasattr(self, name):
                 setattr(duplicate, name, getattr(self, name))
         return duplicate
 
@@ -156,10 +156,10 @@ class ReleasedTraffic:
             if name not in MOVED_FIELDS:
                 object.__setattr__(self, name, value)
                 if name == "run":
-                    self.probes.main_run = value
+                    self.running_probes.main_run = value
             elif value is not _NOT_GIVEN:
                 part, new_name = MOVED_FIELDS[name]
-                if part == "spec":
-                    self.spec = replace(self.spec, **{new_name: value})
+                if part == "specification":
+                    self.specification = replace(self.specification, **{new_name: value})
                 else:
                     setattr(getattr(self, part), new_name, value)

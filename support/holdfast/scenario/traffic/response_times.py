@@ -25,12 +25,12 @@ def attach_response_times(journal: Journal, probe: str, who: str) -> None:
         answers_of(who, NORMAL, before).attach()
     if after:
         answers_of(who, _DISTURBED, after).attach()
-    caveat = lowered_rate(after, journal.planned_rates.get(probe, 0.0))
+    caveat = describe_lowered_rate(after, journal.planned_rates.get(probe, 0.0))
     if caveat:
         attach_caveat(f"{who}: {caveat}")
 
 
-def lowered_rate(attempts: Sequence[Attempt], planned: float) -> str:
+def describe_lowered_rate(attempts: Sequence[Attempt], planned: float) -> str:
     """Return a caveat if most steady successes came at less than the planned rate, or else an empty string.
 
     A verdict then holds only for that lower load.

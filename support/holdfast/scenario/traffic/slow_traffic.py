@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from holdfast.observer.agent.pace import SLOWEST
-from holdfast.verdicts.attempts import Journal, newest_row
+from holdfast.verdicts.attempts import Journal, latest_streak
 from holdfast.verdicts.own_load import REMEDY
 
 _SHORTEST_WINDOW_S = 2.0  # a fault counts as in effect for at least this long
@@ -26,7 +26,7 @@ class StreakProgress:
         """Return whether the traffic is slow, and its streak has grown since the last call."""
         if not self._journal.is_slow or self._journal.ended:
             return False
-        length = min(newest_row(self._journal.attempts(probe)).confirmed for probe in self._probes)
+        length = min(latest_streak(self._journal.attempts(probe)).confirmed for probe in self._probes)
         previous, self._last_length = self._last_length, length
         self._first_length = self._first_length or length
         return previous < length <= self._first_length + _LONGEST_STREAK

@@ -15,7 +15,7 @@ IN_RELEASE = 3000
 class TrafficSpec:
     """What traffic is meant to do. It holds nothing that was observed.
 
-    To change it, assign a new one: `traffic.spec = replace(traffic.spec, max_rate=0.0)`.
+    To change it, assign a new one: `traffic.specification = replace(traffic.specification, max_rate=0.0)`.
     """
 
     # The roles of the probes other than the leading one, by name.

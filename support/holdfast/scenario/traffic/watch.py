@@ -19,7 +19,7 @@ from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
 from holdfast.scenario.traffic import slow_traffic
 from holdfast.scenario.traffic.probes import Probes
 from holdfast.scenario.traffic.spec import TrafficSpec
-from holdfast.verdicts.attempts import Attempt, Journal, Row, newest_row
+from holdfast.verdicts.attempts import Attempt, Journal, Streak, latest_streak
 from holdfast.verdicts.downtime import HOLD_S, Moment, Relapses, back_since, downtime, relapses
 
 FULL_STRENGTH_S = 120.0  # the system must be healthy again this soon after every fault, whatever the scenario says
@@ -34,10 +34,10 @@ class WatchedTraffic(Protocol):
 
     run: ProbeRun
     leading: str
-    spec: TrafficSpec
+    specification: TrafficSpec
 
     @property
-    def probes(self) -> Probes: ...
+    def running_probes(self) -> Probes: ...
 
     @property
     def runs(self) -> list[ProbeRun]: ...
@@ -76,7 +76,7 @@ class Watch:
         """
         traffic = self.traffic
         run = traffic.run
-        needed = traffic.spec.min_successes
+        needed = traffic.specification.min_successes
 
         def progress() -> int:
             streak = self.poll_warm_up()
@@ -87,8 +87,10 @@ class Watch:
             run.wait_confirmed(needed, traffic.leading, within, unless=self._keeps_failing)
             if run.journal.is_ramping:
                 run.wait_ramped(within, unless=self._keeps_failing)
-            in_effect = slow_traffic.requests_needed_in_window(run.journal, traffic.spec.min_requests_in_effect)
-            traffic.spec = replace(traffic.spec, min_requests_in_effect=in_effect)
+            in_effect = slow_traffic.requests_needed_in_window(
+                run.journal, traffic.specification.min_requests_in_effect
+            )
+            traffic.specification = replace(traffic.specification, min_requests_in_effect=in_effect)
             self.await_successes(progress, within)
         except Unknown as too_few:
             raise Unknown(_continued(too_few.explanation, traffic.rate_limit())) from too_few
@@ -107,9 +109,9 @@ class Watch:
             for run in traffic.runs[1:]:
                 run.read()
             last_failure = max((attempt.start for attempt in traffic.failures()), default=-inf)
-        streaks = [newest_row(attempts, nextafter(last_failure, inf)) for attempts in attempts_by_endpoint]
+        streaks = [latest_streak(attempts, nextafter(last_failure, inf)) for attempts in attempts_by_endpoint]
         shortest = min(streak.confirmed for streak in streaks)
-        if shortest >= traffic.spec.min_successes:
+        if shortest >= traffic.specification.min_successes:
             traffic.run.journal.steady_since = max(streak.since for streak in streaks)
         return shortest
 
@@ -128,7 +130,7 @@ class Watch:
 
         Attempts that begin afterwards are in the ledger, but no verdict waits for them.
         """
-        if self.traffic.probes.stopped:
+        if self.traffic.running_probes.stopped:
             return
         deadline = self.given_up or Deadline(within)
 
@@ -136,7 +138,7 @@ class Watch:
             streak = self.poll_recovery(since, is_fault_spent)
             if self._is_promise_long_broken():
                 self._give_up(deadline)
-                return self.traffic.spec.min_successes  # ends the wait
+                return self.traffic.specification.min_successes  # ends the wait
             return streak
 
         self.await_successes(progress, min(within, deadline.left()))
@@ -151,7 +153,7 @@ class Watch:
         streaks = []
         needs_longer_streak = needs_more_time = False
         for attempts in attempts_by_endpoint:
-            streak = newest_row(attempts, since)
+            streak = latest_streak(attempts, since)
             streaks.append(streak)
             too_short, too_early = check_relapses(attempts, streak, since, self.promised)
             needs_longer_streak |= too_short
@@ -165,10 +167,10 @@ class Watch:
             return 0
 
         successes = self._count_successes(streaks, is_fault_spent)
-        self.settled_until = self._end_of(streaks) if successes >= self.traffic.spec.min_successes else inf
+        self.settled_until = self._end_of(streaks) if successes >= self.traffic.specification.min_successes else inf
         return successes
 
-    def _count_successes(self, streaks: Sequence[Row], is_fault_spent: Callable[[], bool]) -> int:
+    def _count_successes(self, streaks: Sequence[Streak], is_fault_spent: Callable[[], bool]) -> int:
         """Return the length of the shortest streak, or 0 until each has lasted long enough to count as a recovery.
 
         The extra attempts of a raised rate count only once the fault can do no more harm. Until then, the watch lasts
@@ -178,26 +180,26 @@ class Watch:
             return 0
         steady = min(streak.steady for streak in streaks)
         with_extra = min(streak.confirmed for streak in streaks)
-        if steady < self.traffic.spec.min_successes <= with_extra and is_fault_spent():
+        if steady < self.traffic.specification.min_successes <= with_extra and is_fault_spent():
             return with_extra
         return steady
 
-    def _end_of(self, streaks: Sequence[Row]) -> float:
+    def _end_of(self, streaks: Sequence[Streak]) -> float:
         """Return the moment up to which these streaks were observed."""
         traffic = self.traffic
         end = max(streak.horizon for streak in streaks)
-        if traffic.spec.continues_after_verdict:  # the watch has not waited for attempts that begin later
+        if traffic.specification.continues_after_verdict:  # the watch has not waited for attempts that begin later
             last_start = max(attempt.start for attempt in traffic.run.journal.attempts(traffic.leading))
             end = min(end, nextafter(last_start, inf))
         return end
 
-    def _adjust_rate(self, streaks: Sequence[Row], *, needs_longer_streak: bool) -> None:
+    def _adjust_rate(self, streaks: Sequence[Streak], *, needs_longer_streak: bool) -> None:
         """Raise the rate only while the sample is too small, and spare a system that has only just recovered."""
         traffic = self.traffic
-        too_few = any(streak.confirmed < traffic.spec.min_successes for streak in streaks)
+        too_few = any(streak.confirmed < traffic.specification.min_successes for streak in streaks)
         if _have_lasted(streaks) and (needs_longer_streak or too_few):
             traffic.raise_rate_for_sample()
-        elif not traffic.probes.ceiling.dense:  # dense attempts continue, because they bound the outage closely
+        elif not traffic.running_probes.ceiling.dense:  # dense attempts continue, because they bound the outage closely
             traffic.lower_rate()
 
     def _is_promise_long_broken(self) -> bool:
@@ -205,7 +207,9 @@ class Watch:
             return False
         journal = self.traffic.run.journal
         return any(
-            self.promised.is_long_broken(journal.attempts(probe), journal, soon=self.traffic.spec.gives_up_early)
+            self.promised.is_long_broken(
+                journal.attempts(probe), journal, soon=self.traffic.specification.gives_up_early
+            )
             for probe in self.traffic.endpoint_probes
         )
 
@@ -220,15 +224,19 @@ class Watch:
     def settle_now(self) -> None:
         """End the watch at the attempts that have finished, even if they fail, so that the traffic can continue."""
         traffic = self.traffic
-        if traffic.spec.continues_after_verdict and not traffic.probes.stopped and self.settled_until == inf:
+        if (
+            traffic.specification.continues_after_verdict
+            and not traffic.running_probes.stopped
+            and self.settled_until == inf
+        ):
             attempts = traffic.run.journal.attempts()
             last_start = max((attempt.start for attempt in attempts), default=inf)
-            self.settled_until = min(newest_row(attempts).horizon, last_start)
+            self.settled_until = min(latest_streak(attempts).horizon, last_start)
 
     @property
     def leaves_traffic_running(self) -> bool:
         """Whether the verdict is taken from the running traffic. Otherwise the traffic must stop first."""
-        needed_later = self.traffic.spec.continues_after_verdict or self.given_up is not None
+        needed_later = self.traffic.specification.continues_after_verdict or self.given_up is not None
         return needed_later and self.settled_until < inf
 
     # Polling.
@@ -238,7 +246,7 @@ class Watch:
 
         Slow traffic gets more time while its streak grows. A timeout raises nothing: the verdict explains it better.
         """
-        needed = self.traffic.spec.min_successes
+        needed = self.traffic.specification.min_successes
         progress = slow_traffic.StreakProgress(self.traffic.run.journal, self.traffic.endpoint_probes)
         enough: ComplaintMatcher[int] = without_complaints(
             f"{needed} confirmed in a row", lambda successes: [] if successes >= needed else [f"{successes} so far"]
@@ -295,7 +303,7 @@ class PromisedReturn:
 
 
 def check_relapses(
-    attempts: Sequence[Attempt], row: Row, since: float, promised: PromisedReturn | None
+    attempts: Sequence[Attempt], row: Streak, since: float, promised: PromisedReturn | None
 ) -> tuple[bool, bool]:
     """Return whether relapses call for a longer streak than `row`, and whether they call for more time."""
     finished = [attempt for attempt in attempts if attempt.start < row.horizon]
@@ -320,6 +328,6 @@ def _continued(timeout: Explanation, clauses: Sequence[str]) -> Explanation:
     return replace(timeout, headline=timeout.headline + suffix)
 
 
-def _have_lasted(streaks: Sequence[Row]) -> bool:
+def _have_lasted(streaks: Sequence[Streak]) -> bool:
     """Return whether every streak has lasted long enough to count as a recovery."""
     return all(streak.held >= HOLD_S for streak in streaks)

@@ -174,7 +174,9 @@ class Kafka(
             )
         probe = self._probe(DIRECT, _RATE, ledger, acks=self.entry.acks)
         run = self.system.observer.start(ProbePlan([probe], LONGEST_S))
-        self._traffic = Writers(run, ledger, DIRECT, members=self, spec=WritersSpec(max_rate=self.system.capped(_MOST)))
+        self._traffic = Writers(
+            run, ledger, DIRECT, members=self, specification=WritersSpec(max_rate=self.system.capped(_MOST))
+        )
         return self._traffic
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:

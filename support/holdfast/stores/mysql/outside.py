@@ -95,7 +95,7 @@ class OutsideMysql(OutsideStore, ReportsConnectionLimits):
             [test_table.left(host, port)],
         )
         spec = WritersSpec(max_rate=self.most, dense_during_fault=False)
-        return Writers(self.system.observer.start(plan), test_table.ledger, DIRECT, members=self, spec=spec)
+        return Writers(self.system.observer.start(plan), test_table.ledger, DIRECT, members=self, specification=spec)
 
     def read_back(self, traffic: Traffic) -> Iterable[StoredRow]:
         """Only a primary is read: a former one has what its successor may lack."""

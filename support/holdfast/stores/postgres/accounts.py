@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property
 
 from holdfast.clients.sql import Account, SqlClient
-from holdfast.failover.base import BaseStore, begin_writing
+from holdfast.failover.base_store import BaseStore, begin_writing
 from holdfast.failover.credentials import name_at, password_of, tls_of
 from holdfast.profiles import model
 from holdfast.scenario.platform.store_abilities import ConnectionLimit, ReportsConnectionLimits

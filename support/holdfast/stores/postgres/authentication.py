@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from holdfast.base.waiting import AccessDenied
+from holdfast.base.errors import AccessDenied
 from holdfast.clients.sql import QuestionFailed
 from holdfast.failover.access import access_denied
 from holdfast.profiles import model

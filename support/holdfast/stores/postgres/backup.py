@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import ClassVar
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.kube.lookups import find
 from holdfast.report.inferences import attach_inference
-from holdfast.scenario.judging.inspection_results import Agreement
+from holdfast.scenario.inspections.results import Agreement
 from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.verdicts.restore import span

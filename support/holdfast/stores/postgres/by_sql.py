@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault

@@ -10,19 +10,20 @@ from typing import Any, cast
 
 from hamcrest import not_
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown, eventually, steadily
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, steadily
 from holdfast.clients.sql import QuestionFailed, Row
 from holdfast.failover.access import Access, access_denied
-from holdfast.failover.base import main_data_folder
-from holdfast.failover.led import Leadership
+from holdfast.failover.base_store import main_data_folder
+from holdfast.failover.led_store import Leadership
+from holdfast.failover.primary_service import PrimaryService
 from holdfast.failover.store import Store
-from holdfast.failover.way_in import WayIn
 from holdfast.faults.base import Fault
 from holdfast.faults.scripts import Processes
 from holdfast.findings.finding import Finding, Stops
 from holdfast.kube.workloads import mount_under
-from holdfast.profiles import model
 from holdfast.profiles.ways import Way
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import (
@@ -79,10 +80,10 @@ class Postgres(
         super().__init__(system, name)
         beside = [self.entry.manager_port] if self.entry.manager_port else []
         self._access = Access(self, self.entry.port, "port", "", beside)
-        self._way = WayIn(self, self.entry.primary_endpoint.name)
+        self._way = PrimaryService(self, self.entry.primary_endpoint.name)
 
     @classmethod
-    def processes_of(cls, entry: model.WorkloadSection) -> Sequence[Processes]:
+    def processes_of(cls, entry: WorkloadSection) -> Sequence[Processes]:
         """Its manager's first, so that this does not see the server stop."""
         key = cast(PostgresSection, entry).manager
         return (*(MANAGERS[key].processes if key else ()), SERVER)
@@ -318,7 +319,7 @@ class Postgres(
             return self.manager.leader(behind.endpoints), addresses, unanswered
         return next((pod.name for pod in self.pods() if [pod.ip] == addresses), ""), addresses, unanswered
 
-    def answering(self, way: WayIn, address: str) -> list[str]:
+    def answering(self, way: PrimaryService, address: str) -> list[str]:
         """The address of the member that answers through a proxy. Raises QuestionFailed, or AccessDenied if none is."""
         started, pods = self.own_sql.value(address, WHO, within=_ASK_S), self.pods()
         members = [] if started in self.aliases else [self._member(pod) for pod in pods]

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Protocol
 
-from holdfast.base.waiting import AccessDenied
+from holdfast.base.errors import AccessDenied
 from holdfast.clients.sql import QuestionFailed, Row, SqlClient
 from holdfast.failover.access import access_denied
 from holdfast.findings.finding import Finding, PromiseIds

@@ -11,7 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.failover.failover import Event, Failover
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.judging.blame import blamed
-from holdfast.scenario.judging.judgement import Figure, MeasuredWay
+from holdfast.scenario.judging.judgement import Figure, MeasuredEndpoint
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.postgres import budgets, leadership
 from holdfast.stores.postgres.cluster import postgres_of
@@ -86,7 +86,7 @@ class PostgresFailover(Failover):
         """What was wrong before the fault, and asynchronous replication."""
         return [*self.causes, *self.synchrony()]
 
-    def other_ways(self, ways: Sequence[MeasuredWay], limit: float) -> Sequence[MeasuredWay]:
+    def other_ways(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
         """New connections to the primary must be served in time, too: an application may hide that they are not."""
         if not self.traffic.writes_directly or not all(one.verdict.kept for one in ways):
             return ()

@@ -5,9 +5,8 @@ from __future__ import annotations
 import secrets
 from typing import cast
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Unknown
-from holdfast.clients.reachability import Way
+from holdfast.base.errors import Skipped, Unknown
+from holdfast.clients.reachability import ConnectionTarget
 from holdfast.failover.failover import Failover, begin
 from holdfast.failover.failures import await_successor
 from holdfast.faults import means
@@ -63,7 +62,7 @@ def cut_application_off(world: World, seconds: float) -> Failover:
     fault = PolicyPartition(
         places=[application.place(pod) for pod in pods],
         who=_labels(application),
-        ways=[Way(pod.name, pod.ip, database.entry.port, "sql") for pod in members],
+        ways=[ConnectionTarget(pod.name, pod.ip, database.entry.port, "sql") for pod in members],
         to_whom=_labels(database),
         severing=[ConnectionKill(database.place(pod), psql) for pod in members],
         seconds=seconds,

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from holdfast.base.errors import AccessDenied
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import AccessDenied
 from holdfast.clients.sql import HOST_TIMEOUT_S
 from holdfast.discovery.declared import discovered
 from holdfast.discovery.workload import DeclaredWorkload
-from holdfast.failover.base import BaseStore
-from holdfast.failover.way_in import Behind
+from holdfast.failover.base_store import BaseStore
+from holdfast.failover.primary_service import ServiceBackends
 from holdfast.profiles.ways import WaysSection
 from holdfast.report.caveats import attach_caveat
 
@@ -37,7 +37,7 @@ def is_headless(members: DeclaredWorkload, service_name: str) -> bool:
     return service is not None and service["spec"].get("clusterIP") == "None"
 
 
-def require_write_endpoint(database: BaseStore, service: str, behind: Behind) -> None:
+def require_write_endpoint(database: BaseStore, service: str, behind: ServiceBackends) -> None:
     """Raise AccessDenied if the profile sends writes to a headless Service that only gives the members their names.
 
     That is a gap in the profile and no defect of the installation, so the result is inconclusive.

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from functools import partial
 
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.errors import Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.failover.access import all_obstacles
 from holdfast.failover.store import Kind
 from holdfast.scenario.guards.safety import LOOK_S

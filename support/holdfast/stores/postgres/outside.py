@@ -7,12 +7,12 @@ from dataclasses import dataclass, replace
 from functools import cached_property, partial
 from types import MappingProxyType
 
-from holdfast.base.errors import unsafe_target
+from holdfast.base.errors import Unknown, unsafe_target
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import QuestionFailed
 from holdfast.failover.access import all_obstacles
-from holdfast.failover.outside import ASK_S, Identity, NoAnswer, OutsideStore
+from holdfast.failover.external.store import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, Stops
 from holdfast.observer.plan import LONGEST_S, ProbePlan
@@ -122,7 +122,7 @@ class OutsidePostgres(AnyPostgres, OutsideStore, ReportsOtherRisks):
         probe = replace(probe, server=_SERVER, connect_s=_CONNECT_S)
         run = system.observer.start(ProbePlan([probe], seconds, [*map(probe.asking, table.left(name))]))
         spec = WritersSpec(max_rate=self.most, dense_during_fault=False)
-        return Writers(run, name, DIRECT, members=self, spec=spec)
+        return Writers(run, name, DIRECT, members=self, specification=spec)
 
     def _refuse_other_run(self) -> None:
         """A run in another cluster shares no lease with this one, and would take its table's removal for a loss."""

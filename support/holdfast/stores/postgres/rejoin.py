@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown, throughout
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, throughout
 from holdfast.clients.sql import QuestionFailed
 from holdfast.failover.failover import Failover
 from holdfast.scenario.guards.safety import LOOK_S

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed, SqlClient
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod

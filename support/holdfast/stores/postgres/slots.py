@@ -6,8 +6,8 @@ import contextlib
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed, SqlClient
 from holdfast.findings.finding import Finding
 from holdfast.kube.quantities import amount

@@ -6,8 +6,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import ClassVar
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
-from holdfast.scenario.judging.inspection_results import Agreement, Answers
+from holdfast.base.errors import Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
+from holdfast.scenario.inspections.results import Agreement, Answers
 from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.accounts import AnyPostgres
 

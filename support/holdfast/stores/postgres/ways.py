@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from holdfast.clients.sql import QuestionFailed
-from holdfast.failover.way_in import WayIn
+from holdfast.failover.primary_service import PrimaryService
 from holdfast.profiles.ways import Way
 from holdfast.stores.postgres import authentication
 from holdfast.stores.postgres.cluster import Postgres
@@ -29,7 +29,7 @@ def _check_host_list(database: Postgres, host_list: Way) -> str:
     """Return what is wrong with the list. Every host must be a member, since a failover may send writes to any."""
     problems = []
     for host in host_list.hosts:
-        endpoint = WayIn(database, host.name, host.word)
+        endpoint = PrimaryService(database, host.name, host.word)
         endpoint.demand_no_neighbour()
         try:
             database.answering(endpoint, address_of(database, host))
@@ -49,7 +49,7 @@ def _check_host_list(database: Postgres, host_list: Way) -> str:
 def _wrong_with(database: Postgres, way: Way) -> str:
     if way.is_host_list:
         return _check_host_list(database, way)
-    way_in = WayIn(database, way.name, way.word)
+    way_in = PrimaryService(database, way.name, way.word)
     way_in.demand_no_neighbour()
     behind, address = way_in.look(), address_of(database, way)
     if not behind.proxied and behind.addresses[1:]:

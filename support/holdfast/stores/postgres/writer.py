@@ -97,10 +97,10 @@ def write(system: Installation) -> Traffic:
     start = partial(WayWriters.start, database, probe=probe, ledger=ledger, leading=DIRECT, left=clean_up_queries)
     if database.slowly_for:
         writers = start(endpoints[:1], rate=SLOW_RATE, seconds=database.slowly_for)
-        writers.spec = replace(writers.spec, max_rate=0.0)
+        writers.specification = replace(writers.specification, max_rate=0.0)
     elif has_little_cpu:
         writers = start(endpoints, rate=_GENTLE_RATE)
-        writers.spec = replace(writers.spec, max_rate=_GENTLE_MAX_RATE, dense_during_fault=False)
+        writers.specification = replace(writers.specification, max_rate=_GENTLE_MAX_RATE, dense_during_fault=False)
     else:
         writers = start(endpoints, rate=max(_RATE, _BESIDE_RATE * len(endpoints)))
     return writers
@@ -120,5 +120,5 @@ def _has_little_cpu(database: Postgres) -> bool:
 def write_beside(system: Installation, traffic: Traffic, pod: Pod, *, keeps: bool = False) -> None:
     """Start a writer on a member's node that writes directly to that member. With `keeps`, it reuses its connection."""
     probe = replace(direct_probe(system, MINORITY, pod.ip, traffic.ledger), keeps=keeps)
-    traffic.probes.required_writers.append(MINORITY)
-    traffic.probes.extra_runs.append(system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node))
+    traffic.running_probes.required_writers.append(MINORITY)
+    traffic.running_probes.extra_runs.append(system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node))

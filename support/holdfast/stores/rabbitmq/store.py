@@ -262,7 +262,7 @@ class RabbitMq(
             return self._probe(name, rate, ledger, host=f"{way.name}.{self.system.namespace}", port=way.port)
 
         writers = WayWriters.start(self, self.entry.ways, sender, ledger=ledger, leading=DIRECT, rate=_RATE)
-        writers.spec = replace(writers.spec, max_rate=MOST_PER_S)
+        writers.specification = replace(writers.specification, max_rate=MOST_PER_S)
         return writers
 
     def write_beside(self, traffic: Traffic, pod: Pod) -> str:

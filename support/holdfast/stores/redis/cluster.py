@@ -8,13 +8,13 @@ from collections.abc import Sequence
 from functools import cached_property, partial
 from typing import Any, cast
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher
-from holdfast.base.waiting import Deadline, Unknown, is_own_trouble
+from holdfast.base.waiting import Deadline, is_own_trouble
 from holdfast.failover.access import access_denied
-from holdfast.failover.led import Leadership
+from holdfast.failover.led_store import Leadership
+from holdfast.failover.primary_service import PrimaryService
 from holdfast.failover.store import Store
-from holdfast.failover.way_in import WayIn
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import unstoppable
@@ -22,8 +22,8 @@ from holdfast.faults.scripts import Processes
 from holdfast.observer.agent.names import short_name
 from holdfast.observer.leftovers import Share
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.profiles import model
 from holdfast.profiles.ways import Way
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.store_abilities import EstimatesTakeover, RemovesTestData
 from holdfast.scenario.platform.workloads import Pod
@@ -63,11 +63,11 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
 
     def __init__(self, system: Installation, name: str) -> None:
         super().__init__(system, name)
-        self._ways = {way: WayIn(self, way.name, way.word) for way in self.entry.ways if way.port}
+        self._ways = {way: PrimaryService(self, way.name, way.word) for way in self.entry.ways if way.port}
         self._shard = frozenset[str]()  # in Cluster mode: the pods that have the suite's keys, as last seen
 
     @classmethod
-    def processes_of(cls, entry: model.WorkloadSection) -> Sequence[Processes]:
+    def processes_of(cls, entry: WorkloadSection) -> Sequence[Processes]:
         """The server, also of a fork."""
         del entry
         return (SERVER,)

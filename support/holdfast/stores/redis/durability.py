@@ -6,14 +6,15 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from typing import Protocol
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown, is_own_trouble
-from holdfast.failover.leaders import refuse_loss
+from holdfast.base.waiting import SYSTEM_CLOCK, is_own_trouble
+from holdfast.failover.health_checks import refuse_loss
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.scenario.guards.safety import demand_room
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.judging.comparison import Compared
+from holdfast.scenario.inspections.comparison import Compared
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss
 from holdfast.scenario.traffic import new_ledger

@@ -7,10 +7,11 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from holdfast.base.english import plainly
+from holdfast.base.english import format_value
+from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.failover.failover import Failover, demand_writes
 from holdfast.profiles.stores import CACHE
 from holdfast.report.attach import attach_table, attach_text
@@ -157,7 +158,7 @@ class RefusedWrites:
     back: float | None  # seconds from the end of the fault to the first copied write that lasts; None: not seen
 
     def __str__(self) -> str:
-        return f"{len(self.tried)} writes: {plainly(Counter(one.outcome for one in self.tried))}"
+        return f"{len(self.tried)} writes: {format_value(Counter(one.outcome for one in self.tried))}"
 
 
 def refused_writes(world: World, limit: float) -> RefusedWrites:
@@ -173,7 +174,9 @@ def refused_writes(world: World, limit: float) -> RefusedWrites:
     told = {name: redis_of(world.installation).setting(incident.leader, name) for name in _SETTINGS}
     journal = traffic.stop()
     ways = traffic.endpoint_probes
-    attempts = [[one for one in journal.attempts(name) if one.start < traffic.watch.settled_until] for name in ways]
+    attempts = [
+        [one for one in journal.attempts(name) if one.start < traffic.fault_watch.settled_until] for name in ways
+    ]
     backs = [_back(its, over) for its in attempts]
     tried = [one for one in attempts[0] if incident.in_effect + limit <= one.start and one.end <= over]
     settings = {name: value for name, value in told.items() if value is not None}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.findings import rules as general
 from holdfast.findings.finding import Finding
 from holdfast.observer.observer import ObserverError, RespError

@@ -8,10 +8,9 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from holdfast.base.english import the
-from holdfast.base.errors import explanation_of
+from holdfast.base.errors import Unknown, explanation_of
 from holdfast.base.ownership import owns_value, run_of
-from holdfast.base.waiting import Unknown
-from holdfast.failover.writers import FURTHER
+from holdfast.failover.writers import PEER_PROBE_PATTERN
 from holdfast.kube import ApiError
 from holdfast.observer.agent.ledger_ids import KEY_LIFE_S
 from holdfast.observer.leftovers import Leftover, Share
@@ -27,7 +26,9 @@ from holdfast.verdicts.ledger import StoredRow, row_of_note
 Ask = Callable[..., list[Any]]  # commands, and `within`, to one server on one connection
 
 _KEYS = "keys of holdfast's writers"
-_OWN_KEY = re.compile(rf"-[0-9a-f]{{6}}:(copied|beside|kept|{DIRECT}|{FURTHER}):\d{{6}}$")  # ledger, probe and number
+_OWN_KEY = re.compile(
+    rf"-[0-9a-f]{{6}}:(copied|beside|kept|{DIRECT}|{PEER_PROBE_PATTERN}):\d{{6}}$"
+)  # ledger, probe and number
 _IN_USE_S = LONGEST_S + 300  # for so long after a write, its scenario may still read the key back
 _SCANNED = 10_000  # keys in one step, which takes the server some milliseconds
 _AT_ONCE = 500  # keys in one command

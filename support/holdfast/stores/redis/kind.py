@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from itertools import product
 
+from holdfast.base.errors import Unknown
 from holdfast.base.expect import expect
-from holdfast.base.waiting import Deadline, Unknown, is_own_trouble
-from holdfast.failover.access import all_obstacles, together
+from holdfast.base.waiting import Deadline, is_own_trouble
+from holdfast.failover.access import all_obstacles, merge_denials
 from holdfast.failover.store import Kind
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable
@@ -125,7 +126,7 @@ class RedisStore(
             except ObserverError:  # the view has told that
                 break
         if denials:
-            raise together(denials)
+            raise merge_denials(denials)
 
     def _demand_sentinels(self) -> None:
         if self.entry.sentinel:
@@ -151,7 +152,9 @@ class RedisStore(
         return found
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-        return writer.stored(self, pod, traffic.ledger, traffic.attempts(traffic.leading, *traffic.spec.peer_probes))
+        return writer.stored(
+            self, pod, traffic.ledger, traffic.attempts(traffic.leading, *traffic.specification.peer_probes)
+        )
 
     def why_lost(self, verdicts: Sequence[LedgerVerdict]) -> Sequence[str]:
         """Whether a server has nothing left of what was confirmed before the fault."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown
 from holdfast.findings.finding import Finding
 from holdfast.kube.quantities import amount
 from holdfast.observer.observer import RespError

@@ -6,10 +6,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
+from holdfast.base.errors import Unknown
 from holdfast.base.hosts import with_port
-from holdfast.base.waiting import Deadline, Unknown
-from holdfast.failover.access import access_denied, together
-from holdfast.failover.outside import ASK_S, Identity, NoAnswer, OutsideStore
+from holdfast.base.waiting import Deadline
+from holdfast.failover.access import access_denied, merge_denials
+from holdfast.failover.external.store import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.observer.plan import LONGEST_S, ProbePlan, StoreProbe
 from holdfast.report.caveats import attach_caveat
@@ -96,7 +97,7 @@ class OutsideRedis(OutsideStore, Answering, ReportsConnectionLimits):
                 found.append(f"{self.address} refuses {command[0]}: {error}")
                 denials.append(authentication.denial(self.name, str(self.address), error, self.entry.user))
         if any(denials):
-            raise together([one for one in denials if one])
+            raise merge_denials([one for one in denials if one])
         return found
 
     def risks(self, deadline: Deadline) -> list[str]:
@@ -137,7 +138,7 @@ class OutsideRedis(OutsideStore, Answering, ReportsConnectionLimits):
         noted = keys.note(system, self.name, prefix)
         run = system.observer.start(ProbePlan([probe], LONGEST_S))
         spec = WritersSpec(max_rate=self.most, dense_during_fault=False)
-        writers = writer.CacheWriters(run, ledger, DIRECT, members=self, spec=spec)
+        writers = writer.CacheWriters(run, ledger, DIRECT, members=self, specification=spec)
         remove = partial(self._remove, writers)
         run_prefix = f"{prefix}{system.run}-"
         system.clean_up("remove the keys of the writers", partial(keys.clean_up, remove, self.name, run_prefix, noted))

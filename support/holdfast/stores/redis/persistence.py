@@ -6,9 +6,9 @@ import contextlib
 import re
 from collections.abc import Iterator, Mapping
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.discovery.workload import workloads
-from holdfast.failover.base import main_data_folder
+from holdfast.failover.base_store import main_data_folder
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import outlives_pod

@@ -9,8 +9,9 @@ from threading import Event
 
 from hamcrest import equal_to
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.kube import ApiError
 from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table

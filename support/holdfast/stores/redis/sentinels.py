@@ -9,9 +9,8 @@ from collections.abc import Mapping
 from functools import cached_property
 from typing import Any, cast
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.hosts import is_address
-from holdfast.base.waiting import Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import Place, unstoppable

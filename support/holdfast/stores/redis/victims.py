@@ -5,7 +5,7 @@ from __future__ import annotations
 from holdfast.faults import means
 from holdfast.profiles.stores import CACHE
 from holdfast.scenario.injection.hits import Hit, Whom, store, store_with_companions
-from holdfast.scenario.injection.victim import REMOVED, Victim, remember, strike
+from holdfast.scenario.injection.victim import KILLED_WITHOUT_WARNING, Victim, remember, strike
 from holdfast.stores.redis import durability, outage, roles
 
 _SERVERS, _WITH_SENTINELS = store(CACHE), store_with_companions(CACHE)
@@ -18,7 +18,7 @@ _LOST_IN_TURN = remember(durability.lose_every_server).hitting(
     Hit(means.CRASH, Whom.PRIMARY, _SERVERS), Hit(means.KILL, Whom.IN_TURN, _SERVERS)
 )
 VICTIMS = [
-    Victim("a copy of the cache", {REMOVED: _REPLICA_LOST}),
-    Victim("every part of the cache", {REMOVED: _ALL_LOST}),
+    Victim("a copy of the cache", {KILLED_WITHOUT_WARNING: _REPLICA_LOST}),
+    Victim("every part of the cache", {KILLED_WITHOUT_WARNING: _ALL_LOST}),
     Victim("every cache server", {"is lost, one after the other": _LOST_IN_TURN}),
 ]

@@ -10,9 +10,9 @@ from math import inf
 from typing import Any
 
 from holdfast.base.english import the
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.hosts import with_port
-from holdfast.base.waiting import Unknown
 from holdfast.failover.writers import WayWriters
 from holdfast.kube import NotFound
 from holdfast.observer.agent.ledger_ids import NO_ROOM
@@ -67,8 +67,8 @@ class CacheWriters(WayWriters):
             attempts = self.run.attempts(self.leading)
             return sum(attempt.outcome == "ok" and attempt.start >= since for attempt in attempts)
 
-        if not self.probes.stopped:
-            self.watch.await_successes(count_replicated, within)
+        if not self.running_probes.stopped:
+            self.fault_watch.await_successes(count_replicated, within)
 
 
 def write_copied(system: Installation) -> Traffic:
@@ -117,8 +117,12 @@ def write_beside(redis: Redis, traffic: Traffic, master: Pod) -> str:
     rate = redis.system.capped(_RATE)
     settings = {**redis.login, "host": host, **_keys(redis), "waits": False, "keeps": True}
     probe = StoreProbe(PROBE, _BESIDE, rate, traffic.ledger, settings)
-    traffic.spec = replace(traffic.spec, titles={**traffic.spec.titles, _BESIDE: "writes on its node"})
-    traffic.probes.extra_runs.append(redis.system.observer.start(ProbePlan([probe], LONGEST_S), node=master.node))
+    traffic.specification = replace(
+        traffic.specification, titles={**traffic.specification.titles, _BESIDE: "writes on its node"}
+    )
+    traffic.running_probes.extra_runs.append(
+        redis.system.observer.start(ProbePlan([probe], LONGEST_S), node=master.node)
+    )
     return _BESIDE
 
 

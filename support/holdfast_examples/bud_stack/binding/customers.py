@@ -92,7 +92,7 @@ def _come(system: Platform, probes: Sequence[HttpProbe | WriteProbe], ledger: st
     spec = TrafficSpec(
         titles=_TITLES, groups=counted, writes_noun="projects", min_successes=_NEEDED, min_writes=_NEEDED
     )
-    return Customers(run, ledger, probes[0].name, spec=spec, **more)
+    return Customers(run, ledger, probes[0].name, specification=spec, **more)
 
 
 def _use(system: Platform, rate: float, needed: int) -> Customers:
@@ -103,7 +103,7 @@ def _use(system: Platform, rate: float, needed: int) -> Customers:
         _probe("slow-changes", _SLOW_RATE, system.website, change, sending_s=_SENDING_S),
     ]
     customers = _come(system, [_questions(system, rate), _profiles(system, rate), *slowly])
-    customers.spec = replace(customers.spec, min_requests_in_release=needed)
+    customers.specification = replace(customers.specification, min_requests_in_release=needed)
     return customers
 
 

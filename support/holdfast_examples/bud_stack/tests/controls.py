@@ -10,8 +10,8 @@ from typing import Any
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.served import Refusals
 from holdfast.checks.workloads.replacement import Deletion
-from holdfast.clients.http import Answer, Call
-from holdfast.scenario.judging.refusals import Asked, RefusalAttempt, Tried
+from holdfast.clients.http import HttpRequest, HttpResponse
+from holdfast.scenario.inspections.refusals import Asked, RefusalAttempt, Tried
 from holdfast.verdicts.attempts import Attempt as Try
 from holdfast_examples.bud_stack.binding import checks, health, reasons
 from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, sessions, signing_up
@@ -61,7 +61,7 @@ def _mailed(to: list[str]) -> FakePlatform:
     return FakePlatform(stream=[json.dumps({"data": {"to": one, "token": "code"}}) for one in to])
 
 
-def _sessions(afterwards: Answer) -> FakePlatform:
+def _sessions(afterwards: HttpResponse) -> FakePlatform:
     return FakePlatform({"GET /users/me": [_OK, afterwards], "POST /auth/refresh": [_OK, _CLOSED, _OK]})
 
 
@@ -93,8 +93,8 @@ def _jobs(ids: str) -> FakePlatform:
     return FakePlatform(tables={"accepted_at": [{}], "FROM job": rows}, current=[COMPLETED])
 
 
-def _going_on(told: Answer) -> FakePlatform:
-    form = made.work(button=Call("POST", "/models/deploy-workflow"))
+def _going_on(told: HttpResponse) -> FakePlatform:
+    form = made.work(button=HttpRequest("POST", "/models/deploy-workflow"))
     return FakePlatform({"GET": [answer(_FORM)], "POST": [told]}, current=[form])
 
 
@@ -102,11 +102,11 @@ def _failed(status: str) -> FakePlatform:
     return FakePlatform({"GET": [answer({"result": {"status": status, "reason": "gone"}})]}, current=[COMPLETED])
 
 
-def _flood(last: Answer) -> guessing.Flood:
+def _flood(last: HttpResponse) -> guessing.Flood:
     return guessing.Flood([_OK, last], Rate(attempts=1, seconds=10))
 
 
-def _choice(told: Answer) -> RefusalAttempt:
+def _choice(told: HttpResponse) -> RefusalAttempt:
     return RefusalAttempt("Choosing the cluster", [Tried("the choice", told)])
 
 

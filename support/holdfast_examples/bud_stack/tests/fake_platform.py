@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.http import Answer, Call
+from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.clients.sql import Row
 from holdfast.profiles import load_profile
 from holdfast_examples.bud_stack.binding.installation import BudStack
@@ -22,11 +22,13 @@ ANNA = Person("anna@example.com", "Aa1-secret", access="token")
 STEPS = progress.STEPS[MODEL]
 
 
-def answer(body: object = None, status: int = 200, **headers: str) -> Answer:
-    return Answer("GET", "/x", status, json.dumps(body), {name.replace("_", "-"): one for name, one in headers.items()})
+def answer(body: object = None, status: int = 200, **headers: str) -> HttpResponse:
+    return HttpResponse(
+        "GET", "/x", status, json.dumps(body), {name.replace("_", "-"): one for name, one in headers.items()}
+    )
 
 
-def refusal(status: int, code: str, message: str = "This cannot be done.", **headers: str) -> Answer:
+def refusal(status: int, code: str, message: str = "This cannot be done.", **headers: str) -> HttpResponse:
     return answer({"error": {"code": code, "message": message}, "requestId": message[::-1]}, status, **headers)
 
 
@@ -35,7 +37,7 @@ class FakePlatform(BudStack):
 
     def __init__(
         self,
-        pages: Mapping[str, Sequence[Answer]] | None = None,
+        pages: Mapping[str, Sequence[HttpResponse]] | None = None,
         tables: Mapping[str, Sequence[Row]] | None = None,
         stream: Sequence[str] = (),
         **has: Any,
@@ -47,7 +49,7 @@ class FakePlatform(BudStack):
         vars(self).update(mark="hf-1", operator=ANNA, _entrance_token="", account_ids=set(), **has)
         self.ordered = list(getattr(self, "current", ()))
 
-    def ask_all(self, calls: Sequence[Call], at_once: int = 0) -> list[Answer]:
+    def ask_all(self, calls: Sequence[HttpRequest], at_once: int = 0) -> list[HttpResponse]:
         asked = [f"{call.method} {call.path}" for call in calls]
         turns = [next(told for start, told in self._pages.items() if one.startswith(start)) for one in asked]
         return [told.pop(0) if len(told) > 1 else told[0] for told in turns]

@@ -12,10 +12,11 @@ import pytest
 import yaml
 
 from holdfast.base.catalogue import document, promises
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.base.paths import project_dir
-from holdfast.base.waiting import Unknown, mismatch
 from holdfast.observer.observer import HttpAnswer
-from holdfast.scenario.judging.refusals import RefusalAttempt, is_refused_because
+from holdfast.scenario.inspections.refusals import RefusalAttempt, is_refused_because
 from holdfast_examples.bud_stack.binding import checks, reasons, sidecars
 from holdfast_examples.bud_stack.binding.accounts import guessing, secrecy
 from holdfast_examples.bud_stack.binding.questions import usage

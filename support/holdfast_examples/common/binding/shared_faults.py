@@ -18,7 +18,7 @@ from holdfast.plugin.faults import Hit, PodLoss, Victim, Whom, means, remember
 from holdfast.plugin.traffic import Attempt, Incident
 from holdfast.scenario.injection.hits import calls_to
 from holdfast.scenario.injection.injector import warm_up
-from holdfast.scenario.traffic.guard import guard_of
+from holdfast.scenario.traffic.traffic_guard import guard_of
 
 
 def aim_at(world: World, pod_name: str) -> None:

@@ -105,7 +105,7 @@ def _asking(system: OnlineStore, name: str, rate: float, paths: Sequence[str], s
 def _come(system: OnlineStore, probe: HttpProbe | WriteProbe, ledger: str = "") -> Customers:
     run = system.observer.start(ProbePlan([probe], LONGEST_S))
     spec = TrafficSpec(titles=_TITLES, writes_noun="sales", max_rate=_HURRY * probe.rate)
-    return Customers(run, ledger, probe.name, spec=spec, system=system)
+    return Customers(run, ledger, probe.name, specification=spec, system=system)
 
 
 # What customers do, and how often in a second: ten seconds of buying are enough for a verdict, and a minute of looking

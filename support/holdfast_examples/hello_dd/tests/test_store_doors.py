@@ -14,12 +14,11 @@ import pytest
 from ref_processes import ANYBODY, Postgres
 from ref_testing import until
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.expect import expect
-from holdfast.base.waiting import Broken, Unknown
-from holdfast.clients.http import Answer, Call
+from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.profiles import load_profile
-from holdfast.scenario.judging.refusals import is_refused_because
+from holdfast.scenario.inspections.refusals import is_refused_because
 from holdfast.scenario.world import World
 from holdfast_examples.common.binding.sales import costs
 from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios
@@ -51,12 +50,12 @@ class Way:
     def __init__(self, url: str) -> None:
         self.base = url
 
-    def ask(self, call: Call) -> Answer:
+    def ask(self, call: HttpRequest) -> HttpResponse:
         headers = {name: value for name, value in call.headers.items() if value}
         came = ANYBODY.request(call.method, self.base + call.path, json=call.body, headers=headers)
-        return Answer(call.method, call.path, came.status_code, came.text, dict(came.headers), 0.0)
+        return HttpResponse(call.method, call.path, came.status_code, came.text, dict(came.headers), 0.0)
 
-    def send_all(self, calls: Sequence[Call], at_once: int = 0) -> list[Answer]:
+    def send_all(self, calls: Sequence[HttpRequest], at_once: int = 0) -> list[HttpResponse]:
         return [self.ask(call) for call in calls]
 
 

@@ -10,11 +10,12 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher
-from holdfast.base.waiting import Unknown, mismatch
-from holdfast.clients.http import Answer
+from holdfast.base.matchers.base import mismatch
+from holdfast.clients.http import HttpResponse
 from holdfast.profiles import load_profile
-from holdfast.scenario.judging.refusals import is_refused_because
+from holdfast.scenario.inspections.refusals import is_refused_because
 from holdfast_examples.common.binding.sales import confirms_exactly, costs
 from holdfast_examples.hello_dd.binding import api, books, busy_day, customers, health, orders, pages, reasons, reports
 from holdfast_examples.hello_dd.binding.installation import HelloDD
@@ -25,11 +26,11 @@ from support.tests.controls.control import fake
 PRODUCT = Product("acc-1", 10, Decimal("45.00"))
 
 
-def answer(code: int, /, **told: Any) -> Answer:
-    return Answer("POST", "/x", code, json.dumps(told), {"x-request-id": "r1"}, 0.1, sent_id="r1")
+def answer(code: int, /, **told: Any) -> HttpResponse:
+    return HttpResponse("POST", "/x", code, json.dumps(told), {"x-request-id": "r1"}, 0.1, sent_id="r1")
 
 
-def refusal(status: int, code: str, **details: Any) -> Answer:
+def refusal(status: int, code: str, **details: Any) -> HttpResponse:
     return answer(status, error={"code": code, "message": "The price service has failed.", "details": details})
 
 
@@ -82,13 +83,13 @@ def test_a_page_that_is_wrong_says_where(seen: pages.Shown, parts: Any, words: s
 # Orders
 
 
-def receipt(number: str = "ORD-1", **other: Any) -> Answer:
+def receipt(number: str = "ORD-1", **other: Any) -> HttpResponse:
     line = {"productId": "acc-1", "quantity": 2, "unitPrice": "45.00", "lineTotal": "90.00"}
     told = {"orderId": number, "status": "CONFIRMED", "items": [line], "total": "90.00", "currency": "USD"}
     return answer(201, **(told | other))
 
 
-def ordered(*answers: Answer) -> orders.Orders:
+def ordered(*answers: HttpResponse) -> orders.Orders:
     return orders.Orders("An order", answers, PRODUCT, 2)
 
 
@@ -98,7 +99,7 @@ SHORTAGE = refusal(400, "insufficient_stock", productId="acc-1", requested=2, av
 SHOWN = replace(receipt(), status=200)
 
 
-def world_with(*rows: Mapping[str, Any], shown: Answer = SHOWN) -> Any:
+def world_with(*rows: Mapping[str, Any], shown: HttpResponse = SHOWN) -> Any:
     """A store that has these orders, and shows one of them by its number."""
     system = fake(stored=lambda *_: list(rows), website=fake(ask=lambda _: shown), look_up=api.look_up)
     system.own = Own()
@@ -165,7 +166,7 @@ def test_every_mistake_is_one_away_from_a_good_order() -> None:
         ("the stock service cannot be reached", refusal(503, "inventory_unavailable"), answer(200)),
     ],
 )
-def test_each_reason_has_an_answer_of_its_own(reason: str, good: Answer, bad: Answer) -> None:
+def test_each_reason_has_an_answer_of_its_own(reason: str, good: HttpResponse, bad: HttpResponse) -> None:
     matcher = is_refused_because(reasons.REASONS[reason])
     assert matcher.matches(ordered(good))
     assert not matcher.matches(ordered(bad))
@@ -207,7 +208,7 @@ LINE = {"productId": "acc-1", "sku": "acc-1", "stockLevel": 10, "reservedStock":
 TOTALS = {"products": 1, "stock": 10, "reserved": 2, "available": 8}
 
 
-def report(status: str = "completed", **other: Any) -> Answer:
+def report(status: str = "completed", **other: Any) -> HttpResponse:
     result = {"lines": [LINE], "totals": TOTALS} if status == "completed" else None
     return answer(200, **({"status": status, "attempts": 2, "result": result, "error": None} | other))
 
@@ -235,7 +236,9 @@ RIGHT, NO_STOCK = reports.has_the_right_figures(LINE), reports.has_failed_becaus
         (NO_STOCK, report("failed", error={"code": "attempts_used"}), "its error is"),
     ],
 )
-def test_a_report_that_is_wrong_says_why(matcher: ComplaintMatcher[Answer], seen: Answer, words: str) -> None:
+def test_a_report_that_is_wrong_says_why(
+    matcher: ComplaintMatcher[HttpResponse], seen: HttpResponse, words: str
+) -> None:
     assert RIGHT.matches(report()), mismatch(RIGHT, report())
     assert NO_STOCK.matches(FAILED)
     assert words in mismatch(matcher, seen)
@@ -274,9 +277,9 @@ def test_the_health_check_names_exactly_what_does_not_work() -> None:
 
 @pytest.mark.usefixtures("any_store")
 def test_a_day_is_counted_and_logged_as_it_was() -> None:
-    asked: dict[str, Answer] = {}
+    asked: dict[str, HttpResponse] = {}
 
-    def ask(call: Any) -> Answer:
+    def ask(call: Any) -> HttpResponse:
         wanted = iter(busy_day._DONE.values())
         return answer(list(wanted)[len(asked) % 5][0])  # five things are done each time
 

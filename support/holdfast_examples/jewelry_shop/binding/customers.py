@@ -67,7 +67,7 @@ FROM sale_items l JOIN sales s ON s.id = l.sale_id WHERE l.notes LIKE %s
 class Customers(Traffic):
     """Traffic of people who have a shop to buy in."""
 
-    spec: TrafficSpec = field(default=_SPEC, kw_only=True)
+    specification: TrafficSpec = field(default=_SPEC, kw_only=True)
     system: Shop | None = None
     store: Store | None = None
     earlier: str = ""  # id of the newest sale that an existing shop had before they came
@@ -107,7 +107,7 @@ class Customers(Traffic):
             read_probe(f"{THROUGH}-{name}", _ENTRANCE_RATE, f"{scheme}://{address}", item, headers)
             for name, address in entrances.items()
         ]
-        self.probes.extra_runs.append(system.observer.start(_plan(system, probes)))
+        self.running_probes.extra_runs.append(system.observer.start(_plan(system, probes)))
 
 
 def buy(system: Shop, rate: float) -> Customers:
@@ -125,7 +125,9 @@ def buy(system: Shop, rate: float) -> Customers:
     left = [direct.asking(statement) for statement in system.database.own_table.left(name)]
     run = system.observer.start(replace(_plan(system, []), probes=[sales, direct], left=left))
     members = None if system.database.entry.account.table_schema else system.database  # known by their addresses
-    return Customers(run, name, SALES, spec=_TITLED_SPEC, members=members, system=system, store=store, earlier=earlier)
+    return Customers(
+        run, name, SALES, specification=_TITLED_SPEC, members=members, system=system, store=store, earlier=earlier
+    )
 
 
 def buy_at_instances(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
@@ -133,8 +135,8 @@ def buy_at_instances(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> Non
     store = store_of(traffic)
     bases = [f"http://{pod.ip}:{system.profile.entry('application').port}" for pod in pods]
     probe = _selling(INSTANCES, _INSTANCE_RATE, bases, _headers(system, store), traffic.ledger, store)
-    traffic.probes.extra_runs.append(system.observer.start(_plan(system, [probe])))
-    traffic.probes.addressed_pods = [pod.name for pod in pods]
+    traffic.running_probes.extra_runs.append(system.observer.start(_plan(system, [probe])))
+    traffic.running_probes.addressed_pods = [pod.name for pod in pods]
 
 
 def ask_how_it_is(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
@@ -146,7 +148,7 @@ def ask_how_it_is(system: Shop, traffic: Traffic, pods: Sequence[Pod]) -> None:
         return HttpProbe(name, _HEALTH_RATE * len(pods), urls, headers, within=_HEALTH_S)
 
     plan = ProbePlan([asking(READY, "/health/ready/"), asking(ALIVE, "/health/live/")], LONGEST_S)
-    traffic.probes.extra_runs.append(system.observer.start(plan))
+    traffic.running_probes.extra_runs.append(system.observer.start(plan))
 
 
 def work_for_workers(system: Shop, traffic: Traffic) -> None:
@@ -154,7 +156,7 @@ def work_for_workers(system: Shop, traffic: Traffic) -> None:
     headers = {**store_of(traffic).owner.authorization, "Host": system.profile.site.host}
     url = f"{_entrance(system)}/api/jobs/valuations/"
     probe = HttpProbe(WORK, _WORK_BESIDE_RATE, [url], headers, "POST", {"pace_ms": 0}, (202,))
-    traffic.probes.extra_runs.append(system.observer.start(_plan(system, [probe])))
+    traffic.running_probes.extra_runs.append(system.observer.start(_plan(system, [probe])))
 
 
 def look(system: Shop, rate: float) -> Customers:
@@ -163,7 +165,7 @@ def look(system: Shop, rate: float) -> Customers:
     piece = store.stock("RING", "750.00", 10)
     probe = read_probe(LOOKS, rate, _entrance(system), piece.id, _headers(system, store))
     run = system.observer.start(_plan(system, [probe], spares="always"))
-    return Customers(run, "", LOOKS, spec=_TITLED_SPEC, system=system, store=store)
+    return Customers(run, "", LOOKS, specification=_TITLED_SPEC, system=system, store=store)
 
 
 def trade(system: Shop, rate: float) -> Customers:
@@ -174,7 +176,7 @@ def trade(system: Shop, rate: float) -> Customers:
     buying = _selling(SALES, rate * _BUYERS, [_entrance(system)], headers, ledger, store, tills)
     earlier = _newest_sale(store)
     run = system.observer.start(_plan(system, [looking, buying], spares="always"))
-    return Customers(run, ledger, LOOKS, spec=_TITLED_SPEC, system=system, store=store, earlier=earlier)
+    return Customers(run, ledger, LOOKS, specification=_TITLED_SPEC, system=system, store=store, earlier=earlier)
 
 
 def look_at_instances(system: Shop, rate: float) -> Customers:
@@ -189,8 +191,8 @@ def look_at_instances(system: Shop, rate: float) -> Customers:
         raise Unknown("no instance of the application is ready")
     run = system.observer.start(_plan(system, probes))
     spec = replace(_SPEC, min_successes=_FEW_LOOKS)
-    customers = Customers(run, "", probes[0].name, system=system, store=store, spec=spec)
-    customers.probes.addressed_pods = [pod.name for pod in pods]
+    customers = Customers(run, "", probes[0].name, system=system, store=store, specification=spec)
+    customers.running_probes.addressed_pods = [pod.name for pod in pods]
     return customers
 
 
@@ -203,7 +205,7 @@ def order_valuations(system: Shop, company: str) -> Customers:
     url, told = f"{_entrance(system)}/api/jobs/valuations/", {"id": "id"}
     probe = WriteProbe(JOBS, _WORK_RATE, [url], headers, {"pace_ms": 0}, told, done=(202,), refused=_REFUSED)
     run = system.observer.start(_plan(system, [probe]))
-    return Customers(run, "", JOBS, system=system, store=store, spec=replace(_SPEC, min_successes=_FEW_JOBS))
+    return Customers(run, "", JOBS, system=system, store=store, specification=replace(_SPEC, min_successes=_FEW_JOBS))
 
 
 def open_dashboards(system: Shop, pods: Sequence[Pod], cookie: str, username: str) -> Customers:
@@ -221,8 +223,8 @@ def open_dashboards(system: Shop, pods: Sequence[Pod], cookie: str, username: st
     ]
     run = system.observer.start(_plan(system, probes))
     spec = replace(_SPEC, min_successes=_FEW_PAGES)
-    customers = Customers(run, "", probes[0].name, spec=spec)
-    customers.probes.addressed_pods = [pod.name for pod in pods]
+    customers = Customers(run, "", probes[0].name, specification=spec)
+    customers.running_probes.addressed_pods = [pod.name for pod in pods]
     return customers
 
 
@@ -336,7 +338,7 @@ def come(system: Shop, doing: str) -> Customers:
     begin, rate = DOING[doing]
     customers = begin(system, system.pace(rate))
     if begin in (buy, trade, look):
-        customers.spec = replace(customers.spec, max_rate=_HURRY * rate)
+        customers.specification = replace(customers.specification, max_rate=_HURRY * rate)
     return customers
 
 

@@ -65,7 +65,7 @@ def read(world: World, story: PostgresFailover) -> Followed:
     before = {pod.name: pod for part in parts for pod in story.instances[part]}
     for name, pod in before.items():
         same = name in now and (now[name].uid, now[name].restarts) == (pod.uid, pod.restarts)
-        if name in story.traffic.probes.addressed_pods:
+        if name in story.traffic.running_probes.addressed_pods:
             follows.append(_application(story, name, same, later[0].end, named=system.own.confirmed_by_header))
         else:
             follows.append(Follow(name, same, jobs.get(name), "finished no job"))
@@ -95,7 +95,10 @@ def all_follow_within(limit: float) -> ComplaintMatcher[Followed]:
 
 def _application(story: PostgresFailover, name: str, same: bool, first: float, *, named: bool = True) -> Follow:
     """Where sales do not name their timeline, those count that began after the fault and ended after the takeover."""
-    place, number = story.traffic.probes.addressed_pods.index(name), len(story.traffic.probes.addressed_pods)
+    place, number = (
+        story.traffic.running_probes.addressed_pods.index(name),
+        len(story.traffic.running_probes.addressed_pods),
+    )
     own = [one for one in story.traffic.attempts(INSTANCES) if one.seq % number == place]
     own += [one for one in story.traffic.attempts(story.traffic.leading) if one.instance == name]
     before = story.before.timeline

@@ -57,11 +57,11 @@ def health(world: World) -> HealthInOutage:
         raise Unknown("not every instance called itself ready and alive before the fault")
     thawed = story.fault + story.injection.fault.seconds  # the first of them at the earliest
     during = [one for one in asked if one.start >= story.in_effect and one.end <= thawed]
-    return HealthInOutage(story.traffic.probes.addressed_pods, [_said(story, one) for one in during])
+    return HealthInOutage(story.traffic.running_probes.addressed_pods, [_said(story, one) for one in during])
 
 
 def _said(story: Incident, one: Attempt) -> Said:
-    names = story.traffic.probes.addressed_pods
+    names = story.traffic.running_probes.addressed_pods
     return Said(names[one.seq % len(names)], one.probe, one.start - story.in_effect, one.status, one.error)
 
 

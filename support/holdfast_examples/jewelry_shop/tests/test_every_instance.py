@@ -8,7 +8,7 @@ from typing import cast
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.scenario.platform.workloads import Pod
 from holdfast_examples.jewelry_shop.binding.installation import JewelryShop
 

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.ownership import MANAGED
-from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.faults import history
 from holdfast.kube import ApiError, NotFound

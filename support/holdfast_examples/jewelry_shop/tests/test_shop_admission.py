@@ -8,8 +8,9 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown, mismatch
-from holdfast.clients.http import Answer
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
+from holdfast.clients.http import HttpResponse
 from holdfast_examples.common.binding import jwt
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sign_in import authentication
@@ -49,7 +50,7 @@ def test_an_expired_sign_in_is_wrong_in_nothing_else() -> None:
     assert jwt.unsigned(GENUINE, KEY, NOW).endswith(".")
 
 
-OK, NO = Answer("GET", "/p", 200, "{}"), Answer("GET", "/p", 401, '{"detail": "x"}')
+OK, NO = HttpResponse("GET", "/p", 200, "{}"), HttpResponse("GET", "/p", 401, '{"detail": "x"}')
 BOTH = [authentication.Honoured("a", "a", OK, True), authentication.Honoured("a", "b", OK, True)]
 
 
@@ -95,11 +96,11 @@ def test_a_piece_of_another_shop_that_was_changed_is_named() -> None:
     assert isolation.changed(before, {**before, "piece": []}) == ["piece of another shop changed"]
 
 
-SUSPENDED = Answer("GET", "/api/sales/", 403, '{"error": "x", "tenant_status": "SUSPENDED"}')
-SALE = Answer("POST", "/api/pos/sales/create/", 201, "{}")
+SUSPENDED = HttpResponse("GET", "/api/sales/", 403, '{"error": "x", "tenant_status": "SUSPENDED"}')
+SALE = HttpResponse("POST", "/api/pos/sales/create/", 201, "{}")
 
 
-def calls(*answers: Answer) -> suspension.CallsEverywhere:
+def calls(*answers: HttpResponse) -> suspension.CallsEverywhere:
     return suspension.CallsEverywhere("Goldregen", [suspension.PlacedAnswer("django-a", answer) for answer in answers])
 
 
@@ -114,7 +115,7 @@ def calls(*answers: Answer) -> suspension.CallsEverywhere:
         ),
     ],
 )
-def test_a_suspended_shop_that_is_served_is_named(answer: Answer, words: str) -> None:
+def test_a_suspended_shop_that_is_served_is_named(answer: HttpResponse, words: str) -> None:
     reason = REASONS["the shop is suspended"]
     refused, served = (suspension.PlacedAnswer("django-a", one) for one in (SUSPENDED, answer))
     assert suspension.tried("Goldregen", refused).complaints(reason) == []
@@ -135,7 +136,9 @@ THEIRS = tenants.Belongings(frozenset({OTHER}), frozenset({2}), frozenset({"RING
 
 
 def heard(text: str, path: str = "/api/sales/") -> tenants.SideBySide:
-    answers = [Answer("GET", "/api/sales/", 200, f'{{"id": "{OWN}"}}')] * 2 + [Answer("GET", path, 200, text)]
+    answers = [HttpResponse("GET", "/api/sales/", 200, f'{{"id": "{OWN}"}}')] * 2 + [
+        HttpResponse("GET", path, 200, text)
+    ]
     return tenants.SideBySide([tenants.TenantAnswers("Goldregen", answers, MINE, THEIRS, side_by_side._FORM)])
 
 
@@ -173,6 +176,6 @@ def test_too_few_answers_are_unknown() -> None:
         tenants.carry_only_their_own(4).matches(heard(f'{{"id": "{OWN}"}}'))
     with pytest.raises(Unknown):
         tenants.carry_only_their_own(1).matches(tenants.SideBySide([]))
-    refused = tenants.TenantAnswers("G", [Answer("GET", "/x", 503, "{}")] * 5, MINE, THEIRS, side_by_side._FORM)
+    refused = tenants.TenantAnswers("G", [HttpResponse("GET", "/x", 503, "{}")] * 5, MINE, THEIRS, side_by_side._FORM)
     with pytest.raises(Unknown):
         tenants.carry_only_their_own(4).matches(tenants.SideBySide([refused]))

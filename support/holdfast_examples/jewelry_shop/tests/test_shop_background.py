@@ -10,8 +10,9 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks.workloads import liveness
 from holdfast.scenario.platform.workloads import Pod
 from holdfast_examples.jewelry_shop.binding.background import finished, gold_price, jobs, lost_worker, valuations

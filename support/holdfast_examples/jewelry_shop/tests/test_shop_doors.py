@@ -12,9 +12,8 @@ import pytest
 import yaml
 from pydantic import ValidationError
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Broken, Unknown
-from holdfast.clients.http import Answer
+from holdfast.base.errors import Broken, Skipped, Unknown
+from holdfast.clients.http import HttpResponse
 from holdfast.profiles import load_profile
 from holdfast.profiles.files import file_of
 from holdfast_examples.common.tests.shut_doors import promises_by_reach, published
@@ -31,8 +30,8 @@ OWN = published("jewelry-shop").own
 ANNA = Person("anna", "x", "TENANT_OWNER")
 
 
-def answer(status: int, body: Any, path: str = SALE) -> Answer:
-    return Answer("POST", path, status, body if isinstance(body, str) else json.dumps(body))
+def answer(status: int, body: Any, path: str = SALE) -> HttpResponse:
+    return HttpResponse("POST", path, status, body if isinstance(body, str) else json.dumps(body))
 
 
 class Told:
@@ -82,7 +81,7 @@ def test_a_profile_names_exactly_one_way_to_a_shop(change: dict[str, Any], words
 
 
 @pytest.mark.parametrize("limited", [answer(429, {}), answer(403, {}, SIGN_IN), answer(503, "<html>nginx</html>")])
-def test_a_rate_limit_is_waited_out_and_skips_when_it_lasts(limited: Answer) -> None:
+def test_a_rate_limit_is_waited_out_and_skips_when_it_lasts(limited: HttpResponse) -> None:
     patience = Patience(NoWait())
     assert patience.ask(Told(limited, limited, answer(201, {})).send).status == 201
     assert patience.waited >= 2
@@ -96,12 +95,12 @@ def test_a_limit_by_the_hour_is_not_waited_for() -> None:
 
 
 @pytest.mark.parametrize("refused", [answer(403, {}), answer(503, {"error": "busy"}), answer(502, "<html></html>")])
-def test_any_other_refusal_is_judged(refused: Answer) -> None:
+def test_any_other_refusal_is_judged(refused: HttpResponse) -> None:
     assert Patience(NoWait()).ask(Told(refused).send) is refused
 
 
 @pytest.mark.parametrize("signed_in", [answer(401, {}), answer(200, {"mfa_required": True})])
-def test_a_wrong_account_is_a_mistake_of_the_profile(signed_in: Answer) -> None:
+def test_a_wrong_account_is_a_mistake_of_the_profile(signed_in: HttpResponse) -> None:
     with pytest.raises(Unknown, match=r"Correct own\.shops"):
         other_shops.move_in(Told(signed_in), ANNA, ANNA, "slug", "Goldregen")
 

@@ -9,14 +9,15 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks import served
 from holdfast.checks.web import request_logs
 from holdfast.clients import answers
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.failover import ledger
-from holdfast.scenario.judging import comparison
+from holdfast.scenario.inspections import comparison
 from holdfast.scenario.judging.judgement import Judged, keeps_the_promise
 from holdfast.scenario.platform.installation import Versions
 from holdfast.stores.postgres import replication_at_rest
@@ -37,11 +38,13 @@ from holdfast_examples.jewelry_shop.binding.sales import (
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store
 from holdfast_examples.jewelry_shop.binding.tenants import isolation
 
-OK = Answer("GET", "/x", 200, '{"status": "ok", "version": "1.0.0"}', {"x-request-id": "a"}, 0.1)
-READ_ONLY = Answer("POST", "/x", 503, '{"error": "database_read_only", "reason": "connected to a follower"}')
-SOLD = Answer("POST", "/sale", 201, '{"sale_number": "SALE-20260101-000001", "status": "COMPLETED", "total": "825.00"}')
+OK = HttpResponse("GET", "/x", 200, '{"status": "ok", "version": "1.0.0"}', {"x-request-id": "a"}, 0.1)
+READ_ONLY = HttpResponse("POST", "/x", 503, '{"error": "database_read_only", "reason": "connected to a follower"}')
+SOLD = HttpResponse(
+    "POST", "/sale", 201, '{"sale_number": "SALE-20260101-000001", "status": "COMPLETED", "total": "825.00"}'
+)
 SOLD_TOO = replace(SOLD, text=SOLD.text.replace("000001", "000002"))
-FEW = Answer("POST", "/sale", 400, '{"code": "insufficient_stock", "available": 0, "requested": 1}')
+FEW = HttpResponse("POST", "/sale", 400, '{"code": "insufficient_stock", "available": 0, "requested": 1}')
 SHOP = OpenShop("t", "e2e-a", "Goldregen", "b", "t1", Person("o", "x", "O"), Person("e", "x", "E"), OK)
 PIECE = Piece("p", "RING-1", {"quantity": 2}, {})
 STORE: Any = Store(SHOP, None, None, [PIECE])  # type: ignore[arg-type]  # no matcher here uses its sessions
@@ -104,7 +107,7 @@ CASES: dict[str, Callable[[], Case]] = {
         answers.answered(200),
         OK,
         (READ_ONLY, "database_read_only"),
-        (Answer("GET", "/x", 0, error="timed out"), "answered not at all: no answer came (timed out"),
+        (HttpResponse("GET", "/x", 0, error="timed out"), "answered not at all: no answer came (timed out"),
         (replace(OK, status=302), "302"),
     ),
     "answered in time": lambda: Case(

@@ -8,8 +8,9 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown, mismatch
-from holdfast.clients.http import Answer
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
+from holdfast.clients.http import HttpResponse
 from holdfast_examples.common.binding import sales
 from holdfast_examples.jewelry_shop.binding.sales import prices
 from holdfast_examples.jewelry_shop.binding.tenants import row_snapshot
@@ -36,7 +37,7 @@ def test_the_agreed_arithmetic(goods: str, reduction: str, rate: str, wanted: st
 GOODS = prices.read_goods("2 x 10.00 less 1.00")
 TOLD = '{"subtotal": "19.00", "discount_amount": "9.00", "tax_amount": "1.00", "tax": "1.00", "total": "11.00",'
 TOLD += '"items": [{"quantity": 2, "unit_price": "10.00", "discount": "1.00", "subtotal": "19.00"}]}'
-PREVIEW, SOLD = Answer("POST", "/t", 200, TOLD), Answer("POST", "/s", 201, TOLD)
+PREVIEW, SOLD = HttpResponse("POST", "/t", 200, TOLD), HttpResponse("POST", "/s", 201, TOLD)
 ROW = {"subtotal": "19.00", "discount_amount": "9.00", "tax": "1.00", "total": "11.00"}
 LINE = {"quantity": 2, "unit_price": "10.00", "discount": "1.00", "subtotal": "19.00"}
 RATE = Decimal(10)
@@ -44,7 +45,7 @@ WANTED = prices.compute(GOODS, prices.read_reduction("9.00"), RATE)
 PRICED = prices.Priced(GOODS, RATE, WANTED, PREVIEW, SOLD, [ROW], [LINE])
 
 
-def told(answer: Answer, **figures: str) -> Answer:
+def told(answer: HttpResponse, **figures: str) -> HttpResponse:
     text = answer.text
     for name, figure in figures.items():
         old = {"tax": "1.00", "tax_amount": "1.00", "total": "11.00"}[name]

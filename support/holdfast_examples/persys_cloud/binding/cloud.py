@@ -25,7 +25,7 @@ from holdfast_examples.persys_cloud.binding.engines import Engines
 from holdfast_examples.persys_cloud.binding.reasons import REASONS
 from holdfast_examples.persys_cloud.binding.records import NODES, WORKLOADS, Record, Records
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, GATEWAY, GITHUB, SCHEDULER, Own
-from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S, Request, Way
+from holdfast_examples.persys_cloud.binding.tls_requests import ANSWER_S, Request, TlsEndpoint
 
 OURS, STAND_IN = "hf-", "t-"  # how the ids of the suite's workloads begin, and those of its servers
 RUNNING, STOPPED, COMPLETED, FAILED, GONE = "Running", "Stopped", "Completed", "Failed", "gone"
@@ -149,10 +149,7 @@ class Cloud(Installation):
 
     @cached_property
     def _clock_ahead(self) -> float:
-        cluster_time, local_time = self.cluster.now().timestamp(), time.time()
-        # The cluster gives its time in whole seconds, so the local clock is more exact as long as both agree.
-        clocks_agree = abs(cluster_time - local_time) <= 2.0
-        return (local_time if clocks_agree else cluster_time) - time.monotonic()
+        return self.cluster.timestamp() - time.monotonic()
 
     # Ways.
 
@@ -165,25 +162,25 @@ class Cloud(Installation):
         return {"authority": self.secret(self.own.authority), "name": name}
 
     @cached_property
-    def gateway(self) -> Way:
+    def gateway(self) -> TlsEndpoint:
         """Any gateway, as a customer reaches it."""
         tls = self.certificate(self.own.customer_certificate) | self.demanding(self.own.gateway_name)
-        return Way(self._inside(os.environ.get("API_GATEWAY_URL") or self.profile.site.url), tls)
+        return TlsEndpoint(self._inside(os.environ.get("API_GATEWAY_URL") or self.profile.site.url), tls)
 
     @cached_property
-    def schedulers(self) -> Way:
+    def schedulers(self) -> TlsEndpoint:
         """Any scheduler, as an operator reaches it."""
         tls = self.certificate(self.own.operator_certificate) | self.demanding(self.own.scheduler_name)
-        return Way(self._inside(os.environ.get("PROW_SCHEDULER_URL") or self.own.scheduler), tls)
+        return TlsEndpoint(self._inside(os.environ.get("PROW_SCHEDULER_URL") or self.own.scheduler), tls)
 
-    def secure(self, part: str, address: str) -> Way:
+    def secure(self, part: str, address: str) -> TlsEndpoint:
         """The same to one instance of the gateway or of the scheduler."""
         way = self.gateway if part == GATEWAY else self.schedulers
-        return Way(f"https://{address}:{urlsplit(way.base).port}", way.tls)
+        return TlsEndpoint(f"https://{address}:{urlsplit(way.base).port}", way.tls)
 
-    def plain(self, part: str, pod: Pod | None = None) -> Way:
+    def plain(self, part: str, pod: Pod | None = None) -> TlsEndpoint:
         """The port without TLS: of one instance, or of whichever its Service chooses."""
-        return Way(f"http://{pod.ip}:{self.profile.entry(part).port}" if pod else self.service(part).base)
+        return TlsEndpoint(f"http://{pod.ip}:{self.profile.entry(part).port}" if pod else self.service(part).base)
 
     def _inside(self, url: str) -> str:
         host = urlsplit(url).hostname or ""

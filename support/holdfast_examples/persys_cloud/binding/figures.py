@@ -11,7 +11,7 @@ from holdfast.plugin.traffic import Attempt
 from holdfast.report.metrics import Answers
 from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.traffic.response_times import answers_of
-from holdfast.verdicts.attempts import newest_row
+from holdfast.verdicts.attempts import latest_streak
 
 
 def report_attempts(title: str, condition: str, attempts: Sequence[Attempt]) -> None:
@@ -31,9 +31,9 @@ def report_outage(title: str, at_least_s: float, at_most_s: float, limit_s: floa
 
 def recovered_at(attempts: Sequence[Attempt]) -> float:
     """Return when the latest unbroken series of successes began."""
-    return newest_row(attempts).since
+    return latest_streak(attempts).since
 
 
 def stable_for(attempts: Sequence[Attempt]) -> float:
     """Return for how many seconds the latest unbroken series of successes has lasted."""
-    return newest_row(attempts).held
+    return latest_streak(attempts).held

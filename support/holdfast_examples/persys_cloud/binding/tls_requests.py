@@ -12,7 +12,7 @@ ANSWER_S = 7.0  # seconds for one answer: every one is promised within five, and
 
 
 @dataclass(frozen=True, slots=True)
-class Way:
+class TlsEndpoint:
     """One address, and whom the caller shows and demands there."""
 
     base: str
@@ -27,7 +27,7 @@ class Way:
 class Request:
     """One exchange that is to be made; `at` is a moment of the cluster's wall clock, within the next seconds."""
 
-    way: Way
+    way: TlsEndpoint
     call: HttpRequest
     at: float = 0.0
 

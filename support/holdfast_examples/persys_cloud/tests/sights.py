@@ -6,7 +6,7 @@ import json
 from dataclasses import replace
 from typing import Any
 
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.verdicts.attempts import Attempt, Outcome
 from holdfast_examples.persys_cloud.binding import dns
@@ -26,8 +26,8 @@ from holdfast_examples.persys_cloud.binding.workloads.sights import Sight
 from holdfast_examples.persys_cloud.binding.workloads.stories import Change, Story
 
 
-def answer(status: int = 200, headers: dict[str, str] | None = None, **body: Any) -> Answer:
-    return Answer("POST", "/workloads/schedule", status, json.dumps(body), headers or {}, 0.01)
+def answer(status: int = 200, headers: dict[str, str] | None = None, **body: Any) -> HttpResponse:
+    return HttpResponse("POST", "/workloads/schedule", status, json.dumps(body), headers or {}, 0.01)
 
 
 def asked(start: float, outcome: Outcome = "ok", took: float = 0.01, status: int = 200, error: str = "") -> Attempt:

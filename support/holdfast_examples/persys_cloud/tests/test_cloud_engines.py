@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.kube.execution import ExecResult
 from holdfast_examples.persys_cloud.binding.engines import Engines
 

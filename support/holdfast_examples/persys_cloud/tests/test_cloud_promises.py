@@ -9,7 +9,7 @@ from dataclasses import replace
 import pytest
 
 from holdfast.base.catalogue import document, promises
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast_examples.persys_cloud.binding import dns
 from holdfast_examples.persys_cloud.binding.access.signatures import signature
 from holdfast_examples.persys_cloud.binding.cloud import COMPLETED, FAILED, RUNNING, STOPPED

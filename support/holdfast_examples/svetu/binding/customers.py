@@ -110,7 +110,7 @@ def come(system: Marketplace, doing: str) -> Customers:
     spec = TrafficSpec(
         peer_probes=[_BESIDE], min_successes=_NEEDED, min_writes=_NEW_NEEDED, titles=_TITLES, groups=groups
     )
-    customers = Customers(run, ledger, _LEADING, spec=spec, system=system, strict=doing == _STRICT)
+    customers = Customers(run, ledger, _LEADING, specification=spec, system=system, strict=doing == _STRICT)
 
     def remove_listings() -> None:
         _remove(customers, seller)
@@ -134,7 +134,9 @@ def _remove(customers: Customers, seller: Person) -> None:
 def since_fault(incident: Incident) -> Sequence[Attempt]:
     """What those got who asked for a listing that exists; ends them."""
     incident.stop_all()
-    return [one for one in incident.traffic.attempts(*incident.traffic.spec.groups) if one.end >= incident.fault]
+    return [
+        one for one in incident.traffic.attempts(*incident.traffic.specification.groups) if one.end >= incident.fault
+    ]
 
 
 def deny_no_listing() -> ComplaintMatcher[Sequence[Attempt]]:

@@ -10,11 +10,12 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher
-from holdfast.base.waiting import Unknown, mismatch
-from holdfast.clients.http import Answer, Call
+from holdfast.base.matchers.base import mismatch
+from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.profiles import load_profile
-from holdfast.scenario.judging.refusals import is_refused_because
+from holdfast.scenario.inspections.refusals import is_refused_because
 from holdfast_examples.svetu.binding import (
     api,
     consistency,
@@ -42,15 +43,15 @@ PICTURED = replace(LAMP, pictures=[("a", True), ("b", False)])
 ANNA, DIRECT = Person(7), Person(7, direct=True)
 
 
-def answer(body: object, status: int = 200, side: str = "microservice") -> Answer:
-    return Answer("GET", "/x", status, json.dumps(body), {"x-request-id": "r1", "x-served-side": side})
+def answer(body: object, status: int = 200, side: str = "microservice") -> HttpResponse:
+    return HttpResponse("GET", "/x", status, json.dumps(body), {"x-request-id": "r1", "x-served-side": side})
 
 
-def refusal(status: int, code: str) -> Answer:
+def refusal(status: int, code: str) -> HttpResponse:
     return answer({"error": {"code": code, "message": "This cannot be done."}}, status)
 
 
-def visit(came: Answer, deed: str = api.OPEN, who: Person = ANNA, listing: Listing = LAMP) -> Visits:
+def visit(came: HttpResponse, deed: str = api.OPEN, who: Person = ANNA, listing: Listing = LAMP) -> Visits:
     return Visits("To open a listing", [came], [Visit(who, deed, listing, came)])
 
 
@@ -59,11 +60,11 @@ OTHERS = visit(answer({"data": PAGE | {"id": 6}}))
 BY_MONOLITH = visit(answer({"data": PAGE}, side="monolith"))
 
 
-HELPED = visit(Answer("GET", "/x", 200, json.dumps({"data": PAGE}), {"x-fallback": "unavailable"}))
+HELPED = visit(HttpResponse("GET", "/x", 200, json.dumps({"data": PAGE}), {"x-fallback": "unavailable"}))
 
 
 def searched(source: str) -> Visits:
-    return visit(Answer("gRPC", "SearchListings", 200, "{}", {"x-search-source": source}), api.SEARCH, DIRECT)
+    return visit(HttpResponse("gRPC", "SearchListings", 200, "{}", {"x-search-source": source}), api.SEARCH, DIRECT)
 
 
 # What people get
@@ -127,11 +128,11 @@ class Market:
     """Keeps what it is asked, and publishes under ever higher numbers."""
 
     def __init__(self) -> None:
-        self.asked: list[tuple[Person, Call]] = []
+        self.asked: list[tuple[Person, HttpRequest]] = []
         self.published: dict[Person, Listing] = {}
         self.made: dict[int, Listing] = {}
 
-    def ask(self, asked: Sequence[tuple[Person, Call]], _: int = 0) -> list[Answer]:
+    def ask(self, asked: Sequence[tuple[Person, HttpRequest]], _: int = 0) -> list[HttpResponse]:
         self.asked += asked
         return [answer({"success": True, "id": 10 + len(self.asked)}, 201) for _ in asked]
 

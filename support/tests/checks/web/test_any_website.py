@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
-from holdfast.base.waiting import Unknown
 from holdfast.checks import nodes
 from holdfast.checks.web import generic_system, ingress_nodes
 from holdfast.checks.web.visitors import wrong_with
@@ -354,7 +354,8 @@ def test_the_probe_through_an_ingress_node_is_awaited_when_the_customers_are_bac
         return [Attempt(probe, seq, seq / 10, seq / 10, seq / 10, "ok") for seq in range(next(counts))]
 
     run = fake(attempts=attempts, marks={"before": 0.0}, journal=Journal())
-    traffic = fake(others=[run], journal=None, given_up=None)
+    traffic = nodes.Traffic(run, "", "looks")
+    traffic.running_probes.extra_runs.append(run)
     lost = nodes.LostNode(world, traffic, None, nodes.DoomedNode("two", {}), entrances=["one"])
     lost.injection = fake(before="before")
     lost.settle(60)

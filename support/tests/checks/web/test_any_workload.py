@@ -8,14 +8,13 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
-from holdfast.base.errors import Skipped
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.checks.autoscaler.autoscaler import requested_cores
 from holdfast.checks.workloads import rollout
 from holdfast.clusters.existing import ExistingProvider
 from holdfast.kube import Json
 from holdfast.observer.observer import HttpAnswer
-from holdfast.profiles import model
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.runner.needs import Needs
 from holdfast.runner.tags import find
 from holdfast.scenario.platform.workloads import Workload
@@ -99,11 +98,11 @@ def pods(world: World) -> list[str]:
 )
 def test_an_entry_that_names_no_one_thing_is_a_mistake(entry: Json, told: str) -> None:
     with pytest.raises(ValidationError, match=told):
-        model.WorkloadSection.model_validate(entry)
+        WorkloadSection.model_validate(entry)
 
 
 def test_a_list_of_one_name_is_that_name() -> None:
-    assert model.WorkloadSection.model_validate({"deployment": ["a", "a"]}).deployment == "a"
+    assert WorkloadSection.model_validate({"deployment": ["a", "a"]}).deployment == "a"
 
 
 def test_several_deployments_are_one_workload(tmp_path: Path, home: Home) -> None:

@@ -15,7 +15,7 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks.web import certificates
 from holdfast.observer.agent.queries import ask
 from holdfast.observer.agent.tls import serving

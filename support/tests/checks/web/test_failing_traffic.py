@@ -9,9 +9,9 @@ from http.server import BaseHTTPRequestHandler
 
 import pytest
 
+from holdfast.base.errors import Broken
 from holdfast.base.limits import Limits
 from holdfast.base.stops import StopNote
-from holdfast.base.waiting import Broken
 from holdfast.checks.web import endurance
 from holdfast.checks.workloads import replacement, rollout
 from holdfast.faults.pods import PodDeleted
@@ -25,8 +25,8 @@ from holdfast.scenario import traffic
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.judging.outages import outages_of
 from holdfast.scenario.platform.workloads import PodLoss
-from holdfast.scenario.traffic import guard as traffic_guard
-from holdfast.scenario.traffic.guard import TrafficFails
+from holdfast.scenario.traffic import traffic_guard
+from holdfast.scenario.traffic.traffic_guard import TrafficFails
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
 from support.tests.controls.control import fake
@@ -84,7 +84,7 @@ class Site:
 
     def visited(self):
         world = self.world()
-        traffic_guard.begin(world, replace(world.installation.customers("looking at pages"), needed=NEEDED))
+        traffic_guard.start_traffic(world, replace(world.installation.customers("looking at pages"), needed=NEEDED))
         return world
 
     def get(self):
@@ -162,7 +162,7 @@ def test_no_fault_after_a_failure_while_the_guards_are_at_work(site, monkeypatch
 def test_no_fault_after_a_failure_of_a_probe_beside_the_leading_one(site):
     world = site.visited()
     probe = HttpProbe("beside", 20, [f"http://127.0.0.1:{site.port}/"])
-    world.traffic.probes.extra_runs.append(world.installation.observer.start(ProbePlan([probe], WITHIN_S)))
+    world.traffic.running_probes.extra_runs.append(world.installation.observer.start(ProbePlan([probe], WITHIN_S)))
     replacement.begin_to_count(world)
     fail_once(site, world, "beside")
     assert not refused(site, world, rollout.release).our_doing
@@ -173,7 +173,7 @@ def test_a_probe_whose_failure_is_a_finding_neither_ends_its_run_nor_refuses_the
     site.status = lambda probe, _: 500 if probe == "beside" else 200
     world, probe = site.world(), HttpProbe("beside", 50, [f"http://127.0.0.1:{site.port}/"])
     plan = ProbePlan([replace(probe, name="looks"), probe], WITHIN_S, unguarded=["beside"])
-    traffic_guard.begin(world, traffic.Traffic(world.installation.observer.start(plan), "", "looks", needed=60))
+    traffic_guard.start_traffic(world, traffic.Traffic(world.installation.observer.start(plan), "", "looks", needed=60))
     rollout.release(world)
     assert site.broken()
 

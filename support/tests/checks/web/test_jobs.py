@@ -8,7 +8,8 @@ from math import inf
 
 import pytest
 
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.jobs import interruption, verdict, watch
 from holdfast.journeys import amount
 from holdfast.profiles import load_profile

@@ -11,8 +11,8 @@ from urllib.parse import urlsplit
 
 import pytest
 
+from holdfast.base.errors import Unknown
 from holdfast.base.hosts import with_port
-from holdfast.base.waiting import Unknown
 from holdfast.checks.web import ingress_nodes
 from holdfast.kube import Json
 from holdfast.observer.agent.queries import ask

@@ -9,7 +9,8 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown, mismatch
+from holdfast.base.errors import Unknown
+from holdfast.base.matchers.base import mismatch
 from holdfast.checks.web.read_back import is_all_there
 from holdfast.profiles.website import Write
 from holdfast.verdicts.ledger import LedgerVerdict

@@ -15,7 +15,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import sample
 from holdfast.checks import served as judged
 from holdfast.checks.web.causes import causes_of_errors
@@ -24,7 +24,7 @@ from holdfast.kube.rollouts import gap_in_rollout
 from holdfast.observer.agent.runs import Runs
 from holdfast.observer.agent.server import AgentServer
 from holdfast.observer.observer import Observer
-from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import World
 from holdfast.verdicts import own_load
 from holdfast.verdicts.attempts import SlowPhase
@@ -90,7 +90,7 @@ def world(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[World]:
         made = world_of(tmp_path, home, text)
         made.installation._observer = lambda: Observer(home.as_cluster())  # type: ignore[assignment]
         looking = made.installation.customers("looking at pages")
-        traffic_guard.begin(
+        traffic_guard.start_traffic(
             made, replace(looking, needed=5 * NEEDED, needed_in_release=NEEDED, needed_in_effect=NEEDED)
         )
         monkeypatch.setattr(sample, "longest_pause", lambda _: 0.0)  # this machine may be busy

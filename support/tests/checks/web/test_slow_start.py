@@ -14,9 +14,8 @@ from holdfast.observer.agent import pace, ramp
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.scenario.injection.injector import injector, warm_up
 from holdfast.scenario.platform.workloads import Parts
-from holdfast.scenario.traffic import Traffic
-from holdfast.scenario.traffic import guard as traffic_guard
-from holdfast.scenario.traffic.guard import TrafficFails, guard_of
+from holdfast.scenario.traffic import Traffic, traffic_guard
+from holdfast.scenario.traffic.traffic_guard import TrafficFails, guard_of
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_failing_traffic import WITHIN_S, fail_once, refused, until
 from support.tests.checks.web.test_failing_traffic import site as site
@@ -30,7 +29,7 @@ def test_a_website_with_one_slow_worker_gets_the_time_for_a_full_sample(site, mo
     monkeypatch.setattr("holdfast.scenario.traffic.watch.HOLD_S", 0.1)
     site.worker = threading.Lock()
     world = site.world()
-    traffic_guard.begin(world, traffic := replace(world.installation.customers("looking at pages"), needed=6))
+    traffic_guard.start_traffic(world, traffic := replace(world.installation.customers("looking at pages"), needed=6))
     guard_of(world).warm_up()
     assert traffic.run.journal.planned_rates["looks"] <= 4
     assert not site.has_shed
@@ -53,7 +52,7 @@ def test_a_failure_of_the_writer_beside_a_website_is_blamed_on_the_store(site):
     guard_of(world).add_companion(writer, 'the store "db"')
     replacement.begin_to_count(world)
     fail_once(site, world, "beside")
-    assert refused(site, world, rollout.release).startswith('holdfast\'s own writes to the store "db" failed')
+    assert refused(site, world, rollout.release).sentence.startswith('holdfast\'s own writes to the store "db" failed')
     writer.stop_all()
 
 

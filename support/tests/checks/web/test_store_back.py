@@ -5,10 +5,10 @@ from unittest.mock import MagicMock
 
 import pytest
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 from holdfast.checks import dependencies
-from holdfast.failover.outside import Identity
-from holdfast.failover.provider import ProviderFailover
+from holdfast.failover.external.provider import ProviderFailover
+from holdfast.failover.external.store import Identity
 from holdfast.scenario.judging.judgement import Judged
 from holdfast.scenario.traffic import DIRECT, OUTSIDE, Traffic, Writers
 from holdfast.scenario.traffic.spec import TrafficSpec
@@ -34,7 +34,7 @@ def test_the_website_is_not_blamed_for_the_way_from_outside(inside, outside, cau
     world.things.get.return_value.noun = "database"
     incident = world.incident
     incident.fault = 0.0
-    incident.traffic = Traffic(ended([]), "", "looks", spec=TrafficSpec(peer_probes=[OUTSIDE]))
+    incident.traffic = Traffic(ended([]), "", "looks", specification=TrafficSpec(peer_probes=[OUTSIDE]))
     incident.judge.return_value = Judged(Verdict("broken", "away"), ["told"])
     incident.way = lambda probe, *_: SimpleNamespace(verdict=Verdict(kinds[probe], ""))
     incident.measure.return_value.evidence.relapses.count = 0

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 from hamcrest import contains_string, is_not
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page, wrong_with
-from holdfast.clients.http import Call, IngressClient
+from holdfast.clients.http import HttpRequest, IngressClient
 from holdfast.observer.agent import bodies, queries
 from support.tests.journeys.lab import Lab, laboratory
 from support.tests.journeys.shop import Told
@@ -52,7 +52,7 @@ def test_each_use_of_the_text_is_unknown(system: Any, use: str) -> None:
 
 def test_so_is_its_json_on_every_way(lab: Lab, system: Any) -> None:
     with closing(IngressClient("http", f"127.0.0.1:{lab.shop.port}", "shop", "r7")) as direct:
-        answers = [direct.send("GET", "/"), *system.website.send_all([Call("GET", "/")])]
+        answers = [direct.send("GET", "/"), *system.website.send_all([HttpRequest("GET", "/")])]
         assert direct.send("GET", "/long").text.startswith("error")
     for answer in answers:
         assert (answer.status, "compressed with br" in f"{answer} {answer!r}") == (200, True)
@@ -74,7 +74,7 @@ def test_an_answer_that_is_too_large_to_receive(system: Any, monkeypatch: pytest
     with pytest.raises(Unknown, match="ask for less"):
         system.website.send("GET", "/long")
     with pytest.raises(Unknown, match="ask for less"):
-        system.website.send_all([Call("GET", "/long")])
+        system.website.send_all([HttpRequest("GET", "/long")])
 
 
 def test_a_page_of_which_only_the_status_matters_is_served(system: Any) -> None:

@@ -8,7 +8,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import places
 from holdfast.checks.web.reach import proof
 from holdfast.checks.web.reach.counters import COMMAND, TcpState, parse_tcp_state, proven_receivers

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import diagnosis
 from holdfast.checks.web import ingress_nodes
 from holdfast.kube.errors import Forbidden

@@ -9,8 +9,7 @@ from typing import Any
 
 from behave import given, then, when
 
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.kube.errors import Forbidden, Unreachable
 from holdfast.report.attach import attach_json, attach_text
 

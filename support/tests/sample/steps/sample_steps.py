@@ -4,7 +4,7 @@ from typing import Any
 
 from behave import then
 
-from holdfast.base.waiting import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown
 
 
 @then("it is kept")  # type: ignore[untyped-decorator]

@@ -7,8 +7,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.jobs.watch import Job, Jobs, background_of
 from holdfast.checks.workloads import rollout
 from holdfast.faults import means

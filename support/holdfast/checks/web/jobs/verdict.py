@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import inf
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation, look_at
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.jobs.interruption import Interruption
 from holdfast.checks.web.jobs.watch import NEEDED, Job, Jobs
 from holdfast.report.attach import attach_table

@@ -7,9 +7,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from math import inf
 
-from holdfast.base.errors import Refusal
+from holdfast.base.errors import Refusal, Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page
 from holdfast.checks.web.site import SiteInstallation
@@ -22,7 +22,7 @@ from holdfast.profiles.background import Background
 from holdfast.profiles.website import Journey
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
-from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic import traffic_guard
 from holdfast.scenario.world import World
 from holdfast.verdicts.ledger import name_of
 
@@ -151,8 +151,8 @@ def begin(world: World) -> Jobs:
         refuse_if_blocked(system, [open_page(system.website, site)])
     journey = Journey(first=background.first or (site.journey.first if site.journey else []), again=[background.job])
     traffic = repeated.start_usual(system, site.actions, journey, system.capped(1 / background.every_s))
-    traffic.spec = replace(traffic.spec, max_rate=0.0, min_successes=NEEDED, min_writes=NEEDED)
-    traffic_guard.begin(world, traffic)
+    traffic.specification = replace(traffic.specification, max_rate=0.0, min_successes=NEEDED, min_writes=NEEDED)
+    traffic_guard.start_traffic(world, traffic)
     jobs = Jobs(world, traffic, background)
     traffic.finished = lambda: {job.id for job in jobs.all if job.done < inf}
     world.register("let the workers finish the jobs", jobs.drain)

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import SYSTEM_CLOCK, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.web.reach.counters import COMMAND, TcpState, parse_tcp_state, proven_receivers
 from holdfast.checks.web.reach.routing import Routing, infer_routing
 from holdfast.checks.web.visitors import Visitors
@@ -34,7 +35,7 @@ def pods_with_traffic(world: World, workload: Workload) -> list[Pod]:
     system, name = _website_under_traffic(world), workload.name
     if system is None or name not in system.profile.site.workloads:
         return workload.ready_pods()
-    if not world.traffic.watch.fault_began:
+    if not world.traffic.fault_watch.fault_began:
         warm_up(world)
     if not (pods := workload.ready_pods()):
         return []

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks.workloads import rollout
 from holdfast.faults import means
 from holdfast.faults.base import Fault

@@ -9,9 +9,9 @@ from functools import cache, partial
 from types import SimpleNamespace
 from typing import Any, NoReturn
 
+from holdfast.base.errors import Unknown
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
-from holdfast.base.waiting import Unknown
 from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.admission import without
 from holdfast.commands.profile_check.check import Checked, pods_line
@@ -27,8 +27,7 @@ from holdfast.kube import ApiError
 from holdfast.observer.observer import Observer
 from holdfast.profiles import Profile
 from holdfast.profiles.systems import systems_in
-from holdfast.runner import step_faults as sentences
-from holdfast.runner import vocabulary
+from holdfast.runner import step_faults, vocabulary
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.runner.grammar import is_disruptive
 from holdfast.runner.installations import installation_for
@@ -106,7 +105,7 @@ def with_faults(
     )
     denials = {entry: iter(reasons) for entry, reasons in denied.items()}
     of_faults = (next(denials.get(subject.entry, iter(())), "") for subject, _ in checked.breaking)
-    reasons = [next(of_faults) if tags & sentences.BREAKING else "" for _, tags in checked.chosen]
+    reasons = [next(of_faults) if tags & step_faults.BREAKING else "" for _, tags in checked.chosen]
     checked = without(checked, reasons) if any(reasons) else checked
     spared = set() if rest else _spared_workloads(list(plans.values()))
     spared_lines = {pods_line(name, entry.name) for name, entry in profile.entries.items() if entry.name in spared}
@@ -167,7 +166,7 @@ def _plan(suite: Suite, entry: str, scenarios: Sequence[tuple[Subject, Any]], fi
                 continue
             harmless = False
             try:
-                hits = sentences.located(match, world)
+                hits = step_faults.located(match, world)
             except Unknown:  # the run refuses the step, or injects nothing for it
                 continue
             if hits is None:
@@ -189,7 +188,7 @@ def _may_break(scenario: Any, subject: Subject, world: World, find: Callable[[st
     """Whether a scenario without a disruptive Given or When has a step that is not known to inject nothing."""
     worded = partial(worded_for, subject, world.suite.profile)
     matches = (find(step.step_type, worded(step.name), step.filename) for step in scenario.all_steps)
-    return any(sentences.located(match, world) is None for match in matches)
+    return any(step_faults.located(match, world) is None for match in matches)
 
 
 def _match(kind: str, sentence: str, file: str) -> Any:

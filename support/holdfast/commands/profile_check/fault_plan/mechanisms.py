@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 
-from holdfast.base.errors import Refusal, Skipped
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Refusal, Skipped, Unknown
 from holdfast.clients.sql import QuestionFailed
 from holdfast.commands.profile_check.fault_plan.admission import Admission
 from holdfast.commands.profile_check.fault_plan.outages import predict_skip
-from holdfast.failover import provider_consent
+from holdfast.failover.external import opt_in
 from holdfast.faults import means
 from holdfast.faults.base import Fault
 from holdfast.faults.crashes import running_containers
@@ -22,8 +21,8 @@ from holdfast.kube import ApiError
 from holdfast.kube.admission import NotAdmitted
 from holdfast.kube.rbac import lacking
 from holdfast.observer.observer import ObserverError, RespError
-from holdfast.profiles import model
 from holdfast.profiles.stores import Server
+from holdfast.profiles.workload import WorkloadSection
 from holdfast.runner.dry_runs import DryRuns
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.platform.installation import Installation
@@ -117,9 +116,9 @@ class Mechanisms:
     def _by_provider(self, name: str) -> str:
         profile = self._system.profile
         entry = profile.stores[name]
-        if why := provider_consent.why_not(profile, entry):
+        if why := opt_in.why_store_cannot_fail_over(profile, entry):
             return f"{_SKIPPED}{why}"
-        self.doubts[provider_consent.warning(entry)] = None
+        self.doubts[opt_in.warning(entry)] = None
         return means.PROVIDER.mechanism
 
     def _ask(self, by: Means, name: str) -> str:
@@ -184,7 +183,7 @@ class Mechanisms:
         return not lacking(self._system.cluster, [right_for(self._system.namespace)])
 
 
-def _switchover(entry: model.WorkloadSection) -> str:
+def _switchover(entry: WorkloadSection) -> str:
     if entry.operated:
         return "API (switchover by the operator)"
     managed = isinstance(entry, Server) and entry.manager_port

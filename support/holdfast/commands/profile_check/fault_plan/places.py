@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.checks import places
 from holdfast.commands.profile_check.fault_plan import neighbours
 from holdfast.commands.profile_check.fault_plan.targets import Targets, otherwise
@@ -62,7 +62,7 @@ class NodeTargets:
         asked, lines = nodes[: None if self._targets.full else _MOST], [neighbours.IN_ANSWER]
         try:
             for node in asked:
-                own = [pod.name for pod in disturbances.system_on(self._world, [node])]
+                own = [pod.name for pod in disturbances.system_pods_on(self._world, [node])]
                 if found := neighbours.foreign_primaries(cluster, node, home, own):
                     lines.append(f"primaries of others on {node}: {self._targets.many(found)}")
         except ApiError:
@@ -103,7 +103,7 @@ class NodeTargets:
 
     def _pods(self, share: str, nodes: Sequence[str]) -> str:
         """The profile's pods first, then the others with their namespaces."""
-        home, own = self._system.namespace, [pod.name for pod in disturbances.system_on(self._world, nodes)]
+        home, own = self._system.namespace, [pod.name for pod in disturbances.system_pods_on(self._world, nodes)]
         try:
             found = [one["metadata"] for node in nodes for one in self._taken(share, node, own)]
         except ApiError:

@@ -36,7 +36,7 @@ class Caller(NamedTuple):
 ANYBODY = Caller()
 
 
-class Way(NamedTuple):
+class PacketRoute(NamedTuple):
     """To a place, so that the packets leave the pod."""
 
     place: Place
@@ -55,15 +55,15 @@ class Knocks:
     def __init__(self, network: Network, uid: str) -> None:
         self._network, self._uid = network, uid
 
-    def way_to(self, place: Place) -> Way | None:
+    def way_to(self, place: Place) -> PacketRoute | None:
         """None if the pod itself accepts the connection, whoever makes it."""
         for caller in self._callers():
             with self.trying(place, caller) as (line, took):
                 if took is None or not self._ends_here(line):
-                    return Way(place, caller, took is not None)
+                    return PacketRoute(place, caller, took is not None)
         return None
 
-    def seconds(self, way: Way, within: float = KNOCK_S) -> float | None:
+    def seconds(self, way: PacketRoute, within: float = KNOCK_S) -> float | None:
         with self.trying(way.place, way.caller, within) as (_, took):
             return took
 

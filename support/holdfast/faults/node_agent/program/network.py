@@ -13,7 +13,7 @@ from typing import Any
 
 from holdfast.faults.node_agent.program import kernel, nftables
 from holdfast.faults.node_agent.program.kernel import Impossible, Netlink, Network
-from holdfast.faults.node_agent.program.knocks import ANYBODY, KNOCK_S, Knocks, Place, Way
+from holdfast.faults.node_agent.program.knocks import ANYBODY, KNOCK_S, Knocks, PacketRoute, Place
 
 KUBELET = "kubelet"  # among the addresses of a rule: the one from which the node reaches this pod
 API, DNS = "api", "dns"  # among the witnesses
@@ -31,7 +31,7 @@ class _InNetwork:
         self._plan, self._network = plan, Network.of_pod(plan["uid"], plan["addresses"])
         self._knocks = Knocks(self._network, plan["uid"])
         self._witnesses = [place for one in plan["witnesses"] for place in _places(one)]
-        self._way: Way | None = None  # to the first that answers, else to a silent one
+        self._way: PacketRoute | None = None  # to the first that answers, else to a silent one
         self.doubt = ""  # why the last proof was empty
 
     def _find_way(self) -> None:

@@ -33,7 +33,7 @@ _SHORTEST_HIDDEN = 8  # characters of a cookie or token; shorter ones are settin
 
 
 @dataclass(slots=True)
-class Done:
+class ActionResult:
     """How far a customer has come. `values` has only what was given or kept this time."""
 
     values: dict[str, Any] = field(repr=False)
@@ -60,7 +60,7 @@ class Performer:
 
     def __init__(self, told: Mapping[str, Any]) -> None:
         self._site, self._secrets, self._private = told["site"], told["secrets"], told.get("private", ())
-        self.sign_in: SignIn[Done] = SignIn(told, self.perform)
+        self.sign_in: SignIn[ActionResult] = SignIn(told, self.perform)
 
     async def perform(
         self,
@@ -71,10 +71,10 @@ class Performer:
         seq: str = "",
         patient: bool = True,
         cache: Cache | None = None,
-    ) -> Done:
+    ) -> ActionResult:
         """Until a step fails. `own` replaces parts of the session. Unless `patient`, a 429 before any write ends it."""
         session = copy.deepcopy({**self.sign_in.session, **(own or {})})
-        done = Done({}, session["cookies"], session["headers"], grant=session["grant"])
+        done = ActionResult({}, session["cookies"], session["headers"], grant=session["grant"])
         values = ChainMap(done.values, session["values"], self.sign_in.session["values"], self._secrets)
         browser = Browser(self._site, done.cookies, done.headers, time.monotonic() + within)
         shared = "cookies" not in (own or {}) and not any(step.get("grants") for step in steps)
@@ -117,7 +117,7 @@ class Performer:
                 break
         return done
 
-    def sign_in_again(self, within: float) -> asyncio.Task[Done] | None:
+    def sign_in_again(self, within: float) -> asyncio.Task[ActionResult] | None:
         """After a refusal; see SignIn.again."""
         return self.sign_in.again(within)
 
@@ -127,7 +127,7 @@ class Performer:
         told = (f"{one} = {templates.as_text(values[one]).partition('?')[0]}" for one in names if one in values)
         return ", ".join(dict.fromkeys(told))
 
-    def _hidden(self, done: Done, values: Mapping[str, Any], steps: Sequence[Step]) -> set[str]:
+    def _hidden(self, done: ActionResult, values: Mapping[str, Any], steps: Sequence[Step]) -> set[str]:
         tokens = [*_cookies(done), *(word for one in done.headers.values() for word in one.split())]
         tokens += [
             str(values.get(name)) for name in _kept_by(one for one in (*self.sign_in.steps, *steps) if one["signs_in"])
@@ -136,7 +136,7 @@ class Performer:
         return {*map(str.strip, self._secrets.values()), *(one for one in tokens if len(one) >= _SHORTEST_HIDDEN)}
 
 
-def _cookies(done: Done) -> list[str]:
+def _cookies(done: ActionResult) -> list[str]:
     return [one for jar in done.cookies.values() for one in jar.values()]
 
 
@@ -182,7 +182,7 @@ async def _once(visit: Visit, step: Step, values: ChainMap[str, Any]) -> Answer:
     return answer
 
 
-def _note(done: Done, answer: Answer | None, values: Mapping[str, Any], step: Step) -> None:
+def _note(done: ActionResult, answer: Answer | None, values: Mapping[str, Any], step: Step) -> None:
     done.status, done.count, done.places = answer.status if answer else 0, 0, {}
     done.failure = answer.reply.failure if answer else ""
     if answer:
@@ -210,7 +210,7 @@ async def for_each(question: Mapping[str, Any], within: float) -> dict[str, Any]
     customer, turn = Performer(question), asyncio.Semaphore(question["at_once"])
     shares = not question["look"] and any(step.get("shared") for step in question["steps"])
     cache = Cache() if question["look"] or shares else None
-    end, silent = time.monotonic() + within, list[Done]()
+    end, silent = time.monotonic() + within, list[ActionResult]()
 
     async def one(own: Session) -> dict[str, Any] | None:
         nonlocal cache

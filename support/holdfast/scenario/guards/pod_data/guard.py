@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from functools import cache
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.faults.base import Fault
 from holdfast.faults.guards import RUSH
 from holdfast.faults.releases import Released

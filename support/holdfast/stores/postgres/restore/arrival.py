@@ -6,8 +6,9 @@ import re
 from dataclasses import dataclass, field
 from math import inf
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.clients.sql import QuestionFailed, SqlClient
 from holdfast.faults.copies import COPY, Copy, fence
 from holdfast.findings.finding import Finding
@@ -18,7 +19,7 @@ from holdfast.stores.postgres.restore import pods, rules
 from holdfast.stores.postgres.restore.judging import EMPTY, broken
 from holdfast.stores.postgres.restore.pods import Progress
 from holdfast.stores.postgres.restore.server import Server
-from holdfast.stores.postgres.restore.way import CopyPlan, Way
+from holdfast.stores.postgres.restore.way import CopyPlan, RestoreMethod
 from holdfast.verdicts.restore import Bounds, span
 
 _HINDERED_S = 90.0  # without a break, after which the wait ends as unknown: a volume or a node may come in less
@@ -44,7 +45,7 @@ class Arrival:
     """The time counts from the creation of the copy's objects, which marks it."""
 
     world: World
-    way: Way
+    way: RestoreMethod
     plan: CopyPlan
     fault: Copy
     live: Server

@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 from itertools import pairwise
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 
 _HOUR, _YEARS = 3600, 2 * 366 * 86400  # in seconds; two, so that a yearly schedule runs twice
 _NAMED = {

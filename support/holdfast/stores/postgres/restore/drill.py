@@ -9,11 +9,11 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from math import inf
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown
 from holdfast.base.inferred import mark_inferred
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import Account, QuestionFailed, SqlClient
-from holdfast.failover.outside import OutsideStore
+from holdfast.failover.external.store import OutsideStore
 from holdfast.faults import means
 from holdfast.faults.copies import Copy, check_place
 from holdfast.findings.finding import Finding
@@ -24,8 +24,7 @@ from holdfast.report.inferences import attach_inference
 from holdfast.report.restores import RestoreFigure
 from holdfast.scenario.injection.hits import Hit, Hits, Whom
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.traffic import DIRECT
-from holdfast.scenario.traffic import guard as traffic_guard
+from holdfast.scenario.traffic import DIRECT, traffic_guard
 from holdfast.scenario.world import World
 from holdfast.stores.postgres.accounts import AnyPostgres
 from holdfast.stores.postgres.cluster import postgres_of
@@ -35,7 +34,7 @@ from holdfast.stores.postgres.restore.judging import Restored, broken
 from holdfast.stores.postgres.restore.section import Restore
 from holdfast.stores.postgres.restore.server import Server
 from holdfast.stores.postgres.restore.table_queries import TableStatistics, compare_tables, read_statistics
-from holdfast.stores.postgres.restore.way import WAYS, CopyPlan, Cycle, Pin, Way
+from holdfast.stores.postgres.restore.way import WAYS, CopyPlan, Cycle, Pin, RestoreMethod
 from holdfast.verdicts.ledger import compare
 from holdfast.verdicts.restore import Archived, Bounds, Verdict, loss, span
 
@@ -53,7 +52,7 @@ def restore_of(database: AnyPostgres) -> Restore:
     return database.entry.restore
 
 
-def way_of(database: AnyPostgres) -> Way:
+def way_of(database: AnyPostgres) -> RestoreMethod:
     restore = restore_of(database)
     return WAYS[restore.key].open(database, restore.way)
 
@@ -102,7 +101,7 @@ class Drill:
     world: World
     database: AnyPostgres
     restore: Restore
-    way: Way
+    way: RestoreMethod
     cycle: Cycle
     segment_size: int  # 0: its backup is no WAL archive
     samples: list[writing.Sample] = field(default_factory=list)
@@ -119,7 +118,7 @@ class Drill:
         drill = cls(world, database, restore, way, way.cycle(), 0 if way.pin().taken else wal.segment_size(database))
         live = Server(database.sql, database.leader_address, database.table)
         drill.live_tables = read_statistics(live, database.entry.tables)
-        traffic_guard.begin(world, database.write_slowly(writing.LONGEST_S + _AFTER_S))
+        traffic_guard.start_traffic(world, database.write_slowly(writing.LONGEST_S + _AFTER_S))
         drill._write()
         world.things.put(drill)
 
@@ -161,7 +160,7 @@ class Drill:
         at = world.installation.cluster.now()
         self._sample()
         traffic.stop()
-        traffic.results.invalid = True  # its marks are of no fault, so it has no downtime to publish
+        traffic.step_results.invalid = True  # its marks are of no fault, so it has no downtime to publish
         if pin.missing or not (pin.wal or pin.taken):
             causes = [*pin.missing, *pin.behind, *([self.cycle.setting] * (self.cycle.seconds > self.restore.rpo_s))]
             if not causes:

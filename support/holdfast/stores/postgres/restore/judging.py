@@ -6,8 +6,8 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from math import inf
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Advice, Detail, Explanation
-from holdfast.base.waiting import Broken, Unknown
 from holdfast.findings.finding import Finding
 from holdfast.scenario.judging.blame import changes_of
 from holdfast.stores.postgres.restore import rules

@@ -7,8 +7,8 @@ from collections.abc import Collection, Mapping, Set
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import QuestionFailed, SqlClient
 from holdfast.verdicts.ledger import StoredRow, row_of_table
 

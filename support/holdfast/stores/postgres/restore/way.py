@@ -54,7 +54,7 @@ class CopyPlan:
     lent: Sequence[Json] = ()  # objects in the live namespace that serve an archive on a live claim, read-only
 
 
-class Way(Protocol):
+class RestoreMethod(Protocol):
     """Every method only reads. Trouble of holdfast's own is Unknown or ApiError, a wrong profile a Refusal."""
 
     def cycle(self) -> Cycle:
@@ -76,7 +76,7 @@ class WayKind:
 
     section: type[WaySection]
     open: Callable[
-        [Any, Any], Way
+        [Any, Any], RestoreMethod
     ]  # gets the Postgres, or an AnyPostgres if its section says `outside`, and the section
 
 

@@ -241,7 +241,9 @@ def visits(world: World) -> Visits:
     if journal.interrupted:
         raise Unknown(f"the visitor was interrupted: {journal.end_reason}")
     names = list(journal.rates)
-    pages = {pod: journal.attempts(name) for pod, name in zip(traffic.probes.addressed_pods, names, strict=True)}
+    pages = {
+        pod: journal.attempts(name) for pod, name in zip(traffic.running_probes.addressed_pods, names, strict=True)
+    }
     over = story.fault + story.injection.fault.seconds
     after = _stored(shop_of(world), signed_in.cookie)
     seen = Visits(pages, story.fault, story.in_effect, over, signed_in, after, causes)

@@ -19,7 +19,7 @@ from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER
 from holdfast_examples.persys_cloud.binding.settings import GATEWAY, SCHEDULER
-from holdfast_examples.persys_cloud.binding.tls_requests import Way
+from holdfast_examples.persys_cloud.binding.tls_requests import TlsEndpoint
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
 
 UNENCRYPTED, OF_A_CUSTOMER = "no encryption", "the certificate of a customer"
@@ -57,7 +57,7 @@ CREDENTIALS: Mapping[str, tuple[Callable[[Cloud], dict[str, str]], str]] = {
 }
 
 
-def _order(world: World, what: str, way: Way, refuser: Refuser | None) -> InvalidRequests:
+def _order(world: World, what: str, way: TlsEndpoint, refuser: Refuser | None) -> InvalidRequests:
     """An order on this way, and the same through the gateway with a customer's certificate."""
     cloud = cloud_of(world)
     body = kinds.plain(cloud)
@@ -71,10 +71,10 @@ def _order(world: World, what: str, way: Way, refuser: Refuser | None) -> Invali
     return attempt(world, what, requests, [body["id"]], beside=beside, refuser=refuser, also_changed=passed_on)
 
 
-def _showing(cloud: Cloud, way: Way, credentials: str) -> Way:
+def _showing(cloud: Cloud, way: TlsEndpoint, credentials: str) -> TlsEndpoint:
     if credentials == UNENCRYPTED:
-        return Way(way.base.replace("https:", "http:"))
-    return Way(way.base, cloud.demanding(way.tls["name"]) | CREDENTIALS[credentials][0](cloud))
+        return TlsEndpoint(way.base.replace("https:", "http:"))
+    return TlsEndpoint(way.base, cloud.demanding(way.tls["name"]) | CREDENTIALS[credentials][0](cloud))
 
 
 def _at_the_gateway(world: World, credentials: str) -> InvalidRequests:
@@ -170,7 +170,9 @@ def look_up(world: World) -> Shown:
         for name in (*names.values(), _STRANGER)
     ]
     ways = [(cloud.secure(part, pod.ip), name) for part, pod, name in calls]
-    answers = cloud.ask_all([Way(way.base, {**way.tls, "name": name}).to("GET", "/nodes") for way, name in ways])
+    answers = cloud.ask_all(
+        [TlsEndpoint(way.base, {**way.tls, "name": name}).to("GET", "/nodes") for way, name in ways]
+    )
     return Shown(
         [(pod.name, name, names[part] == name, one) for (part, pod, name), one in zip(calls, answers, strict=True)]
     )

@@ -24,7 +24,7 @@ from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, T
 from holdfast_examples.persys_cloud.binding.checks import Check, moment_of
 from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.settings import AGENT, SCHEDULER
-from holdfast_examples.persys_cloud.binding.tls_requests import Request, Way
+from holdfast_examples.persys_cloud.binding.tls_requests import Request, TlsEndpoint
 from holdfast_examples.persys_cloud.binding.workloads import kinds, ordering
 
 RUN, REGISTER, HEARTBEAT = "/docker/run", "/nodes/register", "/nodes/heartbeat"
@@ -46,7 +46,7 @@ def signature(key: bytes, method: str, target: str, addressee: str, stamp: Seque
 class Message:
     """One POST; `about` is the workload or server that it concerns, `at` its moment on the cluster's wall clock."""
 
-    way: Way
+    way: TlsEndpoint
     path: str
     addressee: str
     sender: str

@@ -14,7 +14,7 @@ from holdfast_examples.persys_cloud.binding.cloud import RUNNING, Cloud, cloud_o
 from holdfast_examples.persys_cloud.binding.operating.order_flow import ORDER
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS
 from holdfast_examples.persys_cloud.binding.settings import AGENT, DATABASE, DNS, GATEWAY, PROGRAMS, SCHEDULER
-from holdfast_examples.persys_cloud.binding.tls_requests import Way
+from holdfast_examples.persys_cloud.binding.tls_requests import TlsEndpoint
 
 EVERY_PART = (*PROGRAMS, DATABASE, DNS)
 _ANSWER_S = 2.0  # for the figures of an instance, as promised
@@ -51,7 +51,7 @@ def read(cloud: Cloud, parts: Sequence[str]) -> Figures:
     demand_open(cloud.profile, "cloud_telemetry")
     pods = [(part, pod) for part in parts for pod in cloud.parts.ready_pods(part)]
     ways = [
-        Way(f"http://{pod.ip}:{cloud.own.dns_figures_port}") if part == DNS else cloud.plain(part, pod)
+        TlsEndpoint(f"http://{pod.ip}:{cloud.own.dns_figures_port}") if part == DNS else cloud.plain(part, pod)
         for part, pod in pods
     ]
     answers = cloud.ask_all([way.to("GET", "/metrics") for way in ways])

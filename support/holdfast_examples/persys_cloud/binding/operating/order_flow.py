@@ -82,7 +82,7 @@ def _order(cloud: Cloud) -> Traffic:
     )
     run = cloud.observer.start(ProbePlan([probe], LONGEST_S, spares="always"))
     spec = TrafficSpec(titles=_TITLES, writes_noun="orders", min_successes=_NEEDED, min_requests_since_fault=_NEEDED)
-    return Orders(run, "", probe.name, spec=spec, ids=ids)
+    return Orders(run, "", probe.name, specification=spec, ids=ids)
 
 
 def _use(cloud: Cloud) -> Traffic:
@@ -96,7 +96,7 @@ def _use(cloud: Cloud) -> Traffic:
     ]
     run = cloud.observer.start(ProbePlan(probes, LONGEST_S, spares="always"))
     spec = TrafficSpec(titles=_TITLES, min_successes=_NEEDED, min_requests_in_release=_IN_RELEASE)
-    return Traffic(run, "", probes[0].name, spec=spec)
+    return Traffic(run, "", probes[0].name, specification=spec)
 
 
 DOING: Mapping[str, Callable[[Cloud], Traffic]] = {

@@ -11,7 +11,7 @@ from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.settings import AGENT
-from holdfast_examples.persys_cloud.binding.tls_requests import Way
+from holdfast_examples.persys_cloud.binding.tls_requests import TlsEndpoint
 from holdfast_examples.persys_cloud.binding.workloads.kinds import VARIABLES, VOLUME
 from holdfast_examples.persys_cloud.binding.workloads.ordering import container_of
 
@@ -74,7 +74,7 @@ def page_of(cloud: Cloud, order: Order, path: str) -> HttpResponse:
     """A page of a web server, wherever it runs."""
     server = container_of(cloud, order).server
     (address,) = (pod.ip for pod in cloud.parts.pods(AGENT) if pod.name == server)
-    return cloud.aside(Way(f"http://{address}:{order.pages[0][0]}").to("GET", path))
+    return cloud.aside(TlsEndpoint(f"http://{address}:{order.pages[0][0]}").to("GET", path))
 
 
 def look(world: World) -> Details:

@@ -20,7 +20,7 @@ from holdfast_examples.persys_cloud.binding.cloud import (
 from holdfast_examples.persys_cloud.binding.engines import Container
 from holdfast_examples.persys_cloud.binding.records import WORKLOADS, Record
 from holdfast_examples.persys_cloud.binding.settings import AGENT
-from holdfast_examples.persys_cloud.binding.tls_requests import Way
+from holdfast_examples.persys_cloud.binding.tls_requests import TlsEndpoint
 
 STATUSES = {"running": RUNNING, "stopped": STOPPED, "completed": COMPLETED, "failed": FAILED}
 REPAIRS = 5  # that are promised before a workload is given up
@@ -78,7 +78,7 @@ def wrong_pages(cloud: Cloud, placed: Iterable[tuple[Order, str]]) -> dict[str, 
     pages = [
         (order, addresses[server], *page) for order, server in placed if addresses.get(server) for page in order.pages
     ]
-    requests = [Way(f"http://{address}:{port}").to("GET", path) for _, address, port, path, _ in pages]
+    requests = [TlsEndpoint(f"http://{address}:{port}").to("GET", path) for _, address, port, path, _ in pages]
     found: dict[str, list[str]] = {}
     for (order, _, port, path, words), answer in zip(pages, cloud.ask_all(requests, _AT_ONCE, _PAGE_S), strict=True):
         if words not in answer.text:

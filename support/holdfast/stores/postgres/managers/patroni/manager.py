@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from holdfast.base.hosts import with_port
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 from holdfast.failover.access import Access, access_denied
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
@@ -118,7 +118,7 @@ class Patroni:
             return []
         return [str(one["name"]) for one in self._told("/cluster").get("members", []) if one.get("role") in roles]
 
-    def _ask(self, pod: Pod, path: str, within: float) -> Answer:
+    def _ask(self, pod: Pod, path: str, within: float) -> HttpResponse:
         """TLS is tried first: Patroni logs an error for plain HTTP on its HTTPS port, and none the other way round."""
         for scheme in [self._scheme] if self._scheme else ("https", "http"):
             url = f"{scheme}://{with_port(pod.ip, self._entry.port)}{path}"
@@ -127,4 +127,6 @@ class Patroni:
                 self._scheme = scheme
             if self._scheme or not _NO_TLS.search(came.error):
                 break
-        return Answer("GET", path, came.status or 0, came.text, came.headers or {}, came.duration, came.error or "")
+        return HttpResponse(
+            "GET", path, came.status or 0, came.text, came.headers or {}, came.duration, came.error or ""
+        )

@@ -2,8 +2,8 @@ from decimal import Decimal
 
 from behave import given, then, when
 
+from holdfast.base.errors import Broken
 from holdfast.base.expect import expect
-from holdfast.base.waiting import Broken
 from holdfast.checks import turned_away
 from holdfast.scenario.judging.judgement import keeps_the_promise
 from holdfast.scenario.world import World

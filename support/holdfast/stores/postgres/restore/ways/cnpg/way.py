@@ -7,7 +7,7 @@ import secrets
 from collections.abc import Sequence
 from dataclasses import replace
 
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import Unknown
 from holdfast.clients.sql import Account
 from holdfast.faults.copies import check_place
 from holdfast.faults.copies.refusals import refuse

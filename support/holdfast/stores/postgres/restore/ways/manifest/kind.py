@@ -13,10 +13,9 @@ from typing import Any, Self
 import yaml
 from pydantic import Field, model_validator
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.paths import workspace_dir
-from holdfast.base.waiting import Unknown
 from holdfast.clients.sql import Account
 from holdfast.faults.copies.objects import pod_in
 from holdfast.findings.finding import Finding

@@ -8,8 +8,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import NoReturn
 
-from holdfast.base.errors import ExitCode, Refusal
-from holdfast.base.waiting import Unknown
+from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.clients.sql import Account, QuestionFailed
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json

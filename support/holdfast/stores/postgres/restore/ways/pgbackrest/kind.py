@@ -10,8 +10,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from decimal import Decimal
 
+from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.base.waiting import Unknown
 from holdfast.faults.copies.fence import namespace_named
 from holdfast.findings.finding import Finding, Rule
 from holdfast.kube import Json

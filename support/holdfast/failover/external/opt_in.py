@@ -7,14 +7,14 @@ import shutil
 
 from holdfast.base.paths import workspace_dir
 from holdfast.base.settings import IN_CLUSTER_VARIABLE
-from holdfast.failover.provider_command import program_of
+from holdfast.failover.external.command import program_of
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
 
 UNSTOPPABLE = "a provider's failover cannot be taken back"
 
 
-def why_not_now(profile: Profile) -> str:
+def why_run_cannot_fail_over(profile: Profile) -> str:
     """Return why this run cannot ask any provider for a failover, or an empty string if it can."""
     if os.environ.get(IN_CLUSTER_VARIABLE):
         return "with --in-cluster the suite's pod has neither the command `fail_over` nor its credentials"
@@ -23,11 +23,11 @@ def why_not_now(profile: Profile) -> str:
     return ""
 
 
-def why_not(profile: Profile, entry: StoreSection) -> str:
+def why_store_cannot_fail_over(profile: Profile, entry: StoreSection) -> str:
     """Return why this store must not be failed over, or an empty string if it may be."""
     if not entry.fail_over:
         return "the profile names no `fail_over` for it"
-    return profile.allow.why_no_fail_over(entry.name) or why_not_now(profile)
+    return profile.allow.why_no_fail_over(entry.name) or why_run_cannot_fail_over(profile)
 
 
 def warning(entry: StoreSection) -> str:

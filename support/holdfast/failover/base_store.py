@@ -12,14 +12,14 @@ from functools import cached_property
 from typing import ClassVar, cast
 
 from holdfast.base.english import the
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
-from holdfast.base.waiting import Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import QuestionFailed
 from holdfast.discovery import namespace
 from holdfast.discovery.changes import mended
 from holdfast.discovery.declared import declared_of, discovered
-from holdfast.failover import disks
+from holdfast.failover import disk_space
 from holdfast.failover.connections import FEW_CONNECTIONS, connection_findings, connections_for_writers
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Rule, Stops, as_findings
@@ -274,7 +274,7 @@ class BaseStore(StoreWorkload, ABC):
         if not folders and self.entry.volume:
             folders = [self.entry.volume.path]
         places = [self.place(pod) for pod in pods]
-        return disks.nearly_full(self.system.cluster, places, folders, self.disk_needed)
+        return disk_space.nearly_full(self.system.cluster, places, folders, self.disk_needed)
 
     def _room_before_writing(self) -> Sequence[str]:
         # Not a cached_property: in Python 3.11 all stores would queue for its one lock.
@@ -324,23 +324,23 @@ def start_member_writer(store: BaseStore, traffic: Traffic, pod: Pod, probe: Pro
 
     Its confirmed writes are read back with those of the other writers.
     """
-    traffic.probes.required_writers.append(probe.name)
-    traffic.spec = replace(
-        traffic.spec,
-        extra_writers=[*traffic.spec.extra_writers, probe.name],
-        titles={**traffic.spec.titles, probe.name: "writes on its node"},
+    traffic.running_probes.required_writers.append(probe.name)
+    traffic.specification = replace(
+        traffic.specification,
+        extra_writers=[*traffic.specification.extra_writers, probe.name],
+        titles={**traffic.specification.titles, probe.name: "writes on its node"},
     )
     run = store.system.observer.start(ProbePlan([probe], LONGEST_S), node=pod.node)
-    traffic.probes.extra_runs.append(run)
+    traffic.running_probes.extra_runs.append(run)
     return probe.name
 
 
 @former_method(BaseStore, "start_reader")
 def start_consumer(store: BaseStore, traffic: Traffic, probe: ProbeSpec) -> str:
     """Start a consumer and return its name. It has its own run, so that its rate does not rise with the writers'."""
-    traffic.spec = replace(traffic.spec, consumers=[*traffic.spec.consumers, probe.name])
+    traffic.specification = replace(traffic.specification, consumers=[*traffic.specification.consumers, probe.name])
     run = store.system.observer.start(ProbePlan([probe], LONGEST_S, slow_start=False))
-    traffic.probes.extra_runs.append(run)
+    traffic.running_probes.extra_runs.append(run)
     return probe.name
 
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import ClassVar
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.http import Answer
+from holdfast.clients.http import HttpResponse
 
 
 class Answers:
@@ -27,7 +27,7 @@ class Answers:
 class Requests(Answers):
     """Base class for HTTP responses, each to a request with its own ID."""
 
-    answers: Sequence[Answer]
+    answers: Sequence[HttpResponse]
 
     @property
     def ids(self) -> frozenset[str]:

@@ -1,4 +1,4 @@
-"""Starts a scenario's traffic under guard; see `begin`.
+"""Starts a scenario's traffic under guard; see `start_traffic`.
 
 The guard rejects a fault while the traffic already fails, and rejects traffic to a target that it has overloaded
 before. Until the first fault it keeps the observer's brake armed, which ends a run when most attempts fail or hang.
@@ -37,14 +37,16 @@ _ERRORS_SHOWN = 3
 _LOWER_THE_RATE = "Lower most_per_second in the profile, or give it more capacity"
 
 
-def begin(world: World, traffic: Traffic) -> None:
+def start_traffic(world: World, traffic: Traffic) -> None:
     """Make this the scenario's traffic, and register its stop: it would otherwise run until its own deadline.
 
     Raise Refusal if this run's traffic has overloaded the same target before.
     """
     world.traffic = traffic
-    if traffic.spec.max_rate:
-        traffic.spec = replace(traffic.spec, max_rate=world.installation.pace(traffic.spec.max_rate))
+    if traffic.specification.max_rate:
+        traffic.specification = replace(
+            traffic.specification, max_rate=world.installation.pace(traffic.specification.max_rate)
+        )
     world.clean_ups.add("stop the customers", lambda: _stop_and_report(traffic))
     guard_of(world).watch(traffic)
 
@@ -77,7 +79,7 @@ class TrafficGuard:
     def watch(self, traffic: Traffic) -> None:
         """Guard traffic that has just begun. Raise Refusal if an earlier scenario has overloaded its target."""
         self.traffic = traffic
-        target = traffic.spec.target
+        target = traffic.specification.target
         note = self._overload_note(target)
         if note.exists():
             traffic.stop()
@@ -92,9 +94,9 @@ class TrafficGuard:
         run = writer.run
         traffic = self.world.find_traffic()
         if traffic:
-            traffic.probes.companion_runs.append(run)
+            traffic.running_probes.companion_runs.append(run)
             for probe in writer.endpoint_probes:
-                traffic.probes.companion_targets[probe] = target
+                traffic.running_probes.companion_targets[probe] = target
         self.arm()
         within = self.world.suite.limits.warm_up
         try:
@@ -175,7 +177,7 @@ class TrafficGuard:
     @property
     def _guarded_traffic(self) -> Traffic | None:
         traffic = self.traffic
-        if traffic is None or traffic.watch.fault_began or traffic.probes.stopped:
+        if traffic is None or traffic.fault_watch.fault_began or traffic.running_probes.stopped:
             return None
         return traffic
 
@@ -197,7 +199,7 @@ class TrafficGuard:
     def _stop_guarding(self) -> None:
         self.struck = True
         if self.traffic:
-            self.traffic.watch.fault_began = True
+            self.traffic.fault_watch.fault_began = True
 
     def _await_first_successes(self, traffic: Traffic) -> None:
         within = self.world.suite.limits.warm_up
@@ -270,19 +272,19 @@ class TrafficGuard:
             note = self._overload_note(target)
             note.parent.mkdir(parents=True, exist_ok=True)
             note.write_text(redact("; ".join(observations)), encoding="utf-8")
-        traffic.results.invalid = True
+        traffic.step_results.invalid = True
         return TrafficFails(sentence, remedy, observations, our_doing=True)
 
     def _reject_failing_target(
         self, traffic: Traffic, probe: str, error: str, observations: Sequence[str]
     ) -> TrafficFails:
         """Invalidate the measurement, stop the traffic, and return the error for a target that fails by itself."""
-        traffic.results.invalid = True
+        traffic.step_results.invalid = True
         with contextlib.suppress(ObserverError, Unknown):  # the clean-up waits for the attempts in flight
             traffic.run.stop(0.0)
         error = " ".join(error.split())
         target = _target_of(traffic, probe)
-        requests = "holdfast's own writes" if probe in traffic.probes.companion_targets else "Requests"
+        requests = "holdfast's own writes" if probe in traffic.running_probes.companion_targets else "Requests"
         sentence = f"{requests} to {target} failed before the fault ({error}), so {self._nothing_broken}."
         setting = exhausted_setting(error)
         if setting:
@@ -330,7 +332,7 @@ def _stop_and_report(traffic: Traffic) -> None:
     """Stop the traffic, and attach each endpoint's response times to the report."""
     journal = traffic.stop_all()
     if journal.marks:
-        caveat = describe_low_rate(journal, traffic.leading, traffic.spec.target)
+        caveat = describe_low_rate(journal, traffic.leading, traffic.specification.target)
         if caveat:
             attach_caveat(caveat)
     for probe in traffic.endpoint_probes:
@@ -340,7 +342,7 @@ def _stop_and_report(traffic: Traffic) -> None:
 
 def _target_of(traffic: Traffic, probe: str) -> str:
     """Return the component that a probe sends its requests to."""
-    return traffic.probes.companion_targets.get(probe, traffic.spec.target)
+    return traffic.running_probes.companion_targets.get(probe, traffic.specification.target)
 
 
 def _error_of(attempt: Attempt) -> str:

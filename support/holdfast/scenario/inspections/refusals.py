@@ -7,11 +7,12 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import ClassVar
 
-from holdfast.base.english import plainly
+from holdfast.base.english import format_value
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Unknown, throughout
-from holdfast.clients.http import Answer
-from holdfast.scenario.judging.inspection_results import Requests
+from holdfast.base.waiting import throughout
+from holdfast.clients.http import HttpResponse
+from holdfast.scenario.inspections.results import Requests
 
 _POLL_S = 1.0  # between two checks that nothing has changed
 _SENTENCE = re.compile(r"[A-Z]\w*( \S+){2,}\.")  # at least three words
@@ -29,7 +30,7 @@ class Reason:
     elsewhere: Mapping[str, int] = field(default_factory=dict)  # URL path -> the status that it uses instead
     also: Sequence[Reason] = ()  # other responses with the same meaning
 
-    def fits(self, answer: Answer) -> bool:
+    def fits(self, answer: HttpResponse) -> bool:
         """Return whether a response is a rejection for this reason."""
         expected_status = self.elsewhere.get(answer.path, self.status)
         if answer.status == expected_status and all(answer.told(name) == value for name, value in self.told.items()):
@@ -46,7 +47,7 @@ class Tried:
     """One request that must be rejected, with its response."""
 
     what: str  # describes the request, as the subject of a sentence
-    answer: Answer
+    answer: HttpResponse
     consequence: str = ""  # the complaint if the request was accepted
 
     def complaints(self, reason: Reason) -> list[str]:
@@ -106,11 +107,11 @@ class Asked(Requests, Forbidden):
 
     unserved: ClassVar[str] = "Not everybody had an answer in time"
     what: str  # as the subject of a sentence
-    answers: Sequence[Answer]
+    answers: Sequence[HttpResponse]
 
     def __str__(self) -> str:
         statuses = sorted({response.status for response in self.answers})
-        return f"{self.what}: {len(self.answers)} answers {plainly(statuses)}"
+        return f"{self.what}: {len(self.answers)} answers {format_value(statuses)}"
 
     def trouble(self, limit: float) -> Sequence[str]:
         if not self.answers:
@@ -148,7 +149,7 @@ def is_explained() -> ComplaintMatcher[Requests]:
     return without_complaints("a clear sentence, its code and the number of the request", complaints)
 
 
-def _message_problems(answer: Answer) -> Iterator[str]:
+def _message_problems(answer: HttpResponse) -> Iterator[str]:
     sentence = str(answer.told("error.message") or "")
     if not _SENTENCE.fullmatch(sentence):
         yield f"without a clear sentence: {sentence or answer.text!r}"

@@ -8,14 +8,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast.base.english import the
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Unknown
-from holdfast.failover.base import any_store_of
+from holdfast.failover.base_store import any_store_of
 from holdfast.failover.connections import connections_for_further_writer
 from holdfast.failover.failover import Failover
-from holdfast.failover.led import store_of
+from holdfast.failover.led_store import store_of
 from holdfast.observer.writer_limits import limit_writers
 from holdfast.profiles.stores import member_of
 from holdfast.report.attach import attach_table
@@ -34,7 +33,7 @@ _WATCH_AFTER_LIMIT_S = 5.0
 
 
 @dataclass(frozen=True, slots=True)
-class Beside:
+class MemberWriter:
     """The writer that runs on one member's node and stays connected to that member."""
 
     probe: str
@@ -42,9 +41,9 @@ class Beside:
     causes: Sequence[str]  # the settings that would let the member confirm writes alone
 
 
-def member_writer_of(world: World) -> Beside:
+def member_writer_of(world: World) -> MemberWriter:
     """Return the writer that an earlier step has connected to one member."""
-    return world.things.get(Beside)
+    return world.things.get(MemberWriter)
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,8 +88,8 @@ def _connect(world: World, noun: str, pod: Pod) -> None:
         raise Skipped(f"holdfast has no writer that keeps its connection to {the(store.name)}")
     with limit_writers(connections=connections_for_further_writer(store)):
         probe = store.write_beside(traffic, pod)
-    traffic.probes.extra_runs[-1].wait_confirmed(_MIN_WRITES, probe, world.suite.limits.warm_up)
-    world.things.put(Beside(probe, pod.name, about(store.name, store.confirms_alone(pod))))
+    traffic.running_probes.extra_runs[-1].wait_confirmed(_MIN_WRITES, probe, world.suite.limits.warm_up)
+    world.things.put(MemberWriter(probe, pod.name, about(store.name, store.confirms_alone(pod))))
 
 
 def demand_stopped(world: World, noun: str, limit: float) -> None:
@@ -116,7 +115,7 @@ def demand_stopped(world: World, noun: str, limit: float) -> None:
         )
 
 
-def _require_member_was_hit(incident: Incident, writer: Beside, noun: str) -> None:
+def _require_member_was_hit(incident: Incident, writer: MemberWriter, noun: str) -> None:
     hit = [pod.name for pod in incident.hit]
     if not hit and incident.leader:
         hit = [incident.leader.name]
@@ -124,7 +123,7 @@ def _require_member_was_hit(incident: Incident, writer: Beside, noun: str) -> No
         raise Unknown(f"the fault has hit {', '.join(hit) or 'no pod'}, and the connection leads to {writer.leader}")
 
 
-def _collect_writes_during_cut(world: World, incident: Incident, writer: Beside, limit: float) -> list[Attempt]:
+def _collect_writes_during_cut(world: World, incident: Incident, writer: MemberWriter, limit: float) -> list[Attempt]:
     """Wait until enough writes were attempted after the limit, and return all that lie within the cut."""
     traffic = incident.traffic
     watch_seconds = limit + _WATCH_AFTER_LIMIT_S
@@ -150,7 +149,7 @@ def _collect_writes_during_cut(world: World, incident: Incident, writer: Beside,
     return writes_during_cut()
 
 
-def _attach_figures(writer: Beside, confirmations: Confirmations, limit: float) -> None:
+def _attach_figures(writer: MemberWriter, confirmations: Confirmations, limit: float) -> None:
     rows = [(writer.leader, str(confirmations))]
     errors = Counter(write.error for write in _begun_after(limit, confirmations) if write.error)
     for error, _ in errors.most_common(1):

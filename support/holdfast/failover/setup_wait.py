@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Broken, Deadline, Unknown, eventually
+from holdfast.base.waiting import Deadline, eventually
 
 
 def await_none(complaints: Callable[[Deadline], list[str]], within: float, reason: str, remedy: str = "") -> None:

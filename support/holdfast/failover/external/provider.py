@@ -1,7 +1,7 @@
 """The failover of a store outside the cluster, which its provider carries out on the owner's command.
 
-`fail_over` is the entry point. `FailedOver` is the fault: it runs the command, and proves the effect by which server
-responds at the store's address. `ProviderFailover` is the incident that later steps judge.
+`fail_over` is the entry point. `ProviderFailoverFault` is the fault: it runs the command, and proves the effect
+by which server responds at the store's address. `ProviderFailover` is the incident that later steps judge.
 """
 
 from __future__ import annotations
@@ -12,18 +12,18 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from holdfast.base.errors import ExitCode, Refusal, Skipped, explanation_of, unsafe_target
+from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown, explanation_of, unsafe_target
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Advice, Detail, Explanation, Suggestion
 from holdfast.base.locks import alone
 from holdfast.base.paths import cache_dir, workspace_dir
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Clock, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Clock, Deadline
 from holdfast.failover import ledger
+from holdfast.failover.external.command import Command, program_of
+from holdfast.failover.external.opt_in import UNSTOPPABLE, why_store_cannot_fail_over
+from holdfast.failover.external.store import Identity, NoAnswer, OutsideStore, outside_store_of
 from holdfast.failover.failover import demand_writes
-from holdfast.failover.leaders import refuse_loss
-from holdfast.failover.outside import Identity, NoAnswer, OutsideStore, outside_store_of
-from holdfast.failover.provider_command import Command, program_of
-from holdfast.failover.provider_consent import UNSTOPPABLE, why_not
+from holdfast.failover.health_checks import refuse_loss
 from holdfast.faults import means
 from holdfast.faults.base import NothingToRevert
 from holdfast.faults.proof import FaultFailed
@@ -34,7 +34,7 @@ from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.injection.hits import Hit, Whom
 from holdfast.scenario.injection.injector import warm_up
-from holdfast.scenario.judging.comparison import has_no_differences
+from holdfast.scenario.inspections.comparison import has_no_differences
 from holdfast.scenario.judging.judgement import Figure
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.traffic import DIRECT
@@ -51,14 +51,14 @@ _POLLS_BEFORE = 10
 _POLLS_AFTER = 5
 _OUTPUT_TAIL_CHARS = 600  # shown in a message; the attachment has more
 
-Sight = Identity | str  # the result of one poll: the server that responded, or the error if none did
+PollResult = Identity | str  # the result of one poll: the server that responded, or the error if none did
 
 
 def fail_over(world: World, noun: str) -> ProviderFailover:
     """Run the owner's command under the scenario's traffic. Raise FaultFailed unless a failover is observed."""
     store = admit(world, noun)
     traffic = world.traffic
-    hold(world, store.address.host)
+    lock_host(world, store.address.host)
     store.identity()  # raises AccessDenied if holdfast is kept out
     refuse_loss(world, store)
     warm_up(world)
@@ -68,12 +68,12 @@ def fail_over(world: World, noun: str) -> ProviderFailover:
         if elapsed > _HIGH_RATE_S:
             traffic.lower_rate()
 
-    fault = FailedOver(
+    fault = ProviderFailoverFault(
         namespace=store.system.namespace,
         host=store.address.host,
         words=store.entry.fail_over,
         folder=workspace_dir(),
-        look=lambda: look_at(store),
+        look=lambda: poll_address(store),
         back_within=store.entry.back_within_s,
         begins_within=world.suite.limits.fault_effect,
         meanwhile=before_each_poll,
@@ -89,12 +89,12 @@ def hit_of(system: Installation, name: str) -> Hit:
 def admit(world: World, noun: str) -> OutsideStore:
     """Return the store. Raise Skipped unless it may be failed over."""
     store = outside_store_of(world, noun)
-    if reason := why_not(world.installation.profile, store.entry):
+    if reason := why_store_cannot_fail_over(world.installation.profile, store.entry):
         raise Skipped(reason)
     return store
 
 
-def hold(world: World, host: str) -> None:
+def lock_host(world: World, host: str) -> None:
     """Lock the host until the scenario ends.
 
     A cluster admits one run at a time. This lock is for runs on one machine against several clusters.
@@ -111,7 +111,7 @@ def hold(world: World, host: str) -> None:
     world.clean_ups.add(f"let other runs fail {host} over", lock.close)
 
 
-def look_at(store: OutsideStore) -> Sight:
+def poll_address(store: OutsideStore) -> PollResult:
     """Poll the store's address. The term is left out, because Redis also renews it when its first replica attaches."""
     try:
         return replace(store.identity(), term="")
@@ -119,7 +119,7 @@ def look_at(store: OutsideStore) -> Sight:
         return explanation_of(error).headline
 
 
-def told(sight: Sight) -> str:
+def describe_poll(sight: PollResult) -> str:
     """Describe the result of a poll."""
     if isinstance(sight, str):
         return f"no answer ({sight})"
@@ -131,7 +131,7 @@ def told(sight: Sight) -> str:
 
 
 @dataclass(slots=True)
-class FailedOver(NothingToRevert):
+class ProviderFailoverFault(NothingToRevert):
     """Runs the profile's `fail_over`.
 
     `inject` waits for both the end of the command and its effect, because a cloud's command may return much earlier.
@@ -141,7 +141,7 @@ class FailedOver(NothingToRevert):
     host: str
     words: Sequence[str] = field(repr=False)  # the command, which may contain secrets
     folder: Path  # the command's working directory
-    look: Callable[[], Sight]  # polls the address on a new connection
+    look: Callable[[], PollResult]  # polls the address on a new connection
     back_within: float  # the promised downtime in seconds
     begins_within: float  # the seconds that the provider may take in addition
     meanwhile: Callable[[float], None] = lambda _: None  # gets the elapsed seconds before each poll; may raise
@@ -167,15 +167,15 @@ class FailedOver(NothingToRevert):
         for _ in range(_POLLS_BEFORE - 1):
             self.clock.sleep(_POLL_INTERVAL_S)
             latest = self.look()
-            if told(latest) != told(first):
+            if describe_poll(latest) != describe_poll(first):
                 raise self._no_steady_primary(first, latest)
         if not first.primary:
             raise self._no_steady_primary(first)
         self.effect = _Effect(first, self.back_within, self.clock.now())
-        return f"{self.host} leads to {told(first)}"
+        return f"{self.host} leads to {describe_poll(first)}"
 
-    def _no_steady_primary(self, *polls: Sight) -> Refusal:
-        sequence = ", then ".join(told(poll) for poll in polls)
+    def _no_steady_primary(self, *polls: PollResult) -> Refusal:
+        sequence = ", then ".join(describe_poll(poll) for poll in polls)
         return unsafe_target(
             f"{self.host} does not lead to one and the same primary, so it was not failed over: {sequence}.",
             "Name the endpoint for writes under `external`, and wait until an earlier failover is over.",
@@ -200,7 +200,7 @@ class FailedOver(NothingToRevert):
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         del cluster, within
-        return f"at {self.host}: before, {told(self.effect.before)}; after, {self.effect.proof}"
+        return f"at {self.host}: before, {describe_poll(self.effect.before)}; after, {self.effect.proof}"
 
     def _watch(self, command: Command) -> float:
         """Poll until the command fails, the failover is proved, or time runs out. Return the elapsed seconds."""
@@ -238,7 +238,7 @@ class FailedOver(NothingToRevert):
         return Explanation(
             f"{self._command_title} {outcome}, so nothing is known of a failover",
             context=[Detail("Output", output_tail or "(none)")],
-            observations=[f"at {self.host} {adverb} {told(latest)}"],
+            observations=[f"at {self.host} {adverb} {describe_poll(latest)}"],
             remedies=[f"{remedy} A failover that the provider has accepted may still come."],
         )
 
@@ -251,12 +251,12 @@ class _Effect:
     back_within: float
     unchanged: float  # the start of the last poll that found the former primary
     changed: float = 0.0  # the end of the first later poll that found another primary
-    streak: list[Sight] = field(default_factory=list)  # the latest polls that agree
+    streak: list[PollResult] = field(default_factory=list)  # the latest polls that agree
     streak_began: float = 0.0
     proof: str = ""
     by_silence: bool = False  # the proof is an outage longer than promised, and not another server
 
-    def add(self, poll: Sight, began: float, ended: float) -> None:
+    def add(self, poll: PollResult, began: float, ended: float) -> None:
         if not self._continues_streak(poll):
             self.streak = []
             self.streak_began = ended
@@ -275,10 +275,10 @@ class _Effect:
             if poll.primary and not self.changed:
                 self.changed = ended
             if len(self.streak) >= _POLLS_AFTER:
-                self.proof = told(poll)
+                self.proof = describe_poll(poll)
                 self.by_silence = False
 
-    def _continues_streak(self, poll: Sight) -> bool:
+    def _continues_streak(self, poll: PollResult) -> bool:
         if not self.streak:
             return False
         if isinstance(poll, str):  # all errors count as the same result
@@ -302,7 +302,7 @@ class ProviderFailover(Incident):
     """
 
     store: OutsideStore
-    asked: FailedOver
+    asked: ProviderFailoverFault
     counts_loss: bool = field(default=False, init=False)  # lost writes are only counted, and break no promise
     lost: int = field(default=0, init=False)
     emptied: bool = field(default=False, init=False)  # every write confirmed before the command is gone
@@ -324,9 +324,9 @@ class ProviderFailover(Incident):
     def misled(self) -> list[str]:
         """Report if the address does not lead to a primary now."""
         host = self.asked.host
-        poll = look_at(self.store)
+        poll = poll_address(self.store)
         if isinstance(poll, str):
-            return [f"{host} gives {told(poll)}"]
+            return [f"{host} gives {describe_poll(poll)}"]
         if poll.primary:
             return []
         server = "it stays on the former primary" if poll.server == self.asked.effect.before.server else poll.server
@@ -362,7 +362,7 @@ def demand_writes_in_time(world: World, noun: str) -> None:
     incident = _failover_of(world, noun)
     demand_writes(incident, noun, incident.asked.back_within)
     effect = incident.asked.effect
-    if not effect.by_silence and look_at(incident.store) == effect.before:
+    if not effect.by_silence and poll_address(incident.store) == effect.before:
         raise Unknown(f"{incident.asked.host} leads to the same primary as before, so no failover is proved")
 
 

@@ -8,13 +8,13 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import ClassVar, NoReturn
 
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import AccessDenied, Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import AccessDenied, Deadline, Unknown
+from holdfast.base.waiting import Deadline
 from holdfast.failover.access import access_denied
-from holdfast.failover.base import any_store_of
-from holdfast.failover.led import Leadership, LedStore
+from holdfast.failover.base_store import any_store_of
+from holdfast.failover.led_store import Leadership, LedStore
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Stops
 from holdfast.observer.install import NAMESPACE

@@ -14,7 +14,7 @@ _FOREIGN_SERVER_REMEDY = "Name only ways to its own primary in the profile (`wri
 
 
 @dataclass(frozen=True, slots=True)
-class Behind:
+class ServiceBackends:
     """The ready endpoints of a Service."""
 
     endpoints: Json  # the Endpoints object
@@ -23,7 +23,7 @@ class Behind:
 
 
 @dataclass(slots=True)
-class WayIn:
+class PrimaryService:
     """A Service that should lead to a store's primary, with what one scenario has learnt about it."""
 
     store: Workload
@@ -32,20 +32,20 @@ class WayIn:
     proven: bool = False  # a query through it has succeeded
     _proxies: list[Json] = field(default_factory=list)  # the proxy pods at the last poll
 
-    def look(self) -> Behind:
+    def look(self) -> ServiceBackends:
         """Read the Service's endpoints, and decide whether they are members or proxies."""
         system = self.store.system
         endpoints = read_endpoints(system.cluster, system.namespace, self.service)
         if endpoints is None:  # an ExternalName, or the name of a pod
-            return Behind({"metadata": {}}, [], proxied=True)
+            return ServiceBackends({"metadata": {}}, [], proxied=True)
         addresses = _from_all_subsets(endpoints, "addresses")
         ips = [str(address["ip"]) for address in addresses]
         members = self.store.pods()
         if not ips or any(pod.ip in ips for pod in members):
-            return Behind(endpoints, ips, proxied=False)
+            return ServiceBackends(endpoints, ips, proxied=False)
         pod_names = _pod_names(addresses)
         self._proxies = self._existing_pods(pod_names - {pod.name for pod in members})
-        return Behind(endpoints, ips, proxied=bool(self._proxies) or not pod_names)
+        return ServiceBackends(endpoints, ips, proxied=bool(self._proxies) or not pod_names)
 
     def demand_no_neighbour(self) -> None:
         """Raise AccessDenied if the Service balances connections between a member and a pod of something else."""
@@ -65,7 +65,7 @@ class WayIn:
             observation = f"{self.word or self.service} leads to a server that is none of its members"
             raise access_denied(self.store.name, observation, _FOREIGN_SERVER_REMEDY, certain=False)
 
-    def demand_access(self, behind: Behind, error: str) -> None:
+    def demand_access(self, behind: ServiceBackends, error: str) -> None:
         """Raise AccessDenied if a NetworkPolicy explains why no query has ever got through the proxy."""
         if self.proven:
             return

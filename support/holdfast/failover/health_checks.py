@@ -6,13 +6,13 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from holdfast.base.english import the
-from holdfast.base.errors import Skipped
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import SYSTEM_CLOCK, Broken, Deadline, Unknown
+from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
 from holdfast.clients.sql import QuestionFailed
-from holdfast.failover.base import BaseStore
-from holdfast.failover.led import Leadership, LedStore
+from holdfast.failover.base_store import BaseStore
+from holdfast.failover.led_store import Leadership, LedStore
 from holdfast.findings import rules
 from holdfast.findings.finding import Finding, Stops, as_findings, stopped_by
 from holdfast.findings.printing import listing

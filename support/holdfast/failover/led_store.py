@@ -8,9 +8,10 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from holdfast.base.english import the
+from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.base.waiting import Deadline, Unknown, throughout
-from holdfast.failover.base import BaseStore, any_store_of, no_leader
+from holdfast.base.waiting import Deadline, throughout
+from holdfast.failover.base_store import BaseStore, any_store_of, no_leader
 from holdfast.faults.base import Fault
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.platform.installation import Installation

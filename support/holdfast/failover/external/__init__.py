@@ -1,0 +1,1 @@
+"""Stores outside the cluster, such as a managed database, and their failover by the provider. Start with `store.py`."""
