@@ -71,9 +71,8 @@ def begin_any(world: World, noun: str) -> Incident:
     refuse_loss(world, store)
 
     traffic = world.find_traffic()
-    if (
-        traffic and traffic.specification.dense_during_fault
-    ):  # such traffic is cheap enough to warm up during the checks
+    # Dense traffic is cheap enough to warm up during the checks.
+    if traffic and traffic.specification.dense_during_fault:
         traffic.raise_rate_for_sample()
         load_meanwhile()
 
