@@ -10,7 +10,7 @@ from holdfast.failover.external import store as outside
 from holdfast.report.attach import attach_text
 from holdfast.runner.grammar import then, when
 from holdfast.runner.vocabulary import Duration
-from holdfast.scenario.inspections.results import Agreement, is_as_agreed
+from holdfast.scenario.inspections.results import Inspection, is_as_agreed
 from holdfast.scenario.world import BehaveContext
 
 
@@ -24,7 +24,7 @@ def subject_is_looked_up(context: BehaveContext, subject: LookUp) -> None:
 @then("they are exactly as agreed")
 def they_are_as_agreed(context: BehaveContext) -> None:
     """Nothing is missing, nothing is different, and nothing was added."""
-    seen = context.world.things.latest(Agreement)
+    seen = context.world.things.latest(Inspection)
     attach_text("What is there", str(seen))
     expect(seen, is_as_agreed(), seen.broken)
 

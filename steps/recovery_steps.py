@@ -13,7 +13,7 @@ from holdfast.runner.grammar import then
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.incident import incident_of
 from holdfast.scenario.injection.injector import after_a_loss
-from holdfast.scenario.inspections.comparison import Compared, has_no_differences
+from holdfast.scenario.inspections.comparison import Comparison, has_no_differences
 from holdfast.scenario.judging.judgement import keeps_the_promise
 from holdfast.scenario.world import BehaveContext, World
 
@@ -92,7 +92,7 @@ def confirmed_things_are_there(context: BehaveContext) -> None:
 
 
 @then("the {kept:Keepsake} is still there")
-def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Compared]) -> None:
+def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comparison]) -> None:
     """What was saved earlier is unchanged. For a store's data, its other guarantees, such as order, are checked too."""
     comparison = kept(context.world)
     expect(comparison, has_no_differences(), comparison.changed)

@@ -9,20 +9,20 @@ from holdfast.base.expect import expect
 from holdfast.runner.grammar import then, when
 from holdfast.scenario.inspections import refusals
 from holdfast.scenario.inspections.comparison import Confirmed, has_no_differences
-from holdfast.scenario.inspections.refusals import RefusalAttempt
-from holdfast.scenario.inspections.results import Requests
+from holdfast.scenario.inspections.refusals import InvalidRequests
+from holdfast.scenario.inspections.results import HttpResponses
 from holdfast.scenario.world import BehaveContext, World
 
 
 @when("somebody {pretends:Pretence} with {what:Credentials}")
 @when("a stranger {pretends:Pretence} with {what:Credentials}")
-def somebody_pretends(context: BehaveContext, pretends: Callable[[World, str], RefusalAttempt], what: str) -> None:
+def somebody_pretends(context: BehaveContext, pretends: Callable[[World, str], InvalidRequests], what: str) -> None:
     """With a wrong name or password by signing in; with a false sign-in by looking and changing something."""
     context.world.things.put(pretends(context.world, what))
 
 
 @when("{somebody_tries:Trial} for each of these mistakes:")
-def mistakes_are_tried(context: BehaveContext, somebody_tries: Callable[[World, Any], RefusalAttempt]) -> None:
+def mistakes_are_tried(context: BehaveContext, somebody_tries: Callable[[World, Any], InvalidRequests]) -> None:
     """Each mistake is made in something that would be good without it."""
     context.world.things.put(somebody_tries(context.world, context.table))
 
@@ -39,13 +39,13 @@ def it_is_refused(context: BehaveContext, reason: str) -> None:
 @then("the message is clear and has no technical details")
 def message_is_clear(context: BehaveContext) -> None:
     """It is a sentence, and has the number by which support finds the request."""
-    expect(context.world.things.latest(Requests), refusals.is_explained(), "A customer was not told clearly why")
+    expect(context.world.things.latest(HttpResponses), refusals.is_explained(), "A customer was not told clearly why")
 
 
 @then("nothing stored has changed")
 def nothing_stored_has_changed(context: BehaveContext) -> None:
     """Whatever was tried has added, changed and removed nothing, at once and a little later."""
-    refusals.demand_unchanged(context.world.things.get(refusals.RefusalAttempt))
+    refusals.demand_unchanged(context.world.things.get(refusals.InvalidRequests))
 
 
 @then("the database has the {thing:Thing} exactly as confirmed")

@@ -28,8 +28,7 @@ if TYPE_CHECKING:
     from holdfast.base.matchers.base import ComplaintMatcher, without_complaints
     from holdfast.base.waiting import Deadline, eventually, throughout
     from holdfast.clients.http import HttpRequest, HttpResponse
-    from holdfast.clients.sql import QuestionFailed as SqlError
-    from holdfast.clients.sql import SqlClient
+    from holdfast.clients.sql import SqlClient, SqlError
     from holdfast.faults.pods import PodDeleted
     from holdfast.kube.client import Cluster
     from holdfast.kube.errors import ApiError, NotFound
@@ -112,7 +111,7 @@ _DEFINITIONS = {
     "ScenarioFaults": "scenario.fault_control:ScenarioFaults",
     "Skipped": "base.errors:Skipped",
     "SqlClient": "clients.sql:SqlClient",
-    "SqlError": "clients.sql:QuestionFailed",
+    "SqlError": "clients.sql:SqlError",
     "Unknown": "base.errors:Unknown",
     "Workload": "scenario.platform.workloads:Workload",
     "World": "scenario.world:World",

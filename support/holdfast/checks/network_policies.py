@@ -20,7 +20,7 @@ from holdfast.profiles.stores import Server
 from holdfast.profiles.workload import WorkloadSection
 from holdfast.report.attach import attach_text
 from holdfast.report.caveats import attach_caveat
-from holdfast.scenario.inspections.results import Answers
+from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 
@@ -65,7 +65,7 @@ class ConnectionAttempt:
 
 
 @dataclass(frozen=True, slots=True)
-class ConnectionAttempts(Answers):
+class ConnectionAttempts(TimedResponses):
     """Everything that was tried."""
 
     unserved: ClassVar[str] = "A part of the system cannot reach what it needs"

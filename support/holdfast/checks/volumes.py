@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover.base_store import any_store_of
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
@@ -169,7 +169,7 @@ def _folders(system: Installation, word: str, pod: Pod) -> list[DataFolder]:
     workload = system.the(workloads.Workload, word)
     try:
         folders = workload.data_folders(pod)
-    except (QuestionFailed, ObserverError, RespError) as error:
+    except (SqlError, ObserverError, RespError) as error:
         raise Unknown(f"{pod.name} does not tell where it keeps its data: {error}") from error
     return [DataFolder(folder, mount_point(workload, pod, folder)) for folder in folders]
 

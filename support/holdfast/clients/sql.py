@@ -10,7 +10,7 @@ Row = Mapping[str, Any]
 HOST_TIMEOUT_S = 2.0  # to connect to one host of a host list: the shortest connect_timeout that every libpq honours
 
 
-class QuestionFailed(Exception):
+class SqlError(Exception):
     """A query failed or timed out; `sqlstate` is empty if the server sent none."""
 
     def __init__(self, host: str, error: str, sqlstate: str) -> None:
@@ -80,7 +80,7 @@ class SqlClient:
         self._observer, self._account, self._port = observer, account, port
 
     def ask(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> list[Row]:
-        """The rows of the answer, each by column name. Raises QuestionFailed, within `within` seconds.
+        """The rows of the answer, each by column name. Raises SqlError, within `within` seconds.
 
         A host list may take longer, so that a host that hangs leaves time for the others.
         """
@@ -96,22 +96,22 @@ class SqlClient:
             within=within,
         )
         if answer.error:
-            raise QuestionFailed(host, answer.error, answer.sqlstate or "")
+            raise SqlError(host, answer.error, answer.sqlstate or "")
         return [dict(zip(answer.columns, row, strict=True)) for row in answer.rows]
 
     def code(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> str:
-        """The SQLSTATE of a rejected statement, empty on success. Raises QuestionFailed for an error without one."""
+        """The SQLSTATE of a rejected statement, empty on success. Raises SqlError for an error without one."""
         try:
             self.ask(host, statement, params, within)
-        except QuestionFailed as error:
+        except SqlError as error:
             if not error.sqlstate:
                 raise
             return error.sqlstate
         return ""
 
     def value(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> Any:
-        """The first value of the first row; QuestionFailed also when there is no row."""
+        """The first value of the first row; SqlError also when there is no row."""
         rows = self.ask(host, statement, params, within)
         if not rows:
-            raise QuestionFailed(host, "no row came back", "")
+            raise SqlError(host, "no row came back", "")
         return next(iter(rows[0].values()))

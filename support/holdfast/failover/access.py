@@ -9,7 +9,7 @@ from typing import Literal
 
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.explanation import SEEN, Detail, Explanation
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.kube import ApiError, Json, policies
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.run import ObserverError
@@ -65,7 +65,7 @@ def all_obstacles(*checks: Callable[[], Sequence[str] | None]) -> list[str]:
             problems += check() or ()
         except AccessDenied as denial:
             denials.append(denial)
-        except (ObserverError, QuestionFailed, Unknown):
+        except (ObserverError, SqlError, Unknown):
             if not problems and not denials:
                 raise
     if not denials:

@@ -15,7 +15,7 @@ from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.discovery import namespace
 from holdfast.discovery.changes import mended
 from holdfast.discovery.declared import declared_of, discovered
@@ -377,7 +377,7 @@ def main_data_folder(store: BaseStore, pod: Pod) -> str:
 def _known_data_folders(store: BaseStore, pod: Pod) -> list[str]:
     try:
         return store.data_folders(pod)
-    except (QuestionFailed, Unknown):
+    except (SqlError, Unknown):
         return []
 
 

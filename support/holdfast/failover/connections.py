@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from holdfast.base.errors import Unknown, unsafe_target
 from holdfast.base.explanation import Advice, Explanation
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.findings.finding import Finding, Rule
 from holdfast.observer.agent.connection_errors import exhausted_setting
 from holdfast.observer.agent.pace import FEWEST_CONNECTIONS_FOR_EXTRAS
@@ -65,7 +65,7 @@ def _assess(store: Workload) -> tuple[Sequence[ConnectionLimit], list[Finding]]:
         return [], []
     try:
         limits = store.connection_limits()
-    except (ObserverError, QuestionFailed, RespError, Unknown) as error:
+    except (ObserverError, SqlError, RespError, Unknown) as error:
         setting = exhausted_setting(str(error))
         return [], [FEW_CONNECTIONS.found(f"{setting} is reached: {error}")] if setting else []
     findings = []

@@ -17,7 +17,7 @@ from holdfast.base.expect import expect
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover.base_store import any_store_of
 from holdfast.failover.health_checks import demand_one_leader_under_traffic, refuse_loss
 from holdfast.failover.led_store import Leadership, LedStore, store_of, takeover_budget
@@ -281,7 +281,7 @@ class Failover(Incident):
             if self.lasts:
                 return SYSTEM_CLOCK.now() - self.traffic.run.to_suite_time(self.succeeded()) >= HOLD_S
             return not self.store.unsettled(Deadline(LOOK_S))
-        except (ApiError, ObserverError, QuestionFailed, Unknown):
+        except (ApiError, ObserverError, SqlError, Unknown):
             return False
 
     def await_effect(self, within: float) -> bool:

@@ -10,7 +10,7 @@ from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover.base_store import BaseStore
 from holdfast.failover.led_store import Leadership, LedStore
 from holdfast.findings import rules
@@ -151,7 +151,7 @@ def _attach_findings(store: BaseStore) -> list[Finding]:
         if store.entry.has_pods:
             findings += store.system.parts.state(store.name).findings()
         findings += store.findings(Deadline(LOOK_S))
-    except (ApiError, ObserverError, QuestionFailed, RespError, Unknown) as error:
+    except (ApiError, ObserverError, SqlError, RespError, Unknown) as error:
         attach_text("Findings could not be read", str(error))
         return []
     if findings:

@@ -18,7 +18,7 @@ from holdfast.base.errors import Broken, Unknown, explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import eventually
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover.base_store import BaseStore, any_store_of, places_to_read, read_member
 from holdfast.failover.failover import Failover
 from holdfast.failover.led_store import LedStore
@@ -28,7 +28,7 @@ from holdfast.report.caveats import attach_caveat
 from holdfast.report.writes import attach_writes
 from holdfast.scenario.incident import Incident, incident_of
 from holdfast.scenario.injection.injector import comeback_of
-from holdfast.scenario.inspections.comparison import Compared
+from holdfast.scenario.inspections.comparison import Comparison
 from holdfast.scenario.judging import lost_writes
 from holdfast.scenario.judging.blame import about, blamed
 from holdfast.scenario.platform.store_abilities import ExplainsLostWrites, ReadPlace
@@ -42,10 +42,10 @@ from holdfast.verdicts.overlap import OneWriter
 from holdfast.verdicts.verdict import NEEDED
 
 _REJOIN_LIMIT_S = 120.0  # a former primary is promised to be back within this time
-_READ_ERRORS = (QuestionFailed, Unknown)  # a read that fails with one of these is tried again
+_READ_ERRORS = (SqlError, Unknown)  # a read that fails with one of these is tried again
 
 
-def confirmed_data(world: World, noun: str = DATABASE) -> Compared:
+def confirmed_data(world: World, noun: str = DATABASE) -> Comparison:
     """Read the ledger from every place of the store, and return what its checkers find wrong."""
     incident = incident_of(world)
     store = any_store_of(world.installation, noun)
@@ -259,21 +259,21 @@ def _warn_of_unreplicated_losses(traffic: Traffic, attempts: Sequence[Attempt], 
 # Judging what was read.
 
 
-def judged_by(checkers: Sequence[Checker], incident: Incident, noun: str, read: ReadBack) -> Compared:
+def judged_by(checkers: Sequence[Checker], incident: Incident, noun: str, read: ReadBack) -> Comparison:
     """Return what these checkers find wrong, preceded by the causes that the store sees for it."""
     store = any_store_of(incident.system, noun)
     if checkers != EXACTLY_ONCE:  # the step's text does not say what else was checked
         attach_text("What was checked", "\n".join(str(verdict) for _, verdict in judge(read, checkers)))
     complaints = keeps_what_was_confirmed(incident, noun, checkers).complaints(read)
     if not complaints:
-        return Compared(confirmed(noun), [])
+        return Comparison(confirmed(noun), [])
 
     causes: Sequence[str] = ()
     if isinstance(store, ExplainsLostWrites):
         causes = blamed(incident.world, about(store.name, store.why_lost(read.verdicts)))
     worst = max(read.verdicts, key=lambda place: len(place.lost), default=None)
     figure = f"{len(worst.lost)} of {worst.confirmed} missing" if worst and worst.lost else ""
-    return Compared(confirmed(noun), [*causes, *complaints, *_describe_losses_by_endpoint(incident, read)], figure)
+    return Comparison(confirmed(noun), [*causes, *complaints, *_describe_losses_by_endpoint(incident, read)], figure)
 
 
 def keeps_what_was_confirmed(

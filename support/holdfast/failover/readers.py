@@ -20,7 +20,7 @@ from holdfast.observer.run import ObserverError
 from holdfast.report.attach import attach_table
 from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.incident import Incident, incident_of
-from holdfast.scenario.inspections.comparison import Compared, has_no_differences
+from holdfast.scenario.inspections.comparison import Comparison, has_no_differences
 from holdfast.scenario.judging.blame import blamed
 from holdfast.scenario.judging.judgement import Judged, keeps_the_promise
 from holdfast.scenario.platform.store_abilities import ConsumesMessages
@@ -179,7 +179,7 @@ def demand_all_delivered(world: World, noun: str) -> None:
             differences = [difference]
             problem = f"has not delivered {len(skipped)} of the {accepted} messages"
     reason = f"The {noun} {problem} that it had accepted"
-    expect(Compared("accepted messages", differences), has_no_differences(), reason)
+    expect(Comparison("accepted messages", differences), has_no_differences(), reason)
 
 
 def demand_in_order(world: World, noun: str) -> None:

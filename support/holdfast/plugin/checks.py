@@ -15,18 +15,11 @@ The meaning of a word of the type `Thing` is a class whose `beside_stored(world)
 `Installation.versions` returns `Versions`.
 """
 
-from holdfast.checks.web.logs import LogFormat, LoggedRequest
-from holdfast.checks.web.logs import LoggedDay as ExpectedLogs
-from holdfast.checks.web.metrics import CountedTraffic as CounterReadings
-from holdfast.checks.web.metrics import ExpectedRise
-from holdfast.scenario.inspections.comparison import Compared as Comparison
-from holdfast.scenario.inspections.refusals import Asked as RequestBatch
-from holdfast.scenario.inspections.refusals import Reason as RejectionReason
-from holdfast.scenario.inspections.refusals import RefusalAttempt as InvalidRequests
-from holdfast.scenario.inspections.refusals import Tried as InvalidRequest
-from holdfast.scenario.inspections.results import Agreement as Inspection
-from holdfast.scenario.inspections.results import Answers as TimedResponses
-from holdfast.scenario.inspections.results import Requests as HttpResponses
+from holdfast.checks.web.logs import ExpectedLogs, LogFormat, LoggedRequest
+from holdfast.checks.web.metrics import CounterReadings, ExpectedRise
+from holdfast.scenario.inspections.comparison import Comparison
+from holdfast.scenario.inspections.refusals import InvalidRequest, InvalidRequests, RejectionReason, RequestBatch
+from holdfast.scenario.inspections.results import HttpResponses, Inspection, TimedResponses
 from holdfast.scenario.platform.installation import Versions
 
 __all__ = [

@@ -15,7 +15,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.hosts import is_address
 from holdfast.base.matchers import without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.faults.base import Fault, Injection
 from holdfast.kube import ApiError
 from holdfast.scenario.injection.injector import comeback_of, injector, warm_up
@@ -272,7 +272,7 @@ class Incident:
             return False
         try:
             return not any(workload.problems(Deadline(_HEALTH_CHECK_TIMEOUT_S)) for workload in self.system.workloads)
-        except (ApiError, QuestionFailed, Unknown):
+        except (ApiError, SqlError, Unknown):
             return False
 
     def await_effect(self, within: float) -> bool:

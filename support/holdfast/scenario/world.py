@@ -19,7 +19,7 @@ from holdfast.base.cleaning import CleanUps
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.faults.base import Injection
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError
@@ -33,7 +33,7 @@ T = TypeVar("T")
 Kind = TypeVar("Kind", bound=Component)
 
 # Errors that are retried: the API server, the observer or a database member did not answer this time.
-RETRIED_ERRORS = (ApiError, ObserverError, QuestionFailed, Unknown)
+RETRIED_ERRORS = (ApiError, ObserverError, SqlError, Unknown)
 
 
 class Things:

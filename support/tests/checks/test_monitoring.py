@@ -118,7 +118,7 @@ def readings(*figures: tuple[int, int, int, int]) -> Sequence[metrics.Reading]:
     return [metrics.read_text(METRICS % one) for one in figures]
 
 
-COUNTED = metrics.CountedTraffic(
+COUNTED = metrics.CounterReadings(
     counters.served(200, 20),
     {"a": readings((5, 1, 0, 0), (105, 9, 8, 8)), "b": readings((0, 1, 1, 1), (100, 4, 13, 13))},
 )
@@ -245,7 +245,7 @@ LINE: dict[str, Any] = {
 }
 ASKED = {"event": "request", "request_id": "r", "method": "GET", "path": "/", "status": 200}
 SERVICES = {"application": "django"}
-FIELDS = logs.have_the_agreed_fields(logs.LoggedDay(logged_day.FORMAT, {}, "", {}, SERVICES, "1.0.0"))
+FIELDS = logs.have_the_agreed_fields(logs.ExpectedLogs(logged_day.FORMAT, {}, "", {}, SERVICES, "1.0.0"))
 
 
 def journal(*lines: Any, word: str = "application") -> logs.ContainerLog:
@@ -322,7 +322,9 @@ def test_without_journals_or_secrets_nothing_is_said() -> None:
             secrets_in_logs.keep_secrets(secrets).matches(written)
 
 
-DAY = logs.LoggedDay(logged_day.FORMAT, logged_day.requests({"a sale": "r1"}, "r2"), "t1", SECRETS, SERVICES, "1.0.0")
+DAY = logs.ExpectedLogs(
+    logged_day.FORMAT, logged_day.requests({"a sale": "r1"}, "r2"), "t1", SECRETS, SERVICES, "1.0.0"
+)
 
 
 def test_requests_are_followed_from_the_front_to_the_worker() -> None:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from holdfast.clients.http import HttpResponse
-from holdfast.scenario.inspections.refusals import RefusalAttempt
+from holdfast.scenario.inspections.refusals import InvalidRequests
 from holdfast_examples.jewelry_shop.binding.sales.refused_sales import try_impossible_sales
 from holdfast_examples.jewelry_shop.binding.sign_in.authentication import sign_in_with
 from holdfast_examples.jewelry_shop.binding.store import Store
@@ -73,25 +73,25 @@ def system(status: int, looks: Sequence[Mapping[str, Any]]) -> Any:
     return fake(truth=Stored(looks), way=Answering(status), own=OWN, every_instance=lambda _: {})
 
 
-Try = Callable[[int, Sequence[Mapping[str, Any]]], RefusalAttempt]
+Try = Callable[[int, Sequence[Mapping[str, Any]]], InvalidRequests]
 
 
-def sign_in(status: int, looks: Sequence[Mapping[str, Any]]) -> RefusalAttempt:
+def sign_in(status: int, looks: Sequence[Mapping[str, Any]]) -> InvalidRequests:
     """Somebody signs in with a wrong password."""
     return sign_in_with(system(status, looks), shop(status), "a wrong password")
 
 
-def reach(status: int, looks: Sequence[Mapping[str, Any]]) -> RefusalAttempt:
+def reach(status: int, looks: Sequence[Mapping[str, Any]]) -> InvalidRequests:
     """Somebody reads the ring of another shop."""
     return intrude(system(status, looks), strange(status), shop(201), "read")
 
 
-def add(status: int, looks: Sequence[Mapping[str, Any]]) -> RefusalAttempt:
+def add(status: int, looks: Sequence[Mapping[str, Any]]) -> InvalidRequests:
     """Somebody adds a ring to the branch of another shop."""
     return attach(system(status, looks), strange(status), shop(201), "branch", shop(201))
 
 
-def sell(status: int, looks: Sequence[Mapping[str, Any]]) -> RefusalAttempt:
+def sell(status: int, looks: Sequence[Mapping[str, Any]]) -> InvalidRequests:
     """Somebody sells with a mistake."""
     return try_impossible_sales(system(status, looks), shop(status), ["no goods at all"])
 
@@ -110,7 +110,7 @@ def traced(attempt: Try, *looks: Mapping[str, Any]) -> Control:
 def suspended(served: Callable[[str], bool]) -> Control:
     """Everything is refused to a suspended shop; broken: these paths are served."""
 
-    def work(by: Callable[[str], bool]) -> RefusalAttempt:
+    def work(by: Callable[[str], bool]) -> InvalidRequests:
         return try_everything(system(403, [RING]), store(people(by)))
 
     return Control(THING, lambda: work(lambda _: False), lambda: work(served))

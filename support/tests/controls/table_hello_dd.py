@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 
 from holdfast.checks.served import Waits
-from holdfast.checks.web.logs import ContainerLog, LoggedDay, LoggedRequest
+from holdfast.checks.web.logs import ContainerLog, ExpectedLogs, LoggedRequest
 from holdfast.checks.web.request_logs import RequestLogs
-from holdfast.scenario.inspections.refusals import Asked
+from holdfast.scenario.inspections.refusals import RequestBatch
 from holdfast_examples.common.binding.sales import Remaining
 from holdfast_examples.hello_dd.binding.busy_day import FORMAT
 from holdfast_examples.hello_dd.binding.reports import Report
@@ -31,9 +31,9 @@ _TOO_MUCH = refusal(400, "insufficient_stock", requested=11, available=10)
 _REPORT = Report("A report", [answer(202, jobId="j1")], 0.0)
 _TOLD = replace(refusal(502, "pricing_error"), text=refusal(502, "pricing_error").text[:-1] + ', "requestId": "r1"}')
 _NUMBERS = {"x-request-id": "r1", "x-correlation-id": "r1"}
-_KEPT = Asked("A page", [replace(answer(200), headers=_NUMBERS)])
-_RENEWED = Asked("A page", [replace(answer(200), headers=_NUMBERS, sent_id="of-nobody-1")])
-_DAY = LoggedDay(FORMAT, {"a page": LoggedRequest("r1", [])}, "", {}, people=["customer-1"])
+_KEPT = RequestBatch("A page", [replace(answer(200), headers=_NUMBERS)])
+_RENEWED = RequestBatch("A page", [replace(answer(200), headers=_NUMBERS, sent_id="of-nobody-1")])
+_DAY = ExpectedLogs(FORMAT, {"a page": LoggedRequest("r1", [])}, "", {}, people=["customer-1"])
 
 
 def _knows(*ids: str) -> RequestLogs:
@@ -63,7 +63,7 @@ CONTROLS: dict[str, Control] = {
         **{"fault_control.end_failures": None},
     ),
     "number in logs of any format": looked_at("request_numbers._not_logged", [], ["not in the log of the gateway"]),
-    "sentence in a refusal": thing(Asked("An order", [_TOLD]), Asked("An order", [answer(502)])),
+    "sentence in a refusal": thing(RequestBatch("An order", [_TOLD]), RequestBatch("An order", [answer(502)])),
     "finished report": looked_at(
         "reports._end",
         report(),

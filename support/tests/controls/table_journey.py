@@ -7,7 +7,7 @@ from typing import Any
 
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.clients.http import HttpResponse
-from holdfast.scenario.inspections.comparison import Compared
+from holdfast.scenario.inspections.comparison import Comparison
 from holdfast_examples.common.binding.sales import Remaining
 from holdfast_examples.jewelry_shop.binding.sales.concurrent_sales import Rush
 from holdfast_examples.jewelry_shop.binding.sales.goods import Search
@@ -22,7 +22,7 @@ from support.tests.controls.table_refusals import OPENING, SALE, SIGN_IN, same
 NOT_FOUND = replace(OK, status=404)
 ASKED = CustomerRequests([OK])
 TAUGHT = Opening(replace(SOLD, seconds=0.1), STORE.shop)
-SEARCH = Search(Compared("x", []), 0.1)
+SEARCH = Search(Comparison("x", []), 0.1)
 DAY = WorkingDay(SALE, Remaining(10, 9, 9), 3.0)
 RUSH = Rush(STORE, PIECE, [SOLD, SOLD_TOO, FEW])
 ONE_READY: dict[str, Any] = {

@@ -6,8 +6,8 @@ import json
 from typing import Any
 
 from holdfast.clients.http import HttpResponse
-from holdfast.scenario.inspections.comparison import Compared
-from holdfast.scenario.inspections.refusals import Reason, RefusalAttempt, Tried
+from holdfast.scenario.inspections.comparison import Comparison
+from holdfast.scenario.inspections.refusals import InvalidRequest, InvalidRequests, RejectionReason
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sales.goods import Adding
 from holdfast_examples.jewelry_shop.binding.sales.opening import Opening
@@ -17,24 +17,24 @@ from holdfast_examples.jewelry_shop.tests.test_shop_matchers import OK, PIECE, S
 from support.tests.controls.control import Control, Later, thing
 
 
-def tried(status: int, **told: object) -> RefusalAttempt:
+def tried(status: int, **told: object) -> InvalidRequests:
     """Something that was tried once, and answered so."""
-    return RefusalAttempt("Trying it", [Tried("it", HttpResponse("POST", "/x", status, json.dumps(told)))])
+    return InvalidRequests("Trying it", [InvalidRequest("it", HttpResponse("POST", "/x", status, json.dumps(told)))])
 
 
-def refusal(reason: Reason) -> Control:
+def refusal(reason: RejectionReason) -> Control:
     """A refusal as it must be; broken: it is done, or refused for another reason."""
     return thing(tried(reason.status, **reason.told), tried(reason.status if reason.told else 201))
 
 
 def watched(well: Any, broken: Any) -> Control:
     """What has changed since the attempt."""
-    return thing(RefusalAttempt("Trying it", [], well, 0.05), RefusalAttempt("Trying it", [], broken, 0.05))
+    return thing(InvalidRequests("Trying it", [], well, 0.05), InvalidRequests("Trying it", [], broken, 0.05))
 
 
 def same(where: str, *things: Any) -> Control:
     """A comparison of two sources that finds nothing, or one difference."""
-    return Control(where, lambda: Compared("x", []), lambda: Compared("x", ["a differs"]), things)
+    return Control(where, lambda: Comparison("x", []), lambda: Comparison("x", ["a differs"]), things)
 
 
 OPENING = Opening(SOLD, SHOP)

@@ -16,7 +16,7 @@ from holdfast.base.limits import Limits
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks import completeness
 from holdfast.checks.completeness import demand_complete
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover import failover, ledger, split_brain
 from holdfast.faults.pods import PodDeleted
 from holdfast.scenario.injection import injector as fault_injection
@@ -97,7 +97,7 @@ class Story(Members):
 
     def _stored(self, _: object, host: str, traffic: Writers) -> list[Any]:
         if self.apart and host == "10.0.0.2":
-            raise QuestionFailed(host, "refused", "")
+            raise SqlError(host, "refused", "")
         kept = [one for one in traffic.attempts(DIRECT) if one.ok][self.lost :]
         return [StoredRow(DIRECT, one.seq, one.checksum) for one in kept]
 

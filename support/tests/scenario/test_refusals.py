@@ -12,21 +12,21 @@ from holdfast.base.matchers.base import mismatch
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.clients.http import HttpResponse
 from holdfast.scenario.inspections.refusals import (
-    Reason,
-    RefusalAttempt,
-    Tried,
+    InvalidRequest,
+    InvalidRequests,
+    RejectionReason,
     demand_unchanged,
     is_explained,
     is_refused_because,
 )
 from holdfast_examples.common.binding.former_cells import mistakes_of
 
-TAKEN = Reason("the name is taken", 409, {"error": "taken"}, {"/sale": 400})
+TAKEN = RejectionReason("the name is taken", 409, {"error": "taken"}, {"/sale": 400})
 
 
-def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", consequence: str = "") -> RefusalAttempt:
-    return RefusalAttempt(
-        "Taking a name", [Tried("a second name", HttpResponse("POST", path, status, text), consequence)]
+def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", consequence: str = "") -> InvalidRequests:
+    return InvalidRequests(
+        "Taking a name", [InvalidRequest("a second name", HttpResponse("POST", path, status, text), consequence)]
     )
 
 
@@ -38,10 +38,10 @@ def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", con
         (attempt(400), "a second name was answered 400, which is no refusal because the name is taken"),
         (attempt(409, "{}"), "a second name was answered 409, which is no refusal"),
         (attempt(409, path="/sale"), "was answered 409"),
-        (RefusalAttempt("Taking a name", []), "not attempted"),
+        (InvalidRequests("Taking a name", []), "not attempted"),
     ],
 )
-def test_what_is_not_refused_for_its_reason_is_named(seen: RefusalAttempt, words: str) -> None:
+def test_what_is_not_refused_for_its_reason_is_named(seen: InvalidRequests, words: str) -> None:
     matcher = is_refused_because(TAKEN)
     assert matcher.matches(attempt(409))
     assert matcher.matches(attempt(400, path="/sale"))
@@ -49,9 +49,9 @@ def test_what_is_not_refused_for_its_reason_is_named(seen: RefusalAttempt, words
 
 
 def test_a_trace_is_named_and_nobody_who_looked_is_unknown() -> None:
-    demand_unchanged(RefusalAttempt("Taking a name", [], list))
+    demand_unchanged(InvalidRequests("Taking a name", [], list))
     with pytest.raises(Broken, match="Taking a name has changed what is stored"):
-        demand_unchanged(RefusalAttempt("Taking a name", [], lambda: ["1 row is new"]))
+        demand_unchanged(InvalidRequests("Taking a name", [], lambda: ["1 row is new"]))
     with pytest.raises(Unknown, match="no step has noted"):
         demand_unchanged(attempt(409))
 

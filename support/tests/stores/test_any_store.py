@@ -20,7 +20,7 @@ from holdfast.base.matchers.base import mismatch
 from holdfast.base.paths import project_dir
 from holdfast.base.waiting import Deadline, eventually
 from holdfast.checks import volumes
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover import failures, health_checks, split_brain
 from holdfast.faults.processes import Place, ProcessesFrozen
 from holdfast.faults.proof import FaultFailed
@@ -349,7 +349,7 @@ def test_a_label_that_two_programs_set_in_turn_tells_no_leader() -> None:
 
 def test_a_copy_that_has_not_even_the_table_yet_is_behind() -> None:
     def ask(host: str, *_: object) -> None:
-        raise QuestionFailed(host, 'relation "holdfast.ledger" does not exist', "42P01")
+        raise SqlError(host, 'relation "holdfast.ledger" does not exist', "42P01")
 
     database = fake(table="holdfast.ledger", entry=fake(least=2), followers=lambda: [POD])
     system = fake(database=database, sql=fake(ask=ask, value=lambda *_: 60))

@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from holdfast.base.cleaning import raise_first
 from holdfast.base.errors import AccessDenied, Broken, Refusal, Skipped, Unknown
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover import failures, health_checks
 from holdfast.failover.base_store import begin_writing
 from holdfast.failover.external import store as outside
@@ -211,7 +211,7 @@ def test_rows_are_not_read_from_a_replica_to_which_the_name_flips_back(
     try:
         assert write(traffic)[0] == "ok"
         monkeypatch.setattr(store.system.observer, "_resolved", lambda _: next(turns, ADDRESSES[1]))
-        with pytest.raises(QuestionFailed, match="during recovery"):
+        with pytest.raises(SqlError, match="during recovery"):
             store.read_back(traffic)
     finally:
         members.do("SELECT pg_wal_replay_resume()", member=1)

@@ -21,7 +21,7 @@ from holdfast.profiles import load_profile
 from holdfast.runner.needs import Needs
 from holdfast.runner.subjects import Subject, worded_for
 from holdfast.runner.tags import needs
-from holdfast.scenario.inspections.comparison import Compared
+from holdfast.scenario.inspections.comparison import Comparison
 from holdfast.verdicts.ledger import compare
 from support.tests.controls.control import fake
 from support.tests.marks import marks_tests
@@ -161,7 +161,7 @@ def test_a_cache_may_lose_its_last_writes_but_not_all(cache, servers, tmp_path, 
     world = MagicMock(incident=(happened := provider.ProviderFailover(NOTHING, traffic, None, cache, made)))
     happened.injection = fake(before="before")
     left = compare(traffic.attempts(traffic.leading), cache.read_back(traffic), HOST)
-    monkeypatch.setattr(provider.ledger, "confirmed_data", lambda *_: Compared("data", happened.tolerated(left).lost))
+    monkeypatch.setattr(provider.ledger, "confirmed_data", lambda *_: Comparison("data", happened.tolerated(left).lost))
     if promoted:
         provider.demand_nothing_wrong(world, "cache")
         assert happened.lost == 1

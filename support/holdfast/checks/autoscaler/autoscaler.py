@@ -13,7 +13,7 @@ from holdfast.kube import ApiError, Json
 from holdfast.kube.lookups import condition_of, find
 from holdfast.profiles.model import Profile
 from holdfast.profiles.workload import Autoscaler
-from holdfast.scenario.inspections.results import Agreement
+from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
@@ -61,7 +61,7 @@ class AutoscalerView:
 
 
 @dataclass(frozen=True, slots=True)
-class HpaRules(Agreement):
+class HpaRules(Inspection):
     """The HPA's spec, compared with the profile."""
 
     broken: ClassVar[str] = "The application does not grow by the agreed rules"

@@ -12,7 +12,7 @@ from holdfast.base.expect import expect
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, throughout
 from holdfast.checks.calls.proxy import CallProxy, proxy_of
-from holdfast.scenario.inspections.results import Answers, Requests
+from holdfast.scenario.inspections.results import HttpResponses, TimedResponses
 from holdfast.scenario.world import World
 
 TIMES = {"once": 1, "twice": 2, "three times": 3}
@@ -66,7 +66,11 @@ def called(times: int, only: Collection[str] | None = None) -> ComplaintMatcher[
 
 def demand_calls(world: World, service: str, times: int, only: Collection[str] | None = None) -> None:
     """Raises Broken unless a service was called exactly so often for each of the latest requests, or `only` these."""
-    proxy, requests, matcher = proxy_of(world.installation), world.things.latest(Answers).ids, called(times, only)
+    proxy, requests, matcher = (
+        proxy_of(world.installation),
+        world.things.latest(TimedResponses).ids,
+        called(times, only),
+    )
     reason = f"The {service} was not called as often as promised for each request"
     world.eventually(lambda _: count(proxy, service, requests), matcher, _WRITTEN_S, reason)
     throughout(lambda _: count(proxy, service, requests), matcher, _UNSEEN_S, reason, every=1.0)
@@ -74,12 +78,12 @@ def demand_calls(world: World, service: str, times: int, only: Collection[str] |
 
 def demand_first_only(world: World, service: str, number: int) -> None:
     """Raises Broken unless a service was called once for each of the first of the latest requests, and for no other."""
-    demand_calls(world, service, 1, [one.request_id for one in world.things.latest(Requests).answers[:number]])
+    demand_calls(world, service, 1, [one.request_id for one in world.things.latest(HttpResponses).answers[:number]])
 
 
 def demand_deadline(world: World, service: str, limit: float) -> None:
     """Raises Broken unless each gRPC call for the latest requests had a deadline of at most `limit` seconds."""
-    proxy, requests = proxy_of(world.installation), world.things.latest(Answers).ids
+    proxy, requests = proxy_of(world.installation), world.things.latest(TimedResponses).ids
 
     def look(_: Deadline) -> list[str]:
         return [str(call["deadline"]) for call in proxy.calls(service) if call["request_id"] in requests]

@@ -10,7 +10,7 @@ from holdfast.base.expect import expect
 from holdfast.checks.calls.proxy import CallProxy, proxy_of
 from holdfast.faults.calls import ProxyFault
 from holdfast.scenario.incident import Incident
-from holdfast.scenario.inspections.results import Answers, come_within
+from holdfast.scenario.inspections.results import TimedResponses, come_within
 from holdfast.scenario.world import World
 
 _NOTICEABLE_MS = 100  # a call this long adds noticeable latency
@@ -18,7 +18,7 @@ _NOTICEABLE_MS = 100  # a call this long adds noticeable latency
 
 def demand_answers(world: World, limit: float) -> None:
     """Raises Broken unless the latest requests succeeded within `limit` seconds."""
-    answers = world.things.latest(Answers)
+    answers = world.things.latest(TimedResponses)
     trouble = answers.trouble(limit)
     if trouble and world.installation.profile.fault_proxy:
         proxy, incident = proxy_of(world.installation), world.find_incident(Incident)

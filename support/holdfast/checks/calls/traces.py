@@ -14,7 +14,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.clients.http import trace_id
 from holdfast.report.attach import attach_table
-from holdfast.scenario.inspections.results import Answers
+from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
@@ -96,7 +96,7 @@ def _missing(spans: Sequence[TraceSpan]) -> Iterator[str]:
 
 def demand_traced(world: World, limit: float) -> None:
     """Raises Broken unless the traces of the latest requests show within `limit` s how long each service took."""
-    requests = world.things.latest(Answers).ids
+    requests = world.things.latest(TimedResponses).ids
     if not requests:
         raise Unknown("no request with an ID was answered")
     for request in sorted(requests):

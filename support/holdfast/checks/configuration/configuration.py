@@ -15,7 +15,7 @@ from holdfast.kube.lookups import find
 from holdfast.kube.workloads import objects_of
 from holdfast.profiles import Profile
 from holdfast.report.redaction import REDACTOR
-from holdfast.scenario.inspections.results import Agreement
+from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 
 # Placeholder words. "xxx" counts only as a whole word, because random text can contain it.
@@ -32,7 +32,7 @@ Kept = Mapping[str, Mapping[str, str]]  # object -> key -> value
 
 
 @dataclass(frozen=True, slots=True)
-class StoredConfiguration(Agreement):
+class StoredConfiguration(Inspection):
     """The stored ConfigMaps and Secrets, compared with the profile. Never print it whole: it holds secrets."""
 
     broken: ClassVar[str] = "A setting or password that the system needs is missing or not real"
@@ -48,7 +48,7 @@ class StoredConfiguration(Agreement):
         return ", ".join(f"{sum(map(len, kept.values()))} {kind}" for kind, kept in kinds.items())
 
     def differences(self) -> Sequence[str]:
-        """See Agreement: missing, empty, dummy and guessable values."""
+        """See Inspection: missing, empty, dummy and guessable values."""
         return [*self._settings(), *self._secrets(), *self._short()]
 
     def _settings(self) -> Iterator[str]:

@@ -20,8 +20,8 @@ from holdfast.observer.own_pods import PROBES, outside_mesh
 from holdfast.profiles import Profile
 from holdfast.profiles.model import ContainerSizes
 from holdfast.profiles.observer import Source
-from holdfast.scenario.inspections.refusals import TOO_MUCH, Forbidden, Reason
-from holdfast.scenario.inspections.results import Agreement
+from holdfast.scenario.inspections.refusals import TOO_MUCH, Forbidden, RejectionReason
+from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
@@ -35,7 +35,7 @@ Amounts = Mapping[str, Decimal]
 
 
 @dataclass(frozen=True, slots=True)
-class ResourceQuota(Agreement):
+class ResourceQuota(Inspection):
     """The namespace's ResourceQuotas and LimitRanges, compared with the profile."""
 
     broken: ClassVar[str] = "The system's share of the machines is not the agreed one"
@@ -92,7 +92,7 @@ class ResourceQuota(Agreement):
         return kinds + [f"a rule about {name}" for row in rows for name in sorted(set(row) - agreed) if row[name]]
 
     def differences(self) -> Sequence[str]:
-        """See Agreement: values that differ from the profile either way, or are not enforced."""
+        """See Inspection: values that differ from the profile either way, or are not enforced."""
         if not self._unscoped:
             return ["there is no ResourceQuota"]
         found = _differences("the quota", self.hard, amounts(self.profile.quota))
@@ -170,7 +170,7 @@ class AdmissionAttempt(Forbidden):
     def title(self) -> str:
         return f"A program that {self.demand}"
 
-    def complaints(self, reason: Reason) -> Sequence[str]:
+    def complaints(self, reason: RejectionReason) -> Sequence[str]:
         """The refusal must name the limit that stands against it."""
         rule = _DEMANDS[self.demand].rule
         if self.created or reason is not TOO_MUCH or not rule:

@@ -15,7 +15,7 @@ from holdfast.checks.web.pages import open_page, wrong_with
 from holdfast.clients.http import HttpResponse, HttpRoute
 from holdfast.kube.policies import isolating
 from holdfast.profiles.website import Web
-from holdfast.scenario.inspections.results import Answers
+from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.services import endpoints_without_listener
 from holdfast.scenario.platform.workloads import all_pods
@@ -26,7 +26,7 @@ _MAX_REQUESTS = 100  # it is a quick check
 
 
 @dataclass(frozen=True, slots=True)
-class Visits(Answers):
+class Visits(TimedResponses):
     """Responses to requests for the site's page at its public URL."""
 
     unserved: ClassVar[str] = "A customer did not get the page of the website"

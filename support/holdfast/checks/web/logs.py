@@ -42,7 +42,7 @@ class LoggedRequest:
 
 
 @dataclass(frozen=True, slots=True)
-class LoggedDay:
+class ExpectedLogs:
     """The requests that a scenario made, which the logs must contain, and the secrets that it used."""
 
     format: LogFormat
@@ -118,7 +118,7 @@ class FollowedRequests:
         return "; ".join(f"{what}: {', '.join(sorted(parts)) or 'nowhere'}" for what, parts in self.known.items())
 
 
-def follow(system: Installation, day: LoggedDay) -> FollowedRequests:
+def follow(system: Installation, day: ExpectedLogs) -> FollowedRequests:
     """Looks for each request in the logs of the system's own services."""
     known: dict[str, dict[str, set[str]]] = {what: {} for what in day.requests}
     by_id = {request.id: what for what, request in day.requests.items()}
@@ -132,12 +132,12 @@ def follow(system: Installation, day: LoggedDay) -> FollowedRequests:
     return FollowedRequests(known, traced)
 
 
-def follower_of(system: Installation, day: LoggedDay) -> Callable[[Deadline], FollowedRequests]:
+def follower_of(system: Installation, day: ExpectedLogs) -> Callable[[Deadline], FollowedRequests]:
     """An observation for `eventually`: a line may be written late."""
     return lambda _: follow(system, day)
 
 
-def can_be_followed(day: LoggedDay) -> ComplaintMatcher[FollowedRequests]:
+def can_be_followed(day: ExpectedLogs) -> ComplaintMatcher[FollowedRequests]:
     titles = day.format.titles
 
     def complaints(found: FollowedRequests) -> list[str]:
@@ -156,7 +156,7 @@ def can_be_followed(day: LoggedDay) -> ComplaintMatcher[FollowedRequests]:
     return without_complaints("each request found by its ID in every service that it went through", complaints)
 
 
-def name_nobody(day: LoggedDay) -> ComplaintMatcher[Sequence[ContainerLog]]:
+def name_nobody(day: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
     """Matches logs without the scenario's personal names. Raises Unknown when its requests are not in them."""
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:
@@ -168,7 +168,7 @@ def name_nobody(day: LoggedDay) -> ComplaintMatcher[Sequence[ContainerLog]]:
     return without_complaints("no customer in any line", complaints)
 
 
-def have_the_agreed_fields(day: LoggedDay) -> ComplaintMatcher[Sequence[ContainerLog]]:
+def have_the_agreed_fields(day: ExpectedLogs) -> ComplaintMatcher[Sequence[ContainerLog]]:
     agreed, version, services = day.format, day.version, day.services
 
     def complaints(logs: Sequence[ContainerLog]) -> list[str]:

@@ -74,7 +74,7 @@ class ExpectedRise:
 
 
 @dataclass(frozen=True, slots=True)
-class CountedTraffic:
+class CounterReadings:
     """The traffic served, and every pod's scrapes during it."""
 
     served: Sequence[ExpectedRise]
@@ -114,8 +114,8 @@ def read_while(system: Installation, part: str, work: Iterable[object]) -> Mappi
     return readings
 
 
-def match_the_traffic() -> ComplaintMatcher[CountedTraffic]:
-    def complaints(counted: CountedTraffic) -> list[str]:
+def match_the_traffic() -> ComplaintMatcher[CounterReadings]:
+    def complaints(counted: CounterReadings) -> list[str]:
         if not counted.readings:
             raise Unknown("no pod was ready to be scraped")
         risen = [(one, counted.risen(one)) for one in counted.served]
@@ -128,8 +128,8 @@ def match_the_traffic() -> ComplaintMatcher[CountedTraffic]:
     return without_complaints("counters that rose by exactly what was served", complaints)
 
 
-def never_go_back() -> ComplaintMatcher[CountedTraffic]:
-    def complaints(counted: CountedTraffic) -> list[str]:
+def never_go_back() -> ComplaintMatcher[CounterReadings]:
+    def complaints(counted: CounterReadings) -> list[str]:
         found = []
         for pod, all_ in counted.readings.items():
             back = Counter(

@@ -11,7 +11,7 @@ from holdfast.checks.web.logs import WRITTEN_S
 from holdfast.checks.web.request_logs import logged_every_request, read_request_logs
 from holdfast.clients.http import HttpResponse
 from holdfast.report.redaction import spellings
-from holdfast.scenario.inspections.results import Requests
+from holdfast.scenario.inspections.results import HttpResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
@@ -20,8 +20,8 @@ _RECENT_S = 120  # of log that are read: a scenario's requests are younger
 _PREFIX = 40  # leading characters of an ID that are searched for: a log may truncate it
 
 
-def keep_their_numbers() -> ComplaintMatcher[Requests]:
-    def complaints(asked: Requests) -> list[str]:
+def keep_their_numbers() -> ComplaintMatcher[HttpResponses]:
+    def complaints(asked: HttpResponses) -> list[str]:
         wrong = [
             f"{answer.path}: {name} is {told or 'missing'} instead of {answer.sent_id}"
             for answer in asked.answers
@@ -33,8 +33,8 @@ def keep_their_numbers() -> ComplaintMatcher[Requests]:
     return without_complaints("each response with the IDs of its own request", complaints)
 
 
-def get_new_numbers() -> ComplaintMatcher[Requests]:
-    def complaints(asked: Requests) -> list[str]:
+def get_new_numbers() -> ComplaintMatcher[HttpResponses]:
+    def complaints(asked: HttpResponses) -> list[str]:
         wrong = [
             f"{answer.path}: {name} is {told[:_PREFIX] or 'missing'}"
             for answer in asked.answers
@@ -52,7 +52,7 @@ def _ids_of(answer: HttpResponse) -> Mapping[str, str]:
 
 def demand_logged(world: World, part: str) -> None:
     """Raises Broken unless each of the latest requests appears in the workload's logs."""
-    system, asked = world.installation, world.things.latest(Requests)
+    system, asked = world.installation, world.things.latest(HttpResponses)
     reason = f"A request is not in the log of the {part}"
     world.eventually(lambda _: read_request_logs(system, asked, [part]), logged_every_request(), WRITTEN_S, reason)
 
@@ -60,7 +60,7 @@ def demand_logged(world: World, part: str) -> None:
 def demand_forgotten(world: World) -> None:
     """Raises Broken when a rejected request ID is in any log, once its replacement has been logged."""
     demand_logged(world, world.installation.application)
-    sent = {answer.sent_id for answer in world.things.latest(Requests).answers}
+    sent = {answer.sent_id for answer in world.things.latest(HttpResponses).answers}
     expect(_read(world.installation), hold_none_of(sent), "A number that nobody can use is in the logs")
 
 

@@ -15,7 +15,7 @@ from holdfast.base.waiting import throughout
 from holdfast.checks.web.logs import WRITTEN_S, parsed
 from holdfast.clients.http import HttpResponse, request_id
 from holdfast.kube import ApiError
-from holdfast.scenario.inspections.results import Answers, Requests
+from holdfast.scenario.inspections.results import HttpResponses, TimedResponses
 from holdfast.scenario.platform.installation import Installation, Versions
 from holdfast.scenario.world import World
 
@@ -26,7 +26,7 @@ _MARK = "HTTP_STATUS:"
 
 
 @dataclass(frozen=True, slots=True)
-class CustomerRequests(Requests):
+class CustomerRequests(HttpResponses):
     """Requests that were sent, each with its ID."""
 
     unserved: ClassVar[str] = "A customer did not reach the system"
@@ -119,7 +119,7 @@ class RequestLogs:
         return f"of {len(self.wanted)} requests logged by: {', '.join(counts)}"
 
 
-def read_request_logs(system: Installation, asked: Answers, parts: Iterable[str]) -> RequestLogs:
+def read_request_logs(system: Installation, asked: TimedResponses, parts: Iterable[str]) -> RequestLogs:
     """Searches the recent logs of these workloads' ready pods for the request IDs."""
     found, most = {}, {}
     for part in parts:

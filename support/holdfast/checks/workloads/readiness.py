@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import ClassVar
 
 from holdfast.base.waiting import Deadline
-from holdfast.scenario.inspections.results import Answers
+from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.services import Address, endpoints_without_listener
 from holdfast.scenario.platform.workloads import PartState, Workload, seconds_since_deploy
@@ -26,7 +26,7 @@ class WorkloadsReadiness:
 
 
 @dataclass(frozen=True, slots=True)
-class InternalAddresses(Answers):
+class InternalAddresses(TimedResponses):
     """The Services' endpoints at one moment, and a function that probes them."""
 
     unserved: ClassVar[str] = "A part behind an internal address does not answer"

@@ -16,7 +16,7 @@ from holdfast.checks.web import outside
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page, wrong_with
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.clusters.base import ClusterProvider
 from holdfast.commands.profile_check.check import Checked
 from holdfast.discovery.namespace import Namespace
@@ -47,7 +47,7 @@ _BEGIN_S = 4.0  # after which no further subject is tried: the whole check is to
 _NAMED = 5  # actions that were not tried
 _NO_PAGE = (401, 403, 404)  # discover cannot know which paths are pages
 _OF_PODS = (rules.INCOMPLETE, rules.OUTDATED_PODS)
-TROUBLE = (ApiError, ObserverError, QuestionFailed, Refusal, RespError, Unknown)
+TROUBLE = (ApiError, ObserverError, SqlError, Refusal, RespError, Unknown)
 
 
 def about_observer(cluster: Cluster, platform: ClusterProvider, profile: Profile) -> list[str]:

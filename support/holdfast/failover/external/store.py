@@ -74,7 +74,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
     @abstractmethod
     def read_back(self, traffic: Traffic) -> Iterable[StoredRow]:
-        """Return the traffic's writes as the server at the address has them now. Raise Unknown or QuestionFailed."""
+        """Return the traffic's writes as the server at the address has them now. Raise Unknown or SqlError."""
 
     @abstractmethod
     def remove_own_data(self) -> str:

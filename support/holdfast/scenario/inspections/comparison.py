@@ -11,7 +11,7 @@ from holdfast.scenario.world import World
 
 
 @dataclass(frozen=True, slots=True)
-class Compared:
+class Comparison:
     """The result of a comparison: `what` names the record, and `found` lists its differences, if any."""
 
     what: str
@@ -31,10 +31,10 @@ class Compared:
 class Confirmed(Protocol):
     """Something that a system has confirmed to a client, such as an order."""
 
-    def beside_stored(self, world: World) -> Compared:
+    def beside_stored(self, world: World) -> Comparison:
         """Compare what was confirmed with what is stored now. Raises Broken if nothing was confirmed."""
 
 
-def has_no_differences() -> ComplaintMatcher[Compared]:
+def has_no_differences() -> ComplaintMatcher[Comparison]:
     """Match a comparison that found no difference."""
     return without_complaints("no difference", lambda compared: compared.found)

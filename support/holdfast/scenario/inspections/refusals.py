@@ -12,7 +12,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import throughout
 from holdfast.clients.http import HttpResponse
-from holdfast.scenario.inspections.results import Requests
+from holdfast.scenario.inspections.results import HttpResponses
 
 _POLL_S = 1.0  # between two checks that nothing has changed
 _SENTENCE = re.compile(r"[A-Z]\w*( \S+){2,}\.")  # at least three words
@@ -21,14 +21,14 @@ _TECHNICAL = re.compile(r"\S*(?:://|\d\.\d|:\d|\w[_(.]\w|[a-z][A-Z]|Error|Except
 
 
 @dataclass(frozen=True, slots=True)
-class Reason:
+class RejectionReason:
     """The response by which a system rejects a request for one reason."""
 
     text: str  # the words after "it is refused because"
     status: int
     told: Mapping[str, object] = field(default_factory=dict)  # required JSON fields, by a path such as "error.code"
     elsewhere: Mapping[str, int] = field(default_factory=dict)  # URL path -> the status that it uses instead
-    also: Sequence[Reason] = ()  # other responses with the same meaning
+    also: Sequence[RejectionReason] = ()  # other responses with the same meaning
 
     def fits(self, answer: HttpResponse) -> bool:
         """Return whether a response is a rejection for this reason."""
@@ -38,19 +38,19 @@ class Reason:
         return any(alternative.fits(answer) for alternative in self.also)
 
 
-TOO_MUCH = Reason("it needs too much", 403)
+TOO_MUCH = RejectionReason("it needs too much", 403)
 OF_THE_PLATFORM = {TOO_MUCH.text: TOO_MUCH}  # the reasons of Kubernetes itself, which every system has
 
 
 @dataclass(frozen=True, slots=True)
-class Tried:
+class InvalidRequest:
     """One request that must be rejected, with its response."""
 
     what: str  # describes the request, as the subject of a sentence
     answer: HttpResponse
     consequence: str = ""  # the complaint if the request was accepted
 
-    def complaints(self, reason: Reason) -> list[str]:
+    def complaints(self, reason: RejectionReason) -> list[str]:
         """Describe the response, unless it is a rejection for this reason."""
         response = self.answer
         if reason.fits(response):
@@ -68,7 +68,7 @@ class Forbidden:
         """Return what was attempted, as the subject of a sentence."""
         raise NotImplementedError
 
-    def complaints(self, reason: Reason) -> Sequence[str]:
+    def complaints(self, reason: RejectionReason) -> Sequence[str]:
         """Describe each outcome that is not a rejection for this reason."""
         raise NotImplementedError
 
@@ -78,11 +78,11 @@ def _no_snapshot() -> Sequence[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class RefusalAttempt(Forbidden):
+class InvalidRequests(Forbidden):
     """Requests that must all be rejected, and must leave the stored data unchanged."""
 
     what: str  # as the subject of a sentence, such as "Signing in with a wrong password"
-    tried: Sequence[Tried]
+    tried: Sequence[InvalidRequest]
     changes: Callable[[], Sequence[str]] = _no_snapshot  # describes how the data differs from before the requests
     settles_s: float = 0.0  # for how long background work could still change the data
 
@@ -92,7 +92,7 @@ class RefusalAttempt(Forbidden):
     def title(self) -> str:
         return self.what
 
-    def complaints(self, reason: Reason) -> Sequence[str]:
+    def complaints(self, reason: RejectionReason) -> Sequence[str]:
         if not self.tried:  # which would prove nothing
             return [f"not attempted: {self.what}"]
         complaints = []
@@ -102,7 +102,7 @@ class RefusalAttempt(Forbidden):
 
 
 @dataclass(frozen=True, slots=True)
-class Asked(Requests, Forbidden):
+class RequestBatch(HttpResponses, Forbidden):
     """The responses to one kind of request. When response times are judged, a rejection counts as a response."""
 
     unserved: ClassVar[str] = "Not everybody had an answer in time"
@@ -125,19 +125,19 @@ class Asked(Requests, Forbidden):
     def title(self) -> str:
         return self.what
 
-    def complaints(self, reason: Reason) -> Sequence[str]:
+    def complaints(self, reason: RejectionReason) -> Sequence[str]:
         if not self.answers:
             return ["no request was sent"]
         complaints = []
         for response in self.answers:
-            complaints.extend(Tried(self.what, response).complaints(reason))
+            complaints.extend(InvalidRequest(self.what, response).complaints(reason))
         return complaints
 
 
-def is_explained() -> ComplaintMatcher[Requests]:
+def is_explained() -> ComplaintMatcher[HttpResponses]:
     """Match error responses that each have a sentence for customers, an error code and the request ID."""
 
-    def complaints(requests: Requests) -> list[str]:
+    def complaints(requests: HttpResponses) -> list[str]:
         if not requests.answers:
             return ["no request was sent"]
         problems = []
@@ -159,12 +159,12 @@ def _message_problems(answer: HttpResponse) -> Iterator[str]:
         yield "without a code, or without its number"
 
 
-def is_refused_because(reason: Reason) -> ComplaintMatcher[Forbidden]:
+def is_refused_because(reason: RejectionReason) -> ComplaintMatcher[Forbidden]:
     """Match an attempt that was rejected for this reason."""
     return without_complaints(f"a refusal because {reason.text}", lambda attempt: attempt.complaints(reason))
 
 
-def demand_unchanged(attempt: RefusalAttempt) -> None:
+def demand_unchanged(attempt: InvalidRequests) -> None:
     """Raise Broken if the stored data differs from before the attempt, now or within its `settles_s`."""
     unchanged: ComplaintMatcher[Sequence[str]] = without_complaints("everything stored as before", list)
     reason = f"{attempt.what} has changed what is stored"

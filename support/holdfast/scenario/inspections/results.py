@@ -9,7 +9,7 @@ from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.http import HttpResponse
 
 
-class Answers:
+class TimedResponses:
     """Base class for responses whose time a step judges, such as pages, connections or protocol greetings."""
 
     unserved: ClassVar[str] = "Not everybody was answered in time"  # the headline if a response is missing or late
@@ -24,7 +24,7 @@ class Answers:
         raise NotImplementedError
 
 
-class Requests(Answers):
+class HttpResponses(TimedResponses):
     """Base class for HTTP responses, each to a request with its own ID."""
 
     answers: Sequence[HttpResponse]
@@ -34,7 +34,7 @@ class Requests(Answers):
         return frozenset(answer.request_id for answer in self.answers)
 
 
-class Agreement:
+class Inspection:
     """Base class for an observation of the platform that is compared with its profile."""
 
     broken: ClassVar[str] = "Something is not as agreed"  # the headline if there are differences
@@ -49,6 +49,6 @@ def come_within(limit: float) -> ComplaintMatcher[Sequence[str]]:
     return without_complaints(f"every answer within {limit:g} s", lambda trouble: trouble)
 
 
-def is_as_agreed() -> ComplaintMatcher[Agreement]:
+def is_as_agreed() -> ComplaintMatcher[Inspection]:
     """Match an inspection that found no difference."""
     return without_complaints("exactly what was agreed", lambda inspection: inspection.differences())

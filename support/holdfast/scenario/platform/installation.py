@@ -25,7 +25,7 @@ from holdfast.profiles.stores import CACHE, DATABASE
 from holdfast.profiles.subject import about
 from holdfast.report.redaction import REDACTOR
 from holdfast.scenario.cleanup.left_data import LeftData
-from holdfast.scenario.inspections.refusals import OF_THE_PLATFORM, Reason
+from holdfast.scenario.inspections.refusals import OF_THE_PLATFORM, RejectionReason
 from holdfast.scenario.platform.services import Addresses
 from holdfast.scenario.platform.store_workload import StoreWorkload, component_of
 from holdfast.scenario.platform.workloads import Parts, Pod, Workload
@@ -42,7 +42,7 @@ class Installation:
     """The platform of one profile. A system's plugin may subclass it to add what only that system knows."""
 
     # How the system rejects a request, by the features' words for the reason.
-    reasons: ClassVar[Mapping[str, Reason]] = OF_THE_PLATFORM
+    reasons: ClassVar[Mapping[str, RejectionReason]] = OF_THE_PLATFORM
     # The environment variable with the application's version, the page that reports it, and the readiness page.
     version_setting: ClassVar[str] = "APP_VERSION"
     version_page: ClassVar[str] = "/health/"
@@ -302,7 +302,7 @@ class Installation:
         """Return the deployed version and what each pod reports, or None if the system has no page for that."""
         return None
 
-    def reason(self, text: str) -> Reason:
+    def reason(self, text: str) -> RejectionReason:
         """Return how this system rejects a request for this reason. Raise Unknown if it never does."""
         if text not in self.reasons:
             raise Unknown(f"{self.profile.title} refuses nothing because {text}")

@@ -197,7 +197,7 @@ class Traffic(ReleasedTraffic):
     # Hooks for a system's own traffic.
 
     def stored(self, host: str) -> Iterable[StoredRow]:
-        """Read the system's writes from the database member at this address. Raise QuestionFailed if that fails."""
+        """Read the system's writes from the database member at this address. Raise SqlError if that fails."""
         del host
         return ()
 

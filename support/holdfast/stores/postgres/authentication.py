@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 from holdfast.base.errors import AccessDenied
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover.access import access_denied
 from holdfast.profiles import model
 
@@ -37,14 +37,14 @@ _REMEDIES = {
 }
 
 
-def turned_away(name: str, who: str, account: model.Account, error: QuestionFailed) -> AccessDenied | None:
+def turned_away(name: str, who: str, account: model.Account, error: SqlError) -> AccessDenied | None:
     """The error to raise if a server has refused the account; None if it has failed for another reason."""
     fitting = (remedy for words, remedy in _REMEDIES.items() if re.search(words, error.error))
     remedy = MONITOR if error.sqlstate == FORBIDDEN else next(fitting, "")
     return access_denied(name, f"{who}: {error.error}", filled(remedy, account)) if remedy else None
 
 
-def of_proxy(name: str, service: str, account: model.Account, error: QuestionFailed) -> AccessDenied | None:
+def of_proxy(name: str, service: str, account: model.Account, error: SqlError) -> AccessDenied | None:
     """The same for a pooler, which has its own list of users and databases."""
     if not any(re.search(words, error.error) for words in (*_REMEDIES, "SSL required|md5 authentication")):
         return None

@@ -10,14 +10,14 @@ from typing import ClassVar
 from holdfast.base.errors import Unknown
 from holdfast.kube.lookups import find
 from holdfast.report.inferences import attach_inference
-from holdfast.scenario.inspections.results import Agreement
+from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.cluster import postgres_of
 from holdfast.verdicts.restore import span
 
 
 @dataclass(frozen=True, slots=True)
-class LatestBackup(Agreement):
+class LatestBackup(Inspection):
     """When the last good backup was finished."""
 
     broken: ClassVar[str] = "There is no backup as fresh as agreed"

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
 from holdfast.base.errors import Unknown
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover.store import Store
 from holdfast.faults.base import Fault
 from holdfast.kube import Json
@@ -49,7 +49,7 @@ class BySql:
         database = self._database
         try:
             names = database.sql.value(database.leading_pod().ip, _STANDBYS, within=_ASK_S)
-        except (QuestionFailed, Unknown):
+        except (SqlError, Unknown):
             return {}
         return {MODE: bool(names), "synchronous_standby_names": names}
 

@@ -12,7 +12,7 @@ from hamcrest import not_
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, eventually, steadily
-from holdfast.clients.sql import QuestionFailed, Row
+from holdfast.clients.sql import Row, SqlError
 from holdfast.failover.access import Access, access_denied
 from holdfast.failover.base_store import main_data_folder
 from holdfast.failover.led_store import Leadership
@@ -117,7 +117,7 @@ class Postgres(
         sql = self._sql_as(self._reader, port)
         try:
             one = sql.value(ip, "SELECT 1 AS one", within=within)
-        except QuestionFailed as error:
+        except SqlError as error:
             self._demand_authentication(ip, error)
             return f"does not answer: {error.error}"
         self._access.proven |= self.entry.least == 1
@@ -279,7 +279,7 @@ class Postgres(
         body = self.system.cluster.get("pods", pod.name, self.system.namespace)
         own = (one for one in body["spec"]["containers"] if one["name"] == self.entry.container)
         folder = next((its.get("value") for one in own for its in one.get("env", []) if its["name"] == "PGDATA"), "")
-        with contextlib.suppress(QuestionFailed, Unknown):
+        with contextlib.suppress(SqlError, Unknown):
             folder = self.sql.value(pod.ip, "SELECT setting FROM pg_settings WHERE name = 'data_directory'")
         return [folder, f"{folder}/pg_wal"] if folder and "$" not in folder else []
 
@@ -308,7 +308,7 @@ class Postgres(
         if behind.proxied:
             try:
                 addresses = self.answering(self._way, self.leader_address)
-            except QuestionFailed as error:
+            except SqlError as error:
                 endpoint = self.entry.primary_endpoint
                 explain = authentication.turned_away if endpoint.is_host_list else authentication.of_proxy
                 if not self._way.proven and (refused := explain(self.name, endpoint.name, self.account, error)):
@@ -320,7 +320,7 @@ class Postgres(
         return next((pod.name for pod in self.pods() if [pod.ip] == addresses), ""), addresses, unanswered
 
     def answering(self, way: PrimaryService, address: str) -> list[str]:
-        """The address of the member that answers through a proxy. Raises QuestionFailed, or AccessDenied if none is."""
+        """The address of the member that answers through a proxy. Raises SqlError, or AccessDenied if none is."""
         started, pods = self.own_sql.value(address, WHO, within=_ASK_S), self.pods()
         members = [] if started in self.aliases else [self._member(pod) for pod in pods]
         if members and started not in self.aliases and all(one.follows is not None for one in members):
@@ -332,7 +332,7 @@ class Postgres(
         noted = self.manager.synchronous()
         return ",".join(synchronous_in(replication())) if noted is None else noted
 
-    def _demand_authentication(self, who: str, error: QuestionFailed) -> None:
+    def _demand_authentication(self, who: str, error: SqlError) -> None:
         """A member that forgets the account after all have accepted it has come back without its data."""
         if not self._access.proven and (refused := authentication.turned_away(self.name, who, self._reader, error)):
             raise refused from error
@@ -355,7 +355,7 @@ class Postgres(
         names, unsaid = self.manager.named_by(pod, _ASK_S)
         try:
             own = self.sql.ask(pod.ip, OWN_VIEW, within=_ASK_S)[0]
-        except QuestionFailed as error:
+        except SqlError as error:
             self._demand_authentication(pod.name, error)
             return Member(pod, label, None, "", names, error=f"does not answer: {error.error}")
         self.aliases[str(own.get("started"))] = pod.name
@@ -366,7 +366,7 @@ class Postgres(
         """Return the primary's pg_stat_replication, and the error if it could not be read."""
         try:
             rows = self.sql.ask(address, REPLICATION, within=_ASK_S) if address else []
-        except QuestionFailed as error:
+        except SqlError as error:
             return [], error.error
         if any(row["state"] is None for row in rows):
             seen = f"pg_stat_replication hides the state of the replicas from {self._reader.user}"
@@ -377,7 +377,7 @@ class Postgres(
     def _unsafe_durability(self, address: str) -> list[str]:
         try:
             settings = durability.read_settings(self.sql, address) if address else []
-        except QuestionFailed as error:
+        except SqlError as error:
             return [f"how writes are confirmed cannot be read ({error.error})"]
         return [risk for one in settings if (risk := one.risk())]
 

@@ -33,7 +33,7 @@ SELECT * FROM limits WHERE most >= 0 AND NOT EXISTS (
 
 
 def read_limits(sql: SqlClient, address: str) -> list[ConnectionLimit]:
-    """Return the limits that count this client's connections. Raise QuestionFailed."""
+    """Return the limits that count this client's connections. Raise SqlError."""
     return [
         ConnectionLimit(address, str(row["setting"]), int(row["most"]), int(row["used"]), int(row["reserved"]))
         for row in sql.ask(address, _LIMITS, within=_QUERY_S)

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Protocol
 
 from holdfast.base.errors import AccessDenied
-from holdfast.clients.sql import QuestionFailed, Row, SqlClient
+from holdfast.clients.sql import Row, SqlClient, SqlError
 from holdfast.failover.access import access_denied
 from holdfast.findings.finding import Finding, PromiseIds
 from holdfast.profiles.model import Account
@@ -122,7 +122,7 @@ def _read_file_settings(sql: SqlClient, host: str, server: str) -> list[Setting]
         if not sql.value(host, _MAY_READ_FILES, within=_ASK_S):
             return None
         rows = sql.ask(host, _IN_FILES, within=_ASK_S)
-    except QuestionFailed:
+    except SqlError:
         return None
     return [Setting(row["name"], row["value"], server) for row in rows]
 
@@ -134,7 +134,7 @@ def kept_hidden(store: str, account: Account) -> AccessDenied:
 
 
 def read_settings(sql: SqlClient, host: str, server: str = "the server") -> list[Setting]:
-    """Those of one member, for all its databases and roles. Raises QuestionFailed."""
+    """Those of one member, for all its databases and roles. Raises SqlError."""
     rows = sql.ask(host, _SETTINGS, within=_ASK_S)
     return [
         Setting(row["name"], row["value"], *((server,) if row["server"] else (_scope(row), _holder(row))))
@@ -156,19 +156,19 @@ def _scope(row: Row) -> str:
 
 
 def databases_of(sql: SqlClient, host: str) -> list[str]:
-    """Those that the account may open. Raises QuestionFailed."""
+    """Those that the account may open. Raises SqlError."""
     return [str(row["datname"]) for row in sql.ask(host, _DATABASES, within=_ASK_S)]
 
 
 def revealed(hidden: Setting, sql: SqlClient, host: str, elsewhere: Iterable[SqlClient]) -> Setting:
     """The server's own value, from a session in another database or from its configuration, if either shows it."""
     for other in elsewhere:
-        with contextlib.suppress(QuestionFailed):
+        with contextlib.suppress(SqlError):
             found = [one for one in read_settings(other, host, hidden.scope) if one.name == _COMMIT]
             value = next((one.value for one in found if one.scope == hidden.scope), "on")
             if value is not None:
                 return Setting(_COMMIT, value, hidden.scope)
-    with contextlib.suppress(QuestionFailed):
+    with contextlib.suppress(SqlError):
         (row,) = sql.ask(host, _CONFIGURED, within=_ASK_S)
         return Setting(_COMMIT, [row["value"], *_OPTION.findall(row["options"])][-1].lower(), hidden.scope)
     return hidden
@@ -179,6 +179,6 @@ def unlogged(
 ) -> Iterator[Finding]:
     """Look for unlogged tables. A database that pg_hba.conf closes is skipped."""
     for database in databases:
-        with contextlib.suppress(QuestionFailed):
+        with contextlib.suppress(SqlError):
             rows = sql_in(database).ask(host, _UNLOGGED, within=_ASK_S)
             yield from rules.detect_unlogged_tables(database, [str(row["name"]) for row in rows], promises)

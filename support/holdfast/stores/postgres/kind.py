@@ -66,7 +66,7 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         return [*slots.risks(self), *drill.risks(self)]
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-        """The rows of the system's clients and of holdfast's writers. Raises QuestionFailed."""
+        """The rows of the system's clients and of holdfast's writers. Raises SqlError."""
         return ledger.rows_at(self, pod.ip, traffic)
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:

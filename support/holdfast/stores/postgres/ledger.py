@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
-from holdfast.clients.sql import QuestionFailed, Row, SqlClient
+from holdfast.clients.sql import Row, SqlClient, SqlError
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.traffic import Traffic
 from holdfast.stores.postgres.cluster import Postgres
@@ -19,13 +19,13 @@ _REPLAYED = "SELECT pg_is_in_recovery() AND pg_last_wal_replay_lsn() >= %s::pg_l
 
 
 def rows_at(database: Postgres, host: str, traffic: Traffic) -> list[StoredRow]:
-    """The rows of the system's clients and of holdfast's writers on one member. Raises QuestionFailed."""
+    """The rows of the system's clients and of holdfast's writers on one member. Raises SqlError."""
     direct = own_rows(database.sql, host, database.table, traffic.ledger) if traffic.writes_directly else []
     return [*traffic.stored(host), *direct]
 
 
 def own_rows(sql: SqlClient, host: str, table: str, ledger: str) -> list[StoredRow]:
-    """Those of holdfast's writers. Raises QuestionFailed."""
+    """Those of holdfast's writers. Raises SqlError."""
     return [_direct(ledger, row) for row in sql.ask(host, _DIRECT.format(table=table), [ledger], within=_READ_S)]
 
 
@@ -34,7 +34,7 @@ def _direct(ledger: str, row: Row) -> StoredRow:
 
 
 def timeline_of(database: Postgres, pod: Pod) -> int:
-    """Raises QuestionFailed."""
+    """Raises SqlError."""
     return int(database.sql.ask(pod.ip, OWN_VIEW)[0]["timeline"])
 
 
@@ -50,4 +50,4 @@ def catch_up(database: Postgres, pod: Pod, position: str, within: float = CATCH_
         return [] if database.sql.value(pod.ip, _REPLAYED, [position]) else ["it has not replayed the leader's writes"]
 
     matcher: ComplaintMatcher[list[str]] = without_complaints("caught up", list)
-    eventually(lacks, matcher, within, f"{pod.name} does not catch up", retrying=(QuestionFailed,))
+    eventually(lacks, matcher, within, f"{pod.name} does not catch up", retrying=(SqlError,))

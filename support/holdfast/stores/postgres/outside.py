@@ -10,7 +10,7 @@ from types import MappingProxyType
 from holdfast.base.errors import Unknown, unsafe_target
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover.access import all_obstacles
 from holdfast.failover.external.store import ASK_S, Identity, NoAnswer, OutsideStore
 from holdfast.findings.change import Change
@@ -69,7 +69,7 @@ class OutsidePostgres(AnyPostgres, OutsideStore, ReportsOtherRisks):
     def identify(self, within: float) -> Identity:
         try:
             (row,) = self.own_sql.ask(self.leader_address, _WHO.format(timeline=self._timeline), within=within)
-        except QuestionFailed as error:
+        except SqlError as error:
             refused = authentication.turned_away(self.name, str(self.address), self.account, error)
             raise refused or NoAnswer(error.error) from error
         return Identity(str(row["server"]), bool(row["takes_writes"]), str(row["timeline"] or ""))
@@ -151,7 +151,7 @@ class OutsidePostgres(AnyPostgres, OutsideStore, ReportsOtherRisks):
             raise Unknown(f"another run has replaced {self.table} at {self.address}")
         try:
             return ledger.own_rows(self.own_sql, self.leader_address, _OF_PRIMARY.format(self.table), traffic.ledger)
-        except QuestionFailed as error:
+        except SqlError as error:
             if error.sqlstate in _NO_TABLE:
                 return []
             raise

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline, throughout
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover.failover import Failover
 from holdfast.scenario.guards.safety import LOOK_S
 from holdfast.scenario.injection.injector import injector
@@ -91,7 +91,7 @@ def look(world: World, deadline: Deadline) -> RejoinState:
     for member in view.members:
         try:
             rows[member.name] = int(system.sql.value(member.pod.ip, count, [divergence.ledger]))
-        except QuestionFailed:
+        except SqlError:
             rows[member.name] = None
     return RejoinState(view, divergence.former, postgres_of(system).roles[2], rows)
 

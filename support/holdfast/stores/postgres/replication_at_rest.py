@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.clients.sql import SqlClient, SqlError
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
@@ -26,7 +26,7 @@ def finds(system: Installation, pod: Pod, query: str, *parameters: object) -> bo
     """A replica that lags far does not even have the table yet."""
     try:
         return bool(system.sql.ask(pod.ip, query, list(parameters)))
-    except QuestionFailed as error:
+    except SqlError as error:
         if error.sqlstate != _NO_TABLE:
             raise
         return False

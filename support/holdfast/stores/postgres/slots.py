@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
-from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.clients.sql import SqlClient, SqlError
 from holdfast.findings.finding import Finding
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of, mount_under
@@ -43,7 +43,7 @@ class KeptWal:
 
 
 def read(database: Postgres) -> KeptWal:
-    """Raises QuestionFailed, and Unknown when there is no primary."""
+    """Raises SqlError, and Unknown when there is no primary."""
     database.demand_access()
     if not database.entry.has_pods:
         kept = _outside(database)
@@ -60,7 +60,7 @@ def risks(database: Postgres) -> list[Finding]:
     Return nothing while the primary cannot be queried: other findings say why.
     """
     findings = []
-    with contextlib.suppress(QuestionFailed, Unknown):
+    with contextlib.suppress(SqlError, Unknown):
         findings += _unbounded(_of_server(database, database.leading_pod()))
         has_synchronous_replica = database.entry.least > 2 and bool(database.sync_follower())
         if has_synchronous_replica and not database.sql.value(database.leader_address, _BY_QUORUM):
@@ -70,7 +70,7 @@ def risks(database: Postgres) -> list[Finding]:
 
 def unbounded(database: AnyPostgres) -> list[Finding]:
     """The same of a server outside the cluster."""
-    with contextlib.suppress(QuestionFailed):
+    with contextlib.suppress(SqlError):
         return _unbounded(_outside(database))
     return []
 

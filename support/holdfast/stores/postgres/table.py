@@ -11,7 +11,7 @@ from collections.abc import Collection, Sequence
 
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.ownership import COMMENT, NotOwned
-from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.clients.sql import SqlClient, SqlError
 from holdfast.failover.access import access_denied
 from holdfast.profiles.model import Account
 from holdfast.stores.postgres import authentication
@@ -141,14 +141,14 @@ class OwnTable:
             raise Refusal(sentence, _USE_OWN_DATABASE, ExitCode.MISSING_RIGHT)
 
     def made_for(self) -> str:
-        """The ledger for which a run has made it; empty when there is none. Raises QuestionFailed."""
+        """The ledger for which a run has made it; empty when there is none. Raises SqlError."""
         return "" if self._schema else str(self._sql.value(self._leader, _MADE_FOR, within=_FORGOTTEN_S))
 
     def make(self, ledger: str, timeline: str = TIMELINE) -> None:
         """Makes it anew, unless it is there already. `timeline`: the SQL by which the server tells its own.
 
         Raises Refusal when the account may not, when a team's table has its name, or when logical replication would
-        take it in; else QuestionFailed.
+        take it in; else SqlError.
         """
         # One transaction: the check sees what an event trigger has done with the new table, and undoes it all.
         made = _MAKE.format(
@@ -162,7 +162,7 @@ class OwnTable:
         statements = self._unpublished if self._schema else f"{_removal()};{made};{self._unpublished}"
         try:
             self._sql.ask(self._leader, statements, within=_FORGOTTEN_S)
-        except QuestionFailed as error:
+        except SqlError as error:
             if error.sqlstate == _FOREIGN:
                 raise _foreign_table() from error
             if error.sqlstate == _PUBLISHED:
@@ -183,7 +183,7 @@ class OwnTable:
             ) from error
 
     def forget(self, ledger: str) -> None:
-        """Removes the rows of a ledger, or the table that was made for it. Raises QuestionFailed."""
+        """Removes the rows of a ledger, or the table that was made for it. Raises SqlError."""
         if self._schema:
             self._ask(_OF_LEDGER, ledger)
             return
@@ -194,11 +194,11 @@ class OwnTable:
         return [] if self._schema else [_removal(ledger)]
 
     def forget_left_overs(self, dead: Collection[str]) -> int:
-        """Removes holdfast's rows older than a day, and those of dead runs; their number. Raises QuestionFailed."""
+        """Removes holdfast's rows older than a day, and those of dead runs; their number. Raises SqlError."""
         return self._ask(_ORPHANED, sorted(dead))
 
     def remove_all(self) -> str:
-        """Removes the table that any run has made, or the rows in the owner's; says which. Raises QuestionFailed."""
+        """Removes the table that any run has made, or the rows in the owner's; says which. Raises SqlError."""
         if self._schema:
             count = self._ask(_OF_ANY_RUN)
             return f"{count} rows of {table_in(self._schema)}" if count else ""

@@ -8,7 +8,7 @@ from typing import ClassVar
 
 from holdfast.base.errors import Unknown
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.scenario.inspections.results import Agreement, Answers
+from holdfast.scenario.inspections.results import Inspection, TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.accounts import AnyPostgres
 
@@ -43,7 +43,7 @@ WHERE child.id IS NOT NULL
 
 
 @dataclass(frozen=True, slots=True)
-class Tables(Agreement, Answers):
+class Tables(Inspection, TimedResponses):
     """Every database for which tables were agreed."""
 
     broken: ClassVar[str] = "A database does not have what was agreed"
@@ -58,7 +58,7 @@ class Tables(Agreement, Answers):
 
 
 def look_up(system: Installation) -> Tables:
-    """All of them. Raises QuestionFailed, and Unknown when no tables were agreed."""
+    """All of them. Raises SqlError, and Unknown when no tables were agreed."""
     agreed = [one for one in system.components if isinstance(one, AnyPostgres) and one.entry.tables]
     if not agreed:
         raise Unknown("the profile says of no database which tables it must have (key `tables`)")

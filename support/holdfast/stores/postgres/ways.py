@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.failover.primary_service import PrimaryService
 from holdfast.profiles.ways import Way
 from holdfast.stores.postgres import authentication
@@ -33,7 +33,7 @@ def _check_host_list(database: Postgres, host_list: Way) -> str:
         endpoint.demand_no_neighbour()
         try:
             database.answering(endpoint, address_of(database, host))
-        except QuestionFailed as error:
+        except SqlError as error:
             if refused := authentication.turned_away(database.name, host.name, database.account, error):
                 raise refused from error
             problems.append(f"the host {host.name} of `writes_to` does not answer: {error.error}")
@@ -41,7 +41,7 @@ def _check_host_list(database: Postgres, host_list: Way) -> str:
         return "; ".join(problems)
     try:
         database.own_sql.value(address_of(database, host_list), _FOLLOWS, within=_ASK_S)
-    except QuestionFailed as error:
+    except SqlError as error:
         return f"no member accepts writes {host_list.title}: {error.error}; list every member in `writes_to`"
     return ""
 
@@ -58,7 +58,7 @@ def _wrong_with(database: Postgres, way: Way) -> str:
         if behind.proxied:
             database.answering(way_in, address)
         follows = database.own_sql.value(address, _FOLLOWS, within=_ASK_S)
-    except QuestionFailed as error:
+    except SqlError as error:
         if behind.proxied and (refused := authentication.of_proxy(database.name, way.word, database.account, error)):
             raise refused from error
         way_in.demand_access(behind, error.error)

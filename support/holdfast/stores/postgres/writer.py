@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from holdfast.base.waiting import Deadline
-from holdfast.clients.sql import QuestionFailed, host_list_timeout, place_of
+from holdfast.clients.sql import SqlError, host_list_timeout, place_of
 from holdfast.failover.writers import WayWriters
 from holdfast.kube.quantities import amount
 from holdfast.observer.plan import LONGEST_S, ProbePlan, Spec
@@ -83,7 +83,7 @@ def write(system: Installation) -> Traffic:
     system.clean_up("remove the rows of the writers", lambda: database.own_table.forget(ledger))
     try:
         database.own_table.make(ledger)
-    except QuestionFailed:
+    except SqlError:
         database.view(Deadline(LOOK_S))  # raises a clearer error if a pooler rejects holdfast
         raise
     has_little_cpu = _has_little_cpu(database)

@@ -14,7 +14,7 @@ from holdfast.observer.observer import ObserverError, RespError
 from holdfast.report.attach import attach_table
 from holdfast.scenario.guards.safety import demand_room
 from holdfast.scenario.injection.injector import injector
-from holdfast.scenario.inspections.comparison import Compared
+from holdfast.scenario.inspections.comparison import Comparison
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, PodLoss
 from holdfast.scenario.traffic import new_ledger
@@ -159,9 +159,9 @@ def keep_value(world: World) -> KeptValue:
     return store_everywhere(world, DirectValueClient(), Value(name, f"kept {name}", name), _LOSSES_S)
 
 
-def kept_value(world: World) -> Compared:
+def kept_value(world: World) -> Comparison:
     """The value as the master had it after each loss."""
-    return Compared("value", show_the_value().complaints(world.things.get(ServerLosses)))
+    return Comparison("value", show_the_value().complaints(world.things.get(ServerLosses)))
 
 
 def store_everywhere(world: World, keeper: ValueClient, value: Value, seconds: float) -> KeptValue:

@@ -60,7 +60,7 @@ class Sidecars(Inspection, TimedResponses):
     refusal: str = ""  # with which the first has not stored the value
 
     def differences(self) -> Sequence[str]:
-        """See Agreement."""
+        """See Inspection."""
         told = [one.metadata.json() or {} for one in self.seen.values()]
         topics = sorted({one["topic"] for metadata in told for one in metadata.get("subscriptions", ())})
         found = [f"the store for values has refused to keep one: {self.refusal}"] if self.refusal else []

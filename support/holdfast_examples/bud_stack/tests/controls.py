@@ -11,7 +11,7 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.served import Refusals
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import HttpRequest, HttpResponse
-from holdfast.scenario.inspections.refusals import Asked, RefusalAttempt, Tried
+from holdfast.scenario.inspections.refusals import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast.verdicts.attempts import Attempt as Try
 from holdfast_examples.bud_stack.binding import checks, health, reasons
 from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, sessions, signing_up
@@ -106,8 +106,8 @@ def _flood(last: HttpResponse) -> guessing.Flood:
     return guessing.Flood([_OK, last], Rate(attempts=1, seconds=10))
 
 
-def _choice(told: HttpResponse) -> RefusalAttempt:
-    return RefusalAttempt("Choosing the cluster", [Tried("the choice", told)])
+def _choice(told: HttpResponse) -> InvalidRequests:
+    return InvalidRequests("Choosing the cluster", [InvalidRequest("the choice", told)])
 
 
 _OF_PEOPLE = {
@@ -117,9 +117,12 @@ _OF_PEOPLE = {
         checks.Withdrawn("It", lambda: [_CLOSED, _OK], 0.0, "on"),
         _ANY,
     ),
-    "refusal of several requests": thing(Asked("It", [_CLOSED, _CLOSED]), Asked("It", [_CLOSED, _OK]), _ANY),
+    "refusal of several requests": thing(
+        RequestBatch("It", [_CLOSED, _CLOSED]), RequestBatch("It", [_CLOSED, _OK]), _ANY
+    ),
     "likeness of refusals": thing(
-        Asked("It", [_CLOSED, _CLOSED]), Asked("It", [_CLOSED, refusal(401, "session_ended", "User not found.")])
+        RequestBatch("It", [_CLOSED, _CLOSED]),
+        RequestBatch("It", [_CLOSED, refusal(401, "session_ended", "User not found.")]),
     ),
     "race for a name": thing(
         checks.Race([_OK, _TAKEN], reasons.TAKEN, "two"), checks.Race([_OK, _OK], reasons.TAKEN, "two")

@@ -16,7 +16,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.base.paths import project_dir
 from holdfast.observer.observer import HttpAnswer
-from holdfast.scenario.inspections.refusals import RefusalAttempt, is_refused_because
+from holdfast.scenario.inspections.refusals import InvalidRequests, is_refused_because
 from holdfast_examples.bud_stack.binding import checks, reasons, sidecars
 from holdfast_examples.bud_stack.binding.accounts import guessing, secrecy
 from holdfast_examples.bud_stack.binding.questions import usage
@@ -100,7 +100,7 @@ def test_usage_that_is_not_that_of_the_questions_says_how(seen: list[usage.Usage
 def test_a_refusal_must_name_its_mistake_and_a_list_must_hide_what_is_not_ones_own() -> None:
     mistake, foreign = (reasons.REASONS[one] for one in ("it contains a mistake", "it belongs to somebody else"))
     unnamed = checks.Mistaken("no name", refusal(422, "invalid_request"), named="password")
-    assert "does not name password" in mismatch(is_refused_because(mistake), RefusalAttempt("It", [unnamed]))
+    assert "does not name password" in mismatch(is_refused_because(mistake), InvalidRequests("It", [unnamed]))
     assert checks.Searched("a list", answer([]), "shown", "p1").complaints(foreign) == []
     assert checks.Searched("a list", answer(["p1"]), "shown", "p1").complaints(foreign) == ["shown"]
     assert checks.Searched("a list", refusal(503, "away"), "shown", "p1").complaints(foreign)

@@ -48,7 +48,7 @@ class Customers(Traffic):
     system: OnlineStore | None = None
 
     def stored(self, host: str) -> Iterable[StoredRow]:
-        """The confirmed orders of this ledger as the database at this address has them. Raises QuestionFailed."""
+        """The confirmed orders of this ledger as the database at this address has them. Raises SqlError."""
         assert self.system is not None
         demand_open(self.system.profile, "store_tables")
         for row in self.system.sql.ask(host, _ORDERS, [f"lg:{self.ledger}:%"], within=_READ_S):

@@ -60,7 +60,7 @@ class OnlineStore(OnPostgresAndRedis):
         return [f"{pod} does not serve: {one.describe_error()}" for pod, one in answers.items() if one.status != 200]
 
     def stored(self, statement: str, params: Sequence[Any] = ()) -> list[Row]:
-        """The rows of any question to the database. Raises QuestionFailed, and Unknown when the profile names none."""
+        """The rows of any question to the database. Raises SqlError, and Unknown when the profile names none."""
         demand_open(self.profile, "store_tables")
         return self.sql.ask(self.database.leader_address, statement, params)
 

@@ -73,7 +73,7 @@ class Customers(Traffic):
     earlier: str = ""  # id of the newest sale that an existing shop had before they came
 
     def stored(self, host: str) -> Iterable[StoredRow]:
-        """The sales of this ledger as one database member has them. Raises QuestionFailed."""
+        """The sales of this ledger as one database member has them. Raises SqlError."""
         assert self.system is not None
         found = self.system.sql.ask(host, _SALES, [f"lg:{self.ledger}:%"], within=_READ_S)
         rows = [

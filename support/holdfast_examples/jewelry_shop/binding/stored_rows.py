@@ -32,7 +32,7 @@ class Truth:
         self._leader = leader  # address of the leader Service: whoever leads answers
 
     def ask(self, statement: str, params: Sequence[Any] = ()) -> list[Row]:
-        """The rows of any question to the leader. Raises QuestionFailed."""
+        """The rows of any question to the leader. Raises SqlError."""
         return self._sql.ask(self._leader, statement, params)
 
     def shops(self, slug: str) -> list[Row]:

@@ -10,7 +10,7 @@ import pytest
 
 from holdfast.base.errors import Unknown
 from holdfast.base.ownership import MANAGED
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.faults import history
 from holdfast.kube import ApiError, NotFound
 from holdfast.observer.install import NAMESPACE
@@ -77,7 +77,7 @@ class Sql:
     def value(self, host: str, statement: str, params: Any, within: float) -> int:
         self.asked.append((host, params))
         if self.number < 0:
-            raise QuestionFailed(host, "gone", "")
+            raise SqlError(host, "gone", "")
         return self.number
 
 

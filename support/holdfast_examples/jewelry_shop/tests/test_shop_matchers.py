@@ -227,8 +227,11 @@ CASES: dict[str, Callable[[], Case]] = {
     ),
     "same": lambda: Case(
         comparison.has_no_differences(),
-        comparison.Compared("x", []),
-        (comparison.Compared("x", ["1 unapplied migration: sales.0003_receipts"]), "1 unapplied migration: sales.0003"),
+        comparison.Comparison("x", []),
+        (
+            comparison.Comparison("x", ["1 unapplied migration: sales.0003_receipts"]),
+            "1 unapplied migration: sales.0003",
+        ),
     ),
     "copies": lambda: Case(
         visibility.is_visible_on(2),

@@ -72,7 +72,7 @@ class Customers(Traffic):
         return [row_of_table(one.ledger, one.client, one.seq, title, one.checksum) for one, title in notes if one]
 
     def rows(self) -> Sequence[Row]:
-        """The same as it is stored; nothing where the table itself is gone. Raises QuestionFailed."""
+        """The same as it is stored; nothing where the table itself is gone. Raises SqlError."""
         there = self.system.stored(MONOLITH, "SELECT 1 WHERE to_regclass('marketplace_listings') IS NOT NULL")
         return self.system.stored(MONOLITH, _WRITTEN, f"lg:{self.ledger}:%") if there else []
 

@@ -204,7 +204,7 @@ class Settings(Inspection):
     unread: float  # settings that no program reads
 
     def differences(self) -> Sequence[str]:
-        """See Agreement."""
+        """See Inspection."""
         found = [text for told in self.told for text in differences(self.wanted, told, list(_IN_FORCE))]
         nobody = self.unread and not all(told["the number of invited customers"] for told in self.told)
         cause = "nobody is invited, and a setting has a name that no program reads"

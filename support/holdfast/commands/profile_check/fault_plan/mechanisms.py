@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 
 from holdfast.base.errors import Refusal, Skipped, Unknown
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.commands.profile_check.fault_plan.admission import Admission
 from holdfast.commands.profile_check.fault_plan.outages import predict_skip
 from holdfast.failover.external import opt_in
@@ -31,7 +31,7 @@ from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.platform.workloads import Pod, Workload
 
 _EXEC, _EPHEMERAL, _SKIPPED = "exec", "ephemeral container", "skipped: "
-_TROUBLE = (ApiError, ObserverError, QuestionFailed, Refusal, RespError, Unknown)
+_TROUBLE = (ApiError, ObserverError, SqlError, Refusal, RespError, Unknown)
 _OF_KINDS = {
     "containers-frozen": "node agent (ptrace)",
     "processes-frozen": means.FREEZE_PROCESS.mechanism,

@@ -9,7 +9,7 @@ from math import inf
 from holdfast.base.errors import Broken, Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.base.waiting import SYSTEM_CLOCK
-from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.clients.sql import SqlClient, SqlError
 from holdfast.faults.copies import COPY, Copy, fence
 from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError, Json
@@ -173,7 +173,7 @@ class Arrival:
         try:
             mark = f"{self.world.traffic.ledger[-6:]}_{made_s:.0f}"
             done = copy.write(self.live, made_s, mark, into_table=self.into_table)
-        except QuestionFailed as error:
+        except SqlError as error:
             said = error.error.splitlines()[0]
             if str(error).startswith(seen.address):
                 if found := _NO_DATABASE.search(error.error):

@@ -12,7 +12,7 @@ from math import inf
 from holdfast.base.errors import Broken, ExitCode, Refusal, Unknown
 from holdfast.base.inferred import mark_inferred
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
-from holdfast.clients.sql import Account, QuestionFailed, SqlClient
+from holdfast.clients.sql import Account, SqlClient, SqlError
 from holdfast.failover.external.store import OutsideStore
 from holdfast.faults import means
 from holdfast.faults.copies import Copy, check_place
@@ -86,7 +86,7 @@ def obstacles(database: AnyPostgres) -> list[str]:
 def risks(database: AnyPostgres) -> Sequence[Finding]:
     """What speaks against the promise without a drill."""
     if restore := database.entry.restore:
-        with contextlib.suppress(ApiError, QuestionFailed, Refusal, Unknown):  # the drill and `profile check` tell
+        with contextlib.suppress(ApiError, SqlError, Refusal, Unknown):  # the drill and `profile check` tell
             way = way_of(database)
             cycle, pin = way.cycle(), way.pin()
             rare = [cycle.setting] if cycle.seconds > restore.rpo_s else []
@@ -130,7 +130,7 @@ class Drill:
             self.world.suite.check_lease()
             self.world.suite.stop.demand()
             guard.demand_going()
-            with contextlib.suppress(ApiError, ObserverError, QuestionFailed):  # the pin at the end does not
+            with contextlib.suppress(ApiError, ObserverError, SqlError):  # the pin at the end does not
                 self._sample()
                 if look.over and not held:
                     asked_at, pin = self.world.installation.cluster.now(), self.way.pin()

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
-from holdfast.clients.sql import QuestionFailed, SqlClient
+from holdfast.clients.sql import SqlClient, SqlError
 from holdfast.verdicts.ledger import StoredRow, row_of_table
 
 _READ_S = 30.0
@@ -65,7 +65,7 @@ class Contents:
 
 @dataclass(frozen=True, slots=True)
 class Server:
-    """A live server or a copy's. Its methods raise QuestionFailed."""
+    """A live server or a copy's. Its methods raise SqlError."""
 
     sql: SqlClient
     address: str
@@ -99,7 +99,7 @@ class Server:
         """The writer's; none if the backup is older than their table."""
         try:
             rows = self.sql.ask(self.address, _ROWS.format(table=self.table), [ledger], _READ_S)
-        except QuestionFailed as error:
+        except SqlError as error:
             if error.sqlstate in _NO_TABLE:
                 return []
             raise

@@ -10,7 +10,7 @@ from collections.abc import Collection, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 
-from holdfast.clients.sql import QuestionFailed
+from holdfast.clients.sql import SqlError
 from holdfast.stores.postgres.restore.freshness import COMMIT_DELAY_S, MissingRow, TableComparison
 from holdfast.stores.postgres.restore.server import TABLE_AND_CHILDREN, Server
 
@@ -93,7 +93,7 @@ class TableStatistics:
 
 
 def read_statistics(server: Server, tables: Collection[str]) -> dict[str, TableStatistics]:
-    """Return the statistics of the named tables, or of the largest if none is named. Raises QuestionFailed."""
+    """Return the statistics of the named tables, or of the largest if none is named. Raises SqlError."""
     names = [*tables, *(name.lower() for name in tables)]
     limit = None if tables else _LARGEST_TABLES
     parameters = [bool(tables), server.table, not tables, names, limit]
@@ -105,7 +105,7 @@ def compare_tables(live: Server, copy: Server, at_start: Mapping[str, TableStati
     """Compare the copy with the live tables, whose statistics were `at_start` when the drill began.
 
     Tables that are missing or empty in the copy are left out, because another check judges them.
-    Raises QuestionFailed if the statistics cannot be read.
+    Raises SqlError if the statistics cannot be read.
     """
     if not at_start:
         return []
@@ -124,7 +124,7 @@ def compare_tables(live: Server, copy: Server, at_start: Mapping[str, TableStati
             copy_rows = max(restored[name].estimated_rows, rows_by_size)
         first_missing = None
         if table.readable and restored[name].readable:
-            with suppress(QuestionFailed):  # after a migration or a timeout, the sizes decide
+            with suppress(SqlError):  # after a migration or a timeout, the sizes decide
                 first_missing = _first_missing_row(live, copy, name)
         comparisons.append(
             TableComparison(
@@ -149,7 +149,7 @@ def _insert_rate(earlier: TableStatistics, later: TableStatistics) -> float:
 def _count(server: Server, table: TableStatistics, most_bytes: int) -> int | None:
     """Count the rows of a table. Return None if it is too large or cannot be read."""
     if table.readable and table.size_bytes <= most_bytes:
-        with suppress(QuestionFailed):
+        with suppress(SqlError):
             return int(server.sql.value(server.address, _COUNT.format(table=table.name), within=_TIMEOUT_S))
     return None
 

@@ -22,7 +22,7 @@ _SEGMENT = re.compile(r"[0-9A-F]{24}(?!\.partial)")
 
 
 def cycle_of(database: AnyPostgres) -> Cycle:
-    """By `archive_timeout`. Raises QuestionFailed."""
+    """By `archive_timeout`. Raises SqlError."""
     state = database.own_sql.ask(database.leader_address, _TIMEOUT)[0]
     if state["mode"] == "off":
         return Cycle(math.inf, rules.NOT_ARCHIVED.found("archive_mode is off"))
@@ -32,7 +32,7 @@ def cycle_of(database: AnyPostgres) -> Cycle:
 
 
 def pin_of(database: AnyPostgres, *, exact: bool = True) -> Pin:
-    """The last segment that the server has archived. Raises QuestionFailed.
+    """The last segment that the server has archived. Raises SqlError.
 
     `wal` is empty, and nothing `missing`, while the server does not tell: after a crash, or a change of timeline.
     """
@@ -47,7 +47,7 @@ def pin_of(database: AnyPostgres, *, exact: bool = True) -> Pin:
 
 
 def segment_size(database: AnyPostgres) -> int:
-    """In bytes. Raises QuestionFailed."""
+    """In bytes. Raises SqlError."""
     return int(database.own_sql.value(database.leader_address, _SEGMENT_SIZE))
 
 

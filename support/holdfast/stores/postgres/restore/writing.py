@@ -32,7 +32,7 @@ class Sample:
 
 
 def sample(database: AnyPostgres, ledger: str, *, of_wal: bool) -> Sample:
-    """Raises QuestionFailed. A provider's server may not tell a position."""
+    """Raises SqlError. A provider's server may not tell a position."""
     question = _SAMPLE.format(position=_POSITION if of_wal else 0, table=database.table)
     row = database.own_sql.ask(database.leader_address, question, [ledger])[0]
     return Sample(int(row["seq"]), int(row["position"]), database.system.cluster.now() + _TICK)

@@ -142,7 +142,7 @@ class Shown(Inspection):
     ]  # instance, the name demanded, whether that is its own, the answer
 
     def differences(self) -> Sequence[str]:
-        """See Agreement."""
+        """See Inspection."""
         found = [
             f"{pod} cannot prove to be {name}: {answer.error}"
             for pod, name, own, answer in self.calls

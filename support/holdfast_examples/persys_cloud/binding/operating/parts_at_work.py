@@ -45,7 +45,7 @@ class AtWork(TimedResponses, Inspection):
         return found + ([] if self.named and self.dns_s <= limit else ["the DNS server names no scheduler in time"])
 
     def differences(self) -> Sequence[str]:
-        """See Agreement."""
+        """See Inspection."""
         return self.defects
 
     def __str__(self) -> str:

@@ -42,7 +42,7 @@ class Servers(Inspection):
     now: float
 
     def differences(self) -> Sequence[str]:
-        """See Agreement. One that is gone may be listed as inactive for a while."""
+        """See Inspection. One that is gone may be listed as inactive for a while."""
         strange = [one["nodeId"] for one in self.listed if one["nodeId"] not in self.told and one["status"] == "active"]
         found = [f"{name} is listed and is not there" for name in strange if not name.startswith(STAND_IN)]
         return found + [f"{name}: {text}" for name in self.told for text in self.against(name)]

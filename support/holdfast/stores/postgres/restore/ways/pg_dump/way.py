@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import NoReturn
 
 from holdfast.base.errors import ExitCode, Refusal, Unknown
-from holdfast.clients.sql import Account, QuestionFailed
+from holdfast.clients.sql import Account, SqlError
 from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.kube.lookups import find
@@ -126,6 +126,6 @@ class Dump:
     def _live_settings(self) -> dict[str, str]:
         try:
             [row] = self._database.own_sql.ask(self._database.leader_address, _LIVE)
-        except QuestionFailed as error:
+        except SqlError as error:
             raise Unknown(f"the live database does not tell its version: {error}") from error
         return {"MAJOR": str(row["major"]), "ENCODING": str(row["encoding"])}
