@@ -136,7 +136,7 @@ def demand_safe_settings(world: World, store: BaseStore, whom: str = "the leader
         world.eventually(poll, keeps_everything(), world.suite.limits.at_rest, reason)
     except Broken as broken:
         risks = [finding for finding in _attach_findings(store) if finding.rule.stops is Stops.PRIMARY]
-        broken.explanation = replace(broken.explanation, advice=Advice(changes_of(risks)))
+        broken.explanation = replace(broken.explanation, advice=broken.explanation.advice + Advice(changes_of(risks)))
         raise
     findings = _attach_findings(store)
     for restriction in stopped_by(findings, data_loss=bool(world.installation.profile.allow.data_loss)):

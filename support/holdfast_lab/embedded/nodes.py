@@ -92,7 +92,7 @@ class NodeContainers:
         }
         for outside, inside_path in read_only.items():
             mounts += ["--volume", f"{outside}:{inside_path}:ro"]
-        init = ["/usr/bin/tini", "--", "/opt/holdfast/commands/init.sh", str(node.number), str(len(self.nodes))]
+        init = ["/usr/bin/tini", "--", "/opt/holdfast/init.sh", str(node.number), str(len(self.nodes))]
         return [
             "run", "--detach", "--name", node.name, "--hostname", node.name,
             "--privileged", "--cgroupns=private", "--cgroup-parent", f"/{GROUP}",

@@ -11,7 +11,7 @@ from holdfast.base.errors import ExitCode
 from holdfast.base.paths import project_dir
 from holdfast.base.progress import Steps
 from holdfast.report import report
-from holdfast.report.advice import advice_of
+from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.verdict import last_told
 from holdfast_lab import delivery, prove
 from holdfast_lab.embedded.platform import EmbeddedProvider
@@ -64,7 +64,7 @@ def broken(run, name: str) -> str:
 def test_the_printed_fix_turns_it_green(run, name, selection, codes):
     red = run(HOLDFAST, "--profile", broken(run, name), "test", *selection, env=EMBEDDED)
     assert red.code == ExitCode.PROMISE_BROKEN, red.trouble
-    (advice,) = (advice_of(one) for one in last_told(report.newest_results()) if one["status"] == "failed")
+    (advice,) = (explanation_in(one).advice for one in last_told(report.newest_results()) if one["status"] == "failed")
     changes = [one for one in advice.changes if "unless that has `at_least`" not in one.text]  # which the profile has
     assert [one.text.split()[0] for one in changes] == [f"[{code}]" for code in codes], advice
     assert all(one.copy for one in changes), "a fix that does not last"

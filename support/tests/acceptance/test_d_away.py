@@ -32,9 +32,7 @@ def test_after_a_power_cut_up_brings_everything_back_with_its_data(run: Run, tmp
         except OSError:
             continue  # ended meanwhile
         # Keepers and first processes of the nodes, all of them ours: as when a login session is ended.
-        if (
-            "conmon" in words[0] and any("holdfast-" in word for word in words)
-        ) or "/opt/holdfast/commands/init.sh" in words:
+        if ("conmon" in words[0] and any("holdfast-" in word for word in words)) or "/opt/holdfast/init.sh" in words:
             with suppress(ProcessLookupError):  # the death of its keeper has ended it meanwhile
                 os.kill(int(process.name), signal.SIGKILL)
     assert within(20, lambda: not EmbeddedProvider()._containers().running())  # seconds until the kernel has ended all
@@ -58,7 +56,7 @@ def _traces() -> dict[str, str]:
         line for line in asked("losetup", "--list", "--noheadings").splitlines() if "local-path-provisioner" in line
     ]
     groups = [str(path) for path in Path("/sys/fs/cgroup").glob("*/holdfast")]
-    ours = ("conmon", "/opt/holdfast/commands/init.sh", "containerd", "kubelet")
+    ours = ("conmon", "/opt/holdfast/init.sh", "containerd", "kubelet")
     # A process that has ended and was not yet read by whoever adopted it (state Z) is init's to clear, not ours.
     states = [line.split(None, 1) for line in asked("ps", "-eo", "stat=,args=").splitlines()]
     processes = [args for state, args in states if "Z" not in state and any(word in args for word in ours)]

@@ -159,6 +159,8 @@ def test_a_pod_is_asked_for_as_maintenance_does_it() -> None:
 _JUDGING = [
     "holdfast/scenario",
     "holdfast/stores",
+    "holdfast/failover",
+    "holdfast/journeys",
     "holdfast/verdicts",
     "holdfast/checks",
     "holdfast/faults",
