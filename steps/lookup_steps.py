@@ -26,7 +26,7 @@ def they_are_as_agreed(context: BehaveContext) -> None:
     """Nothing is missing, nothing is different, and nothing was added."""
     seen = context.world.things.latest(Inspection)
     attach_text("What is there", str(seen))
-    expect(seen, is_as_agreed(), seen.broken)
+    expect(seen, is_as_agreed(), seen.mismatch_headline)
 
 
 @then("every answer comes within {limit:Duration}")

@@ -95,7 +95,7 @@ def confirmed_things_are_there(context: BehaveContext) -> None:
 def keepsake_is_still_there(context: BehaveContext, kept: Callable[[World], Comparison]) -> None:
     """What was saved earlier is unchanged. For a store's data, its other guarantees, such as order, are checked too."""
     comparison = kept(context.world)
-    expect(comparison, has_no_differences(), comparison.changed)
+    expect(comparison, has_no_differences(), comparison.headline)
 
 
 @then("no instance of the {part:Part} has restarted")

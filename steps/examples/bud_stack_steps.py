@@ -29,7 +29,7 @@ from holdfast_examples.bud_stack.binding.work import (
 from holdfast_examples.bud_stack.binding.work.operating import Deed
 from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.common.binding.doors import demand_open
-from holdfast_examples.common.binding.responses import are_rejected
+from holdfast_examples.common.binding.rejections import is_refused_because
 
 
 @given("a customer has an account")
@@ -358,7 +358,7 @@ def no_model_can_be_deployed(context: Context) -> None:
     system = platform_of(context.world)
     expect(
         mistakes.choose_anyway(system),
-        are_rejected(system.reason(UNAVAILABLE.text)),
+        is_refused_because(system.reason(UNAVAILABLE.text)),
         "A cluster that is not available could be chosen",
     )
 

@@ -6,7 +6,7 @@ from decimal import Decimal
 
 from holdfast import Context, Duration, ScenarioFaults, expect, given, then, when
 from holdfast_examples.common.binding import sales
-from holdfast_examples.common.binding.responses import are_rejected
+from holdfast_examples.common.binding.rejections import is_refused_because
 from holdfast_examples.hello_dd.binding import busy_day, health, orders, pages, reasons, reports, request_numbers
 from holdfast_examples.hello_dd.binding.store import Product, store_of
 
@@ -136,7 +136,7 @@ def stock_is_as_before_again(context: Context, limit: Duration) -> None:
 def it_is_refused_with_what_is_left(context: Context) -> None:
     """As many as there were when the scenario began."""
     asked = context.world.things.get(orders.Orders)
-    matcher = are_rejected(reasons.only_left(asked.product.left))
+    matcher = is_refused_because(reasons.only_left(asked.product.left))
     expect(asked, matcher, "An order for too much was not refused as promised")
 
 
@@ -161,7 +161,7 @@ def customer_gets_same_receipt(context: Context) -> None:
 @then("it is refused because only {pieces:Pieces} are left")
 def it_is_refused_because_few_are_left(context: Context, pieces: int) -> None:
     """The customer is told how many there are."""
-    matcher = are_rejected(reasons.only_left(pieces))
+    matcher = is_refused_because(reasons.only_left(pieces))
     expect(context.world.things.get(orders.Orders), matcher, "An order for too much was not refused as promised")
 
 

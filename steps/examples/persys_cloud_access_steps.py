@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast import Context, Duration, World, then, when
-from holdfast.plugin.checks import InvalidRequests
+from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.persys_cloud.binding.access import certificates, decoys, github, signatures, turned_down
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of
 

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
     from holdfast.kube.errors import ApiError, NotFound
     from holdfast.observer.run import ObserverError
     from holdfast.report.attach import attach_table, attach_text
-    from holdfast.report.redaction import register as mask_secrets
+    from holdfast.report.redaction import mask_secrets
     from holdfast.runner.grammar import given, then, when
     from holdfast.runner.vocabulary import Duration
     from holdfast.scenario.fault_control import ScenarioFaults
@@ -122,7 +122,7 @@ _DEFINITIONS = {
     "format_value": "base.english:format_value",
     "given": "runner.grammar:given",
     "inject": "scenario.incident:let_happen",
-    "mask_secrets": "report.redaction:register",
+    "mask_secrets": "report.redaction:mask_secrets",
     "then": "runner.grammar:then",
     "throughout": "base.waiting:throughout",
     "when": "runner.grammar:when",

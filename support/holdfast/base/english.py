@@ -17,7 +17,7 @@ def the(word: str, article: str = "the") -> str:
 
 
 def format_value(value: object) -> str:
-    """A collection or mapping without the brackets and quotes of Python."""
+    """Format a value for a message, without Python's brackets and quotes: `["a", "b"]` becomes `a, b`."""
     if isinstance(value, Mapping):
         parts = [f"{key}: {_nested(one)}" for key, one in value.items()]
     elif _is_several(value):

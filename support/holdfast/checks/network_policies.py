@@ -68,10 +68,10 @@ class ConnectionAttempt:
 class ConnectionAttempts(TimedResponses):
     """Everything that was tried."""
 
-    unserved: ClassVar[str] = "A part of the system cannot reach what it needs"
+    late_headline: ClassVar[str] = "A part of the system cannot reach what it needs"
     all: Sequence[ConnectionAttempt]
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """Each target must answer in its own protocol. Raises Unknown when a connection could not be tried."""
         if not self.all:
             return ["no connection was tried"]

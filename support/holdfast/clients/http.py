@@ -21,7 +21,7 @@ _CODINGS = ("br", "zstd", "compress", "x-compress", "x-gzip", "dcb", "dcz")  # b
 
 @dataclass(frozen=True, slots=True)
 class HttpRequest:
-    """An HTTP request to be sent."""
+    """An HTTP request that has not been sent yet, for `HttpClient.send_all`."""
 
     method: str
     path: str
@@ -59,18 +59,18 @@ class HttpResponse:
 
     @property
     def body(self) -> Any:
-        """The JSON of the answer, None when it holds none."""
+        """The body parsed as JSON, or None if it is not JSON."""
         try:
             return json.loads(str(self.text))
         except ValueError:
             return None
 
-    def told(self, name: str) -> Any:
-        """One field of a JSON object, "a.b" for one inside another; None when it is not there."""
-        found = self.body
-        for part in name.split("."):
-            found = found.get(part) if isinstance(found, dict) else None
-        return found
+    def json_field(self, name: str) -> Any:
+        """Return a field of the JSON body, or None if it is missing. "error.code" names a nested field."""
+        value = self.body
+        for key in name.split("."):
+            value = value.get(key) if isinstance(value, dict) else None
+        return value
 
     @property
     def request_id(self) -> str:
@@ -81,12 +81,12 @@ class HttpResponse:
         """Return why the request failed: the network error, the error fields of the JSON, or the body's beginning."""
         if self.error:
             return f"no answer came ({self.error}, after {self.seconds:.1f} s)"
-        if self.told("error.code"):
-            return f'{self.told("error.code")} (customers read "{self.told("error.message")}")'
-        code = str(self.told("error") or "")
+        if self.json_field("error.code"):
+            return f'{self.json_field("error.code")} (customers read "{self.json_field("error.message")}")'
+        code = str(self.json_field("error") or "")
         if not code:
             return f"the answer says {self.text[:200]!r}"
-        reason = self.told("reason")
+        reason = self.json_field("reason")
         return f'{code} (the answer says "{reason}")' if reason else code
 
     def __str__(self) -> str:

@@ -11,7 +11,7 @@ HOST_TIMEOUT_S = 2.0  # to connect to one host of a host list: the shortest conn
 
 
 class SqlError(Exception):
-    """A query failed or timed out; `sqlstate` is empty if the server sent none."""
+    """A query of `SqlClient` failed or timed out; `sqlstate` is empty if the server sent none."""
 
     def __init__(self, host: str, error: str, sqlstate: str) -> None:
         super().__init__(f"{host}: {error}" + (f" ({sqlstate})" if sqlstate else ""))
@@ -74,13 +74,13 @@ class SqlObserver(Protocol):
 
 
 class SqlClient:
-    """Queries as one account, each on a new connection so that an old one hides nothing."""
+    """Runs SQL from inside the cluster as one account. Each query opens a new connection, so none hides an outage."""
 
     def __init__(self, observer: SqlObserver, account: Account, port: int = 5432) -> None:
         self._observer, self._account, self._port = observer, account, port
 
     def ask(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> list[Row]:
-        """The rows of the answer, each by column name. Raises SqlError, within `within` seconds.
+        """Run a statement, and return its rows by column name. Raises SqlError, within `within` seconds.
 
         A host list may take longer, so that a host that hangs leaves time for the others.
         """
@@ -100,7 +100,7 @@ class SqlClient:
         return [dict(zip(answer.columns, row, strict=True)) for row in answer.rows]
 
     def code(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> str:
-        """The SQLSTATE of a rejected statement, empty on success. Raises SqlError for an error without one."""
+        """Return the SQLSTATE of a rejected statement, or "" on success. Raises SqlError for an error without one."""
         try:
             self.ask(host, statement, params, within)
         except SqlError as error:
@@ -110,7 +110,7 @@ class SqlClient:
         return ""
 
     def value(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> Any:
-        """The first value of the first row; SqlError also when there is no row."""
+        """Return the first value of the first row. Raises SqlError if the query fails or finds no row."""
         rows = self.ask(host, statement, params, within)
         if not rows:
             raise SqlError(host, "no row came back", "")

@@ -157,7 +157,7 @@ def demand_all_delivered(world: World, noun: str) -> None:
     history = read_back.history
     store = any_store_of(world.installation, noun)
     checkers = [checker for checker in store.checkers if isinstance(checker, AtLeastOnce)] or [AtLeastOnce()]
-    differences = list(ledger.judged_by(checkers, incident, noun, read_back).found)
+    differences = list(ledger.judged_by(checkers, incident, noun, read_back).differences)
 
     accepted = max(verdict.confirmed for verdict in read_back.verdicts)
     lost = max(len(verdict.lost) for verdict in read_back.verdicts)

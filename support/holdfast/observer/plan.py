@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass, field
+from dataclasses import dataclass, field
 from typing import Any, Literal, Protocol
 
+from holdfast.base.compat import keep_old_fields
 from holdfast.observer.writer_limits import WriterLimits, current_limits
 
 LONGEST_S = 900.0  # a run ends by itself then, also when the suite has died; the longest watch takes ten minutes
@@ -34,7 +35,7 @@ class ProbeSpec(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class HttpProbe:
-    """A request that is ok with an expected status and, if given, with these words, headers and fields of JSON."""
+    """Sends a request `rate` times a second. An attempt succeeds if its response meets every `expect_` field."""
 
     name: str
     rate: float
@@ -49,55 +50,77 @@ class HttpProbe:
     within: float = 5.0  # seconds of one attempt
     sending_s: float = 0.0  # seconds of these for which the request is on its way, as on a slow line
     tls: Mapping[str, str] = field(default_factory=dict, repr=False)  # see agent/tls.py
-    kept: bool = False  # whether connections are used again
+    keep_alive: bool = False
     connect_s: float = 0.0  # seconds of `within` for the connection; 0: two
 
     def spec(self) -> Spec:
         plain = {name: getattr(self, name) for name in self.__slots__}
+        plain["kept"] = plain.pop("keep_alive")
         maps = {name: dict(plain[name]) for name in ("headers", "expect_fields", "expect_headers", "tls")}
         return {"kind": "http", **plain, **maps, "urls": list(self.urls), "expect_status": list(self.expect_status)}
 
 
 @dataclass(frozen=True, slots=True)
 class ResponsePattern:
-    """A pattern for responses: a range of statuses, and the text at one path of the JSON body."""
+    """Matches responses by a range of statuses and, optionally, by the text at one path of the JSON body."""
 
-    least: int
-    most: int
-    place: str = ""  # such as error.code; empty: whatever it says
+    min_status: int
+    max_status: int
+    json_path: str = ""  # such as "error.code"; if empty, any body matches
     text: str = ""
+
+    def spec(self) -> Spec:
+        """Return the JSON for the observer."""
+        return {"least": self.min_status, "most": self.max_status, "place": self.json_path, "text": self.text}
 
 
 @dataclass(frozen=True, slots=True)
 class WriteProbe:
-    """Writes something new with each attempt, over HTTP, and keeps what was confirmed, to be looked for afterwards.
+    """Writes a new record over HTTP `rate` times a second, and remembers which writes were confirmed.
 
-    In the texts of `urls`, `body` and `wrote` a name of `turns` in braces stands for one of its values, in turn, {seq}
-    for the number of the attempt, and {note} for the mark by which the ledger knows the write again. Ok with an
-    expected status and an id, if `told` says where one stands; surely not done with a sign of `refused` and none of
-    `open`; else the outcome is unknown.
+    The texts in `urls`, `body` and `written_facts` may contain `{seq}`, the number of the attempt, and the names of
+    `placeholders` in braces. `urls` and `body` may contain `{note}`, by which the ledger recognises a stored write.
+
+    A write is confirmed if its response has an expected status, and an id if `response_facts` names one. It has
+    certainly failed if the response matches `rejected` but not `indeterminate`. Otherwise it may have been applied.
     """
 
     name: str
     rate: float
     urls: Sequence[str]  # used in turn
-    headers: Mapping[str, str] = field(repr=False)  # tokens are in here, and Host where an address is asked
+    headers: Mapping[str, str] = field(repr=False)  # may hold tokens; needs Host if a URL has an IP address
     body: Any  # sent as JSON
-    told: Mapping[str, str]  # facts of the confirmation, mostly an `id` -> where it tells them, such as order.id
-    ledger: str = ""  # empty: the writes are known by their ids alone
-    turns: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    wrote: Mapping[str, str] = field(default_factory=dict)  # facts that are stored with the note, which proves them
-    done: Sequence[int] = (201,)
-    refused: Sequence[ResponsePattern] = (ResponsePattern(400, 499),)
-    open: Sequence[ResponsePattern] = ()
+    response_facts: Mapping[str, str]  # name -> path in the response's JSON, such as {"id": "order.id"}
+    ledger: str = ""  # if empty, the writes are known by their ids alone
+    placeholders: Mapping[str, Sequence[str]] = field(default_factory=dict)  # name -> values, used in turn
+    written_facts: Mapping[str, str] = field(default_factory=dict)  # stored values that the note's checksum covers
+    expect_status: Sequence[int] = (201,)
+    rejected: Sequence[ResponsePattern] = (ResponsePattern(400, 499),)
+    indeterminate: Sequence[ResponsePattern] = ()
     method: str = "POST"
-    within: float = 12.0  # seconds of one attempt: a usual deadline of 10 s and 2 s of travel
+    within: float = 12.0  # seconds for one attempt: a usual deadline of 10 s, and 2 s for the network
     tls: Mapping[str, str] = field(default_factory=dict, repr=False)  # see agent/tls.py
 
     def spec(self) -> Spec:
-        plain = {name: getattr(self, name) for name in self.__slots__}
-        signs = {name: [asdict(sign) for sign in plain[name]] for name in ("refused", "open")}
-        return {"kind": "write", **plain, **signs}
+        """Return the JSON for the observer."""
+        return {
+            "kind": "write",
+            "name": self.name,
+            "rate": self.rate,
+            "urls": self.urls,
+            "headers": self.headers,
+            "body": self.body,
+            "told": self.response_facts,
+            "ledger": self.ledger,
+            "turns": self.placeholders,
+            "wrote": self.written_facts,
+            "done": self.expect_status,
+            "refused": [pattern.spec() for pattern in self.rejected],
+            "open": [pattern.spec() for pattern in self.indeterminate],
+            "method": self.method,
+            "within": self.within,
+            "tls": self.tls,
+        }
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,3 +178,16 @@ class ProbePlan:
         how = {"uneven": self.uneven, "yields": self.yields, "unguarded": list(self.unguarded), "most": self.most}
         what = {"id": run, "deadline_s": self.seconds, "probes": probes, "left": list(self.left)}
         return {**what, **how, **pacing, "spares": self.spares}
+
+
+keep_old_fields(HttpProbe, kept="keep_alive")
+keep_old_fields(ResponsePattern, least="min_status", most="max_status", place="json_path")
+keep_old_fields(
+    WriteProbe,
+    told="response_facts",
+    turns="placeholders",
+    wrote="written_facts",
+    done="expect_status",
+    refused="rejected",
+    open="indeterminate",
+)

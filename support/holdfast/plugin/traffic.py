@@ -10,7 +10,7 @@ The shared step "customers are ..." calls that hook. A `Given` of your own passe
 Each request becomes an `Attempt`, and a fault under traffic becomes the scenario's `Incident`.
 
 To check writes, give a `WriteProbe` a ledger from `new_ledger`, and override `stored` or `listed` of `Traffic`.
-They return a `StoredRow` for each record that they find, made by `row_of_item`, or by `read_note` and `row_of_table`.
+They return a `StoredRow` for each record that they find, made by `row_of_write`.
 
 Shared steps give three probe names a meaning: `DIRECT` writes to the primary of a store, "instances" addresses each
 pod in turn, and "through-<node>" passes the ingress controller on that node.
@@ -18,14 +18,13 @@ pod in turn, and "through-<node>" passes the ingress controller on that node.
 
 from holdfast.observer.agent.ledger_ids import read_note
 from holdfast.observer.leftovers import Leftover
-from holdfast.observer.load import LoadPlan
 from holdfast.observer.plan import LONGEST_S, HttpProbe, ProbePlan, ResponsePattern, WriteProbe
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.traffic import DIRECT, Traffic, new_ledger
 from holdfast.scenario.traffic.spec import TrafficSpec
 from holdfast.scenario.traffic.traffic_guard import start_traffic
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import StoredRow, row_of_item, row_of_table
+from holdfast.verdicts.ledger import StoredRow, row_of_table, row_of_write
 
 __all__ = [
     "DIRECT",
@@ -34,7 +33,6 @@ __all__ = [
     "HttpProbe",
     "Incident",
     "Leftover",
-    "LoadPlan",
     "ProbePlan",
     "ResponsePattern",
     "StoredRow",
@@ -43,7 +41,7 @@ __all__ = [
     "WriteProbe",
     "new_ledger",
     "read_note",
-    "row_of_item",
     "row_of_table",
+    "row_of_write",
     "start_traffic",
 ]

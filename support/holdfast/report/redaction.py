@@ -189,7 +189,11 @@ def readable(text: str) -> str:
 
 
 REDACTOR = Redactor()
-register = REDACTOR.register
 redact = REDACTOR.redact
 redact_bytes = REDACTOR.redact_bytes
 redact_tree = REDACTOR.redact_tree
+
+
+def mask_secrets(*secrets: str | bytes | None) -> None:
+    """Mask these values in all further output and in the report. Values under five characters are not masked."""
+    REDACTOR.register(*secrets)

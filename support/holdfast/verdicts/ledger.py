@@ -219,22 +219,25 @@ class _PackedWrites:
         return False
 
 
-def row_of_item(
-    text: str, ledger: str, item: str, quantity: int, facts: Mapping[str, str] | None = None
+def row_of_write(
+    note: str, ledger: str, written_facts: Mapping[str, str], response_facts: Mapping[str, str] | None = None
 ) -> StoredRow | None:
-    """Return the write behind a row with the ledger ID `text`, an item and a quantity. None if not of this ledger."""
+    """Return the write of a `WriteProbe` behind a stored record, or None if its `note` is not of this ledger.
+
+    Pass the record's stored values for the probe's `written_facts`, in the same order, and for its `response_facts`.
+    """
     # This repeats `read_note`, to avoid creating one more object for each of a million rows.
-    parts = text.split(":")
+    parts = note.split(":")
     if len(parts) != 5:
         return None
     prefix, row_ledger, client, digits, stored_checksum = parts
     if prefix != "lg" or row_ledger != ledger or not digits.isdigit():
         return None
     seq = int(digits)
-    all_facts = {"item": item, "quantity": str(quantity)}
-    if facts:
-        all_facts.update(facts)
-    verified = _verify_checksum(stored_checksum, ledger, client, seq, item, str(quantity))
+    all_facts = dict(written_facts)
+    if response_facts:
+        all_facts.update(response_facts)
+    verified = _verify_checksum(stored_checksum, ledger, client, seq, *written_facts.values())
     return StoredRow(client, seq, verified, all_facts)
 
 

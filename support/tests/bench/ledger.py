@@ -16,7 +16,8 @@ from pathlib import Path
 
 from holdfast.observer.agent.ledger_ids import note
 from holdfast.verdicts.attempts import Attempt
-from holdfast.verdicts.ledger import StoredRow, compare, row_of_item
+from holdfast.verdicts.ledger import StoredRow, compare
+from holdfast_examples.common.binding.rows import row_of_item
 
 WRITES = 1_000_000
 MOST_SECONDS, MOST_MEGABYTES = 10.0, 500.0  # the promise

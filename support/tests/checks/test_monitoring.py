@@ -17,6 +17,7 @@ from holdfast.checks.quota import usage
 from holdfast.checks.web import logs, metrics, secrets_in_logs
 from holdfast.clients.http import HttpResponse
 from holdfast.kube import ApiError
+from holdfast_examples.common.binding import counter_checks, log_checks
 from holdfast_examples.jewelry_shop.binding import counters, health_pages, logged_day
 from support.tests.controls.control import fake
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
@@ -118,15 +119,15 @@ def readings(*figures: tuple[int, int, int, int]) -> Sequence[metrics.Reading]:
     return [metrics.read_text(METRICS % one) for one in figures]
 
 
-COUNTED = metrics.CounterReadings(
+COUNTED = counter_checks.CounterReadings(
     counters.served(200, 20),
     {"a": readings((5, 1, 0, 0), (105, 9, 8, 8)), "b": readings((0, 1, 1, 1), (100, 4, 13, 13))},
 )
 
 
 def test_counters_are_compared_without_probes() -> None:
-    assert metrics.match_the_traffic().matches(COUNTED)
-    assert metrics.never_go_back().matches(COUNTED)
+    assert counter_checks.match_the_traffic().matches(COUNTED)
+    assert counter_checks.never_go_back().matches(COUNTED)
 
 
 @pytest.mark.parametrize(
@@ -139,22 +140,22 @@ def test_counters_are_compared_without_probes() -> None:
 )
 def test_counters_that_differ_are_named(change: tuple[int, int, int, int], words: str) -> None:
     counted = replace(COUNTED, readings={**COUNTED.readings, "a": readings((5, 1, 0, 0), change)})
-    assert f"counters differ from the traffic served: {words}" in mismatch(metrics.match_the_traffic(), counted)
+    assert f"counters differ from the traffic served: {words}" in mismatch(counter_checks.match_the_traffic(), counted)
 
 
 def test_counters_that_go_back_are_named() -> None:
     counted = replace(COUNTED, readings={"a": readings((5, 5, 5, 5), (6, 4, 5, 5), (7, 4, 5, 5))})
-    assert "counters of a went back 1 times" in mismatch(metrics.never_go_back(), counted)
+    assert "counters of a went back 1 times" in mismatch(counter_checks.never_go_back(), counted)
     gone = replace(COUNTED, readings={"a": [*readings((5, 5, 5, 5)), {}]})
-    assert not metrics.never_go_back().matches(gone)
+    assert not counter_checks.never_go_back().matches(gone)
 
 
 def test_without_readings_nothing_is_said_of_counters() -> None:
     for none in ({}, {"a": readings((1, 1, 1, 1))}):
         with pytest.raises(Unknown):
-            metrics.never_go_back().matches(replace(COUNTED, readings=none))
+            counter_checks.never_go_back().matches(replace(COUNTED, readings=none))
     with pytest.raises(Unknown):
-        metrics.match_the_traffic().matches(replace(COUNTED, readings={}))
+        counter_checks.match_the_traffic().matches(replace(COUNTED, readings={}))
 
 
 FIGURE = usage.PodUsage("a", 12.0, {"django": (Decimal("0.01"), Decimal(1024))})
@@ -218,10 +219,10 @@ def test_only_the_logs_of_the_system_must_be_readable(monkeypatch: pytest.Monkey
 
     monkeypatch.setattr(cluster, "logs", log, raising=False)
     system, agreed = with_guests(cluster), fake(jobs={}, titles={}, own=["django"])
-    assert [one.pod for one in logs.read_logs(system, agreed)] == ["a", "just-begun"]
+    assert [one.pod for one in log_checks.read_logs(system, agreed)] == ["a", "just-begun"]
     silent.add("a")
     with pytest.raises(Unknown, match="the log of a cannot be read"):
-        logs.read_logs(system, agreed)
+        log_checks.read_logs(system, agreed)
 
 
 def test_figures_are_read_as_the_cluster_writes_them() -> None:
@@ -245,7 +246,7 @@ LINE: dict[str, Any] = {
 }
 ASKED = {"event": "request", "request_id": "r", "method": "GET", "path": "/", "status": 200}
 SERVICES = {"application": "django"}
-FIELDS = logs.have_the_agreed_fields(logs.ExpectedLogs(logged_day.FORMAT, {}, "", {}, SERVICES, "1.0.0"))
+FIELDS = log_checks.have_the_agreed_fields(log_checks.ExpectedLogs(logged_day.FORMAT, {}, "", {}, SERVICES, "1.0.0"))
 
 
 def journal(*lines: Any, word: str = "application") -> logs.ContainerLog:
@@ -322,7 +323,7 @@ def test_without_journals_or_secrets_nothing_is_said() -> None:
             secrets_in_logs.keep_secrets(secrets).matches(written)
 
 
-DAY = logs.ExpectedLogs(
+DAY = log_checks.ExpectedLogs(
     logged_day.FORMAT, logged_day.requests({"a sale": "r1"}, "r2"), "t1", SECRETS, SERVICES, "1.0.0"
 )
 
@@ -330,7 +331,7 @@ DAY = logs.ExpectedLogs(
 def test_requests_are_followed_from_the_front_to_the_worker() -> None:
     both, order = {"front": {"request"}, "application": {"request"}}, "an order for a valuation"
     known = {"a sale": both, order: {**both, "background worker": {"job_started", "job_finished"}}}
-    good, matcher = logs.FollowedRequests(known, True), logs.can_be_followed(DAY)
+    good, matcher = log_checks.FollowedRequests(known, True), log_checks.can_be_followed(DAY)
     assert matcher.matches(good), mismatch(matcher, good)
     half = {**both, "background worker": {"job_started"}}
     for found, words in (

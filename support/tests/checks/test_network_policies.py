@@ -116,8 +116,8 @@ OK, SILENT, UNTRIED = Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID
     ],
 )
 def test_ways_that_are_needed(attempts: Sequence[network_policies.ConnectionAttempt], words: str) -> None:
-    assert not network_policies.ConnectionAttempts([attempt(OK)]).trouble(3.0)
-    assert words in "; ".join(network_policies.ConnectionAttempts(attempts).trouble(3.0))
+    assert not network_policies.ConnectionAttempts([attempt(OK)]).late_or_failed(3.0)
+    assert words in "; ".join(network_policies.ConnectionAttempts(attempts).late_or_failed(3.0))
 
 
 @pytest.mark.parametrize(
@@ -142,7 +142,7 @@ def test_ways_that_must_be_closed(attempts: Sequence[network_policies.Connection
 def test_what_could_not_be_tried_is_not_known() -> None:
     untried = attempt(UNTRIED, "no such program")
     with pytest.raises(Unknown, match="nothing is known"):
-        network_policies.ConnectionAttempts([attempt(OK), untried]).trouble(3.0)
+        network_policies.ConnectionAttempts([attempt(OK), untried]).late_or_failed(3.0)
     with pytest.raises(Unknown, match="nothing is known"):
         network_policies.are_closed().matches(network_policies.ConnectionAttempts([attempt(SILENT), untried]))
 

@@ -14,8 +14,9 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks import volumes
 from holdfast.checks.quota import capacity, quota
-from holdfast.scenario.inspections.refusals import TOO_MUCH, is_refused_because
+from holdfast.scenario.inspections.refusals import TOO_MUCH
 from holdfast.scenario.inspections.results import is_as_agreed
+from holdfast_examples.common.binding.rejections import is_refused_because
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
 

@@ -18,9 +18,10 @@ from holdfast.checks.workloads import restarts
 from holdfast.kube import ApiError, Json, NotFound
 from holdfast.kube.errors import error_for
 from holdfast.kube.execution import ExecResult
-from holdfast.scenario.inspections.refusals import TOO_MUCH, is_refused_because
+from holdfast.scenario.inspections.refusals import TOO_MUCH
 from holdfast.scenario.platform.installation import Versions, component_of
 from holdfast.scenario.platform.workloads import Parts
+from holdfast_examples.common.binding.rejections import is_refused_because
 from holdfast_examples.jewelry_shop.binding.settings import Own
 from support.tests.fakes.shop_profile import SHOP
 

@@ -67,7 +67,7 @@ def calls(*numbers: int) -> Sequence[HttpRequest]:
 def test_answers_are_those_of_a_website(address: str) -> None:
     service = GrpcService(Here(), f"http://{address}", api.DESCRIPTIONS, api.SERVICE, "run")
     found, missing = service.send_all(calls(5, 6))
-    assert (found.status, found.told("listing.title"), found.told("listing.price")) == (200, "Lamp", 0.0)
+    assert (found.status, found.json_field("listing.title"), found.json_field("listing.price")) == (200, "Lamp", 0.0)
     assert found.request_id == found.sent_id
     assert missing.status == 404
     assert cause_of(missing) == 'NOT_FOUND (customers read "There is no such listing.")'

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from holdfast.clients.http import HttpResponse
-from holdfast.scenario.inspections.refusals import InvalidRequests
+from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.jewelry_shop.binding.sales.refused_sales import try_impossible_sales
 from holdfast_examples.jewelry_shop.binding.sign_in.authentication import sign_in_with
 from holdfast_examples.jewelry_shop.binding.store import Store

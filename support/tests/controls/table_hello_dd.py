@@ -5,9 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 
 from holdfast.checks.served import Waits
-from holdfast.checks.web.logs import ContainerLog, ExpectedLogs, LoggedRequest
+from holdfast.checks.web.logs import ContainerLog
 from holdfast.checks.web.request_logs import RequestLogs
-from holdfast.scenario.inspections.refusals import RequestBatch
+from holdfast_examples.common.binding.log_checks import ExpectedLogs, LoggedRequest
+from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.common.binding.sales import Remaining
 from holdfast_examples.hello_dd.binding.busy_day import FORMAT
 from holdfast_examples.hello_dd.binding.reports import Report
@@ -84,7 +85,7 @@ CONTROLS: dict[str, Control] = {
         **{"request_ids.demand_logged": None},
     ),
     "request in a log": looked_at("request_ids.read_request_logs", _knows("r1"), _knows(), _KEPT),
-    "customers in the logs": looked_at("logs.read_logs", _log("sold"), _log("sold to customer-1"), _DAY),
+    "customers in the logs": looked_at("log_checks.read_logs", _log("sold"), _log("sold to customer-1"), _DAY),
     "service that cannot work": looked_at("hung_instance._serving", [], ["it receives requests"]),
     "longer waits": looked_at("served.waits", Waits(0.01, 0.51), Waits(0.01, 0.02)),
 }

@@ -7,7 +7,8 @@ from typing import Any
 
 from holdfast.clients.http import HttpResponse
 from holdfast.scenario.inspections.comparison import Comparison
-from holdfast.scenario.inspections.refusals import InvalidRequest, InvalidRequests, RejectionReason
+from holdfast.scenario.inspections.refusals import RejectionReason
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.jewelry_shop.binding.reasons import REASONS
 from holdfast_examples.jewelry_shop.binding.sales.goods import Adding
 from holdfast_examples.jewelry_shop.binding.sales.opening import Opening

@@ -8,7 +8,7 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.report import formatter
 from holdfast.report.attach import attach_text
 from holdfast.report.formatter import also_checked
-from holdfast.report.redaction import register
+from holdfast.report.redaction import mask_secrets
 
 # In parts: the line of code that raises an error is shown in its trace.
 SECRET = "password=" + "hunter" + "22"
@@ -16,7 +16,7 @@ REGISTERED = "hunter" + "22-registered"
 
 
 def before_all(context: Any) -> None:
-    register(REGISTERED)
+    mask_secrets(REGISTERED)
     attach_text("attached before the first scenario", f"from before_all with {REGISTERED}")
     if os.environ.get("MIXTURE") == "before_all":
         error = RuntimeError("no platform answers")

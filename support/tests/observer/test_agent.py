@@ -31,7 +31,7 @@ def sale(port: int, within: float = 0.5) -> Probe:
     turns, wrote = {"item": ["ring"]}, {"item": "{item}", "quantity": "1"}
     body = {"item": "{item}", "notes": "{note}"}
     spec = WriteProbe(
-        "sale", 20, urls, {"Host": "shop"}, body, told, "r7", turns, wrote, refused=REFUSED, within=within
+        "sale", 20, urls, {"Host": "shop"}, body, told, "r7", turns, wrote, rejected=REFUSED, within=within
     )
     return probe_from(spec.spec())
 
@@ -49,7 +49,9 @@ def test_what_names_its_writes_itself_needs_no_id_in_the_answer() -> None:
 
     def make(port: int) -> Probe:
         url, body = f"http://127.0.0.1:{port}/notes/r7-{{seq}}", {"text": "r7-{seq}"}
-        return probe_from(WriteProbe("writes", 20, [url], {}, body, {}, "r7", done=(204,), method="PUT").spec())
+        return probe_from(
+            WriteProbe("writes", 20, [url], {}, body, {}, "r7", expect_status=(204,), method="PUT").spec()
+        )
 
     assert attempted(make, talk).outcome == "ok"
     assert seen[0].startswith(b"PUT /notes/r7-000003 HTTP/1.1\r\n")
@@ -165,7 +167,9 @@ def test_what_a_read_comes_to(talk: Talk, outcome: str) -> None:
 def test_what_asking_for_work_comes_to(talk: Talk, outcome: str) -> None:
     def make(port: int) -> Probe:
         url, told = f"http://127.0.0.1:{port}/jobs/", {"id": "id"}
-        spec = WriteProbe("jobs", 2, [url], {}, {"pace_ms": 0}, told, done=(202,), refused=REFUSED, within=0.3)
+        spec = WriteProbe(
+            "jobs", 2, [url], {}, {"pace_ms": 0}, told, expect_status=(202,), rejected=REFUSED, within=0.3
+        )
         return probe_from(spec.spec())
 
     result = attempted(make, talk)

@@ -59,12 +59,13 @@ _MAY_USE_INTERNALS = (
     "holdfast_examples/bud_stack/binding/lock.py",
     "holdfast_examples/bud_stack/binding/work/targets.py",
     "holdfast_examples/common/binding/doors.py",
+    "holdfast_examples/common/binding/log_checks.py",
     "holdfast_examples/common/binding/overrides.py",
     "holdfast_examples/common/binding/shared_faults.py",
     "holdfast_examples/common/binding/stores.py",
     "holdfast_examples/common/binding/telemetry.py",
+    "holdfast_examples/hello_dd/binding/load.py",
     "holdfast_examples/jewelry_shop/binding/background/child_killed.py",
-    "holdfast_examples/jewelry_shop/binding/background/queued_work.py",
     "holdfast_examples/jewelry_shop/binding/following.py",
     "holdfast_examples/jewelry_shop/binding/leftovers.py",
     "holdfast_examples/jewelry_shop/binding/rate_limits.py",
@@ -74,6 +75,7 @@ _MAY_USE_INTERNALS = (
     "holdfast_examples/persys_cloud/binding/scaled_up.py",
     "holdfast_examples/persys_cloud/binding/victims.py",
     "holdfast_examples/svetu/binding/grpc.py",
+    "steps/examples/health_steps.py",
 )
 _IMPURE = {"asyncio", "httpx", "io", "os", "pathlib", "random", "socket", "subprocess", "sys", "threading", "time"}
 

@@ -100,12 +100,14 @@ def test_a_scenario_shown_passes_the_dry_run_in_a_new_workspace(tmp_path: Path, 
 @pytest.mark.process
 def test_the_system_shown_can_be_installed(tmp_path: Path) -> None:
     page = DOCS / "extending.md"
-    (tmp_path / "bakery.py").write_text(blocks(page, "python")[1])
+    (tmp_path / "bakery.py").write_text("".join(blocks(page, "python")[1:3]))
     (tmp_path / "bakery_steps.py").write_text(
         'from holdfast import then\nthen("the shelf has {loaf:Loaf}")(lambda context, loaf: None)\n'
     )
     (features := tmp_path / "features" / "bakery").mkdir(parents=True)
-    (features / "shelf.feature").write_text("Feature: Shelf\n  Scenario: Rye\n    Then the shelf has rye\n")
+    (features / "shelf.feature").write_text(
+        "Feature: Shelf\n  Scenario: Rye\n    Given customers are looking at the shelf\n    Then the shelf has rye\n"
+    )
     (info := tmp_path / "bakery-1.dist-info").mkdir()
     (info / "METADATA").write_text("Metadata-Version: 2.1\nName: bakery\nVersion: 1\n")
     points = tomllib.loads("".join(blocks(page, "toml")))["project"]["entry-points"]["holdfast.systems"]

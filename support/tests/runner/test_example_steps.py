@@ -38,3 +38,8 @@ def test_a_teams_own_examples_folder_is_not_searched(tmp_path: Path, monkeypatch
     (tmp_path / "examples/oven_steps.py").touch()
     monkeypatch.syspath_prepend(tmp_path)
     assert find_spec("oven_steps") is None
+
+
+def test_the_steps_about_logs_and_refusals_are_loaded_without_any_example() -> None:
+    files = vocabulary._step_files(vocabulary.Scope([], []))
+    assert files[STEPS / "examples/health_steps.py"] == files[STEPS / "examples/refusal_steps.py"] == []

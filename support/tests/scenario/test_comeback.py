@@ -121,7 +121,7 @@ class Story(Members):
         demand_complete(self.world, STORE, limit)
 
     def data(self) -> list[str]:
-        return list(ledger.confirmed_data(self.world).found)
+        return list(ledger.confirmed_data(self.world).differences)
 
     def clean_up(self) -> None:
         try:

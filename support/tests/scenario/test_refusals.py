@@ -11,15 +11,15 @@ from holdfast.base.errors import Broken, Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.checks.web.request_logs import CustomerRequests
 from holdfast.clients.http import HttpResponse
-from holdfast.scenario.inspections.refusals import (
+from holdfast.scenario.inspections.refusals import RejectionReason
+from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rejections import (
     InvalidRequest,
     InvalidRequests,
-    RejectionReason,
     demand_unchanged,
     is_explained,
     is_refused_because,
 )
-from holdfast_examples.common.binding.former_cells import mistakes_of
 
 TAKEN = RejectionReason("the name is taken", 409, {"error": "taken"}, {"/sale": 400})
 

@@ -60,12 +60,12 @@ def system_of(listening: Collection[int], spec: Json, ports: Any) -> Any:
 def test_callers_of_a_service_arrive_where_it_leads(spec: Json, ports: Any) -> None:
     seen = readiness.look_up(system_of([8000], spec, ports))
     assert [one.complaints() for one in seen.addresses] == [[]]
-    assert seen.trouble(5) == []
+    assert seen.late_or_failed(5) == []
 
 
 def test_a_port_where_nobody_listens_is_named_although_the_instances_answer_at_their_own() -> None:
     seen = readiness.look_up(system_of([8000], {"ports": [HTTP]}, [{"name": "http", "port": 8001}]))
-    assert seen.trouble(5) == [
+    assert seen.late_or_failed(5) == [
         "till leads to port 8001, where no process listens: 10.0.0.0, 10.0.0.1",
         "till: 10.0.0.0:8001 answers not connected",
         "till: 10.0.0.1:8001 answers not connected",
@@ -76,7 +76,7 @@ def test_it_is_named_also_of_a_part_that_has_no_health_page() -> None:
     system = system_of([8000], {"ports": [HTTP]}, [{"name": "http", "port": 8001}])
     system.profile = fake(entry=lambda _: fake(health="", grpc=0))
     system.the = lambda _, name: Workload(system, name)
-    assert readiness.look_up(system).trouble(5) == [
+    assert readiness.look_up(system).late_or_failed(5) == [
         "till leads to port 8001, where no process listens: 10.0.0.0, 10.0.0.1"
     ]
 
@@ -84,10 +84,10 @@ def test_it_is_named_also_of_a_part_that_has_no_health_page() -> None:
 def test_a_port_that_no_instance_has_is_named() -> None:
     seen = readiness.look_up(system_of([8000], {"ports": [HTTP]}, None))
     assert seen.addresses[0].complaints() == ["till leads from 80 to a port that no pod has"]
-    assert seen.trouble(5) == ["no Service has an endpoint"]
+    assert seen.late_or_failed(5) == ["no Service has an endpoint"]
 
 
 def test_a_name_without_an_address_of_its_own_leads_to_the_port_that_is_called() -> None:
     spec = {"clusterIP": "None", "ports": [HTTP]}
     seen = readiness.look_up(system_of([8000], spec, [{"name": "http", "port": 8000}]))
-    assert seen.trouble(5)[0] == "till leads to port 80, where no process listens: 10.0.0.0, 10.0.0.1"
+    assert seen.late_or_failed(5)[0] == "till leads to port 80, where no process listens: 10.0.0.0, 10.0.0.1"

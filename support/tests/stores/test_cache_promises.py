@@ -370,11 +370,15 @@ def test_without_a_system_a_value_is_written_to_the_master_itself() -> None:
     assert (shown.place, shown.content, shown.left) == ("the master", "x", 59.0)
 
 
+def shop_with(view: CacheView) -> Any:
+    return SimpleNamespace(cache=SimpleNamespace(view=lambda: view))
+
+
 def test_work_proves_nothing_when_the_master_has_stayed() -> None:
     story: Any = type("Story", (), {"leader": POD})
     other = Server(replace(POD, name="redis-1"), "master", [], "")
     named = [watcher(0, master=name) for name in ("redis-1", "redis-1", "redis-0")]
-    queued_work.demand_other_master(story, CacheView([other], named, 2))
+    queued_work.demand_other_master(story, shop_with(CacheView([other], named, 2)))
     for view in (CacheView([Server(POD, "master", [], "")], named[2:], 2), CacheView([], named, 2)):
         with pytest.raises(Unknown):
-            queued_work.demand_other_master(story, view)
+            queued_work.demand_other_master(story, shop_with(view))

@@ -93,8 +93,8 @@ def test_results_speak_of_a_leader_only_where_there_is_one(toy, has_leader, titl
 
 
 def test_a_redelivery_is_kept_and_the_drain_is_read_once(world):
-    assert ledger.confirmed_data(world, "queue").found == []
-    assert ledger.confirmed_data(world, "queue").found == []
+    assert ledger.confirmed_data(world, "queue").differences == []
+    assert ledger.confirmed_data(world, "queue").differences == []
     read = ledger.read_everywhere(world.incident, "queue")
     assert read.verdicts[0].duplicates == ["producer-000000", "producer-000010"]
     assert ledger.keeps_what_was_confirmed(world.incident, "queue").complaints(read), "it is not exactly once"
@@ -102,13 +102,13 @@ def test_a_redelivery_is_kept_and_the_drain_is_read_once(world):
 
 def test_a_reversed_queue_is_broken(world):
     rewrite(world, reversed)
-    (complaint,) = ledger.confirmed_data(world, "queue").found
+    (complaint,) = ledger.confirmed_data(world, "queue").differences
     assert complaint.startswith("the queue: 18 confirmed writes are out of order")
 
 
 def test_a_lost_message_is_broken(world):
     rewrite(world, lambda waiting: waiting[1:])
-    assert ledger.confirmed_data(world, "queue").found[0] == "confirmed writes missing after the failure: 1"
+    assert ledger.confirmed_data(world, "queue").differences[0] == "confirmed writes missing after the failure: 1"
 
 
 def test_a_drain_that_broke_off_is_unknown_and_not_tried_again(world, monkeypatch):
@@ -133,7 +133,7 @@ def test_what_consumers_took_from_one_queue_does_not_stand_in_for_another(world,
         ledger.confirmed_data(world, "queue")
     joined = ReadPlace.of_partitions("both", {"p0": whole.read, "p1": list}, drains=True)
     monkeypatch.setattr(store, "read_places", lambda _: [joined])
-    assert ledger.confirmed_data(world, "queue").found == []
+    assert ledger.confirmed_data(world, "queue").differences == []
 
 
 def test_the_leader_of_another_partition_has_not_taken_over():

@@ -7,7 +7,8 @@ from dataclasses import replace
 
 from holdfast.observer.agent.ledger_ids import note, read_note
 from holdfast.verdicts.attempts import Attempt, Outcome
-from holdfast.verdicts.ledger import StoredRow, compare, row_of_item, row_of_note, row_of_table
+from holdfast.verdicts.ledger import StoredRow, compare, row_of_note, row_of_table
+from holdfast_examples.common.binding.rows import row_of_item
 from support.tests.verdicts.ledgers import verdict_of
 
 LEDGER = "r7"

@@ -39,7 +39,7 @@ class PlainDescription(StringDescription):
 
 
 class ComplaintMatcher(BaseMatcher[T], Generic[T]):
-    """Matches when `complaints` finds none; the mismatch is the complaints themselves."""
+    """The Hamcrest matcher that `without_complaints` returns. It accepts a value if `complaints(value)` is empty."""
 
     def __init__(self, promise: str, complaints: Callable[[T], Sequence[str]]) -> None:
         self._promise, self.complaints = promise, complaints

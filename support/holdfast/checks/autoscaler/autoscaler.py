@@ -64,7 +64,7 @@ class AutoscalerView:
 class HpaRules(Inspection):
     """The HPA's spec, compared with the profile."""
 
-    broken: ClassVar[str] = "The application does not grow by the agreed rules"
+    mismatch_headline: ClassVar[str] = "The application does not grow by the agreed rules"
     view: AutoscalerView
     profile: Profile
 

@@ -19,7 +19,7 @@ _NOTICEABLE_MS = 100  # a call this long adds noticeable latency
 def demand_answers(world: World, limit: float) -> None:
     """Raises Broken unless the latest requests succeeded within `limit` seconds."""
     answers = world.things.latest(TimedResponses)
-    trouble = answers.trouble(limit)
+    trouble = answers.late_or_failed(limit)
     if trouble and world.installation.profile.fault_proxy:
         proxy, incident = proxy_of(world.installation), world.find_incident(Incident)
         trouble = [
@@ -27,7 +27,7 @@ def demand_answers(world: World, limit: float) -> None:
             *called_sequentially(proxy, answers.ids),
             *trouble,
         ]
-    expect(trouble, come_within(limit), answers.unserved)
+    expect(trouble, come_within(limit), answers.late_headline)
 
 
 def held_up(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]:

@@ -35,7 +35,7 @@ Kept = Mapping[str, Mapping[str, str]]  # object -> key -> value
 class StoredConfiguration(Inspection):
     """The stored ConfigMaps and Secrets, compared with the profile. Never print it whole: it holds secrets."""
 
-    broken: ClassVar[str] = "A setting or password that the system needs is missing or not real"
+    mismatch_headline: ClassVar[str] = "A setting or password that the system needs is missing or not real"
     profile: Profile
     settings: Kept = field(repr=False)
     secrets: Kept = field(repr=False)

@@ -16,9 +16,10 @@ def demand_secrecy(world: World, place: str) -> None:
 
 
 def _logs(world: World) -> None:
-    system, day = world.installation, world.things.get(logs.ExpectedLogs)
-    matcher = secrets_in_logs.keep_secrets(secrets_in_logs.all_secrets(system, day.secrets))
-    expect(logs.read_logs(system, day.format), matcher, "A password or key is in the logs")
+    system = world.installation
+    activity = world.things.latest(logs.LoggedActivity)
+    matcher = secrets_in_logs.keep_secrets(secrets_in_logs.all_secrets(system, activity.secrets))
+    expect(activity.read_logs(system), matcher, "A password or key is in the logs")
 
 
 def _settings(world: World) -> None:

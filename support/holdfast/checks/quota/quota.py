@@ -38,7 +38,7 @@ Amounts = Mapping[str, Decimal]
 class ResourceQuota(Inspection):
     """The namespace's ResourceQuotas and LimitRanges, compared with the profile."""
 
-    broken: ClassVar[str] = "The system's share of the machines is not the agreed one"
+    mismatch_headline: ClassVar[str] = "The system's share of the machines is not the agreed one"
     quotas: Sequence[Json]
     ranges: Sequence[Json]
     profile: Profile

@@ -29,12 +29,12 @@ _MAX_REQUESTS = 100  # it is a quick check
 class Visits(TimedResponses):
     """Responses to requests for the site's page at its public URL."""
 
-    unserved: ClassVar[str] = "A customer did not get the page of the website"
+    late_headline: ClassVar[str] = "A customer did not get the page of the website"
     site: Web
     pages: Mapping[str, HttpResponse]  # by ingress address: the first wrong response, else the slowest
     causes: Callable[[], Sequence[str]]  # asked only when something was wrong
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """See Answers: the right page at each ingress address, in time."""
         found = [] if self.pages else ["no request was sent"]
         for entrance, page in self.pages.items():

@@ -29,15 +29,15 @@ _MARK = "HTTP_STATUS:"
 class CustomerRequests(HttpResponses):
     """Requests that were sent, each with its ID."""
 
-    unserved: ClassVar[str] = "A customer did not reach the system"
+    late_headline: ClassVar[str] = "A customer did not reach the system"
     answers: Sequence[HttpResponse]
     known_to: Sequence[str] = ()  # workloads that they must reach; empty: all behind the Ingress
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """See Answers: each answered 200 "ok" by the application, in time."""
         found = [] if self.answers else ["no request was sent"]
         for answer in self.answers:
-            if answer.status != 200 or answer.told("status") != "ok":
+            if answer.status != 200 or answer.json_field("status") != "ok":
                 found.append(str(answer))
             elif answer.seconds > limit:
                 found.append(f"{answer.path} took {answer.seconds:.2f} s")
@@ -95,7 +95,7 @@ def come_from(installed: Versions | None) -> ComplaintMatcher[CustomerRequests]:
     def complaints(asked: CustomerRequests) -> list[str]:
         if installed is None or not asked.answers:
             raise Unknown("the installed version is not known, or no response reports one")
-        told = [(answer.path, answer.told("version")) for answer in asked.answers]
+        told = [(answer.path, answer.json_field("version")) for answer in asked.answers]
         wrong = [(path, version) for path, version in told if version != installed.delivered]
         return [f"{path} reports version {version}, installed is {installed.delivered}" for path, version in wrong]
 

@@ -29,11 +29,11 @@ class WorkloadsReadiness:
 class InternalAddresses(TimedResponses):
     """The Services' endpoints at one moment, and a function that probes them."""
 
-    unserved: ClassVar[str] = "A part behind an internal address does not answer"
+    late_headline: ClassVar[str] = "A part behind an internal address does not answer"
     addresses: Sequence[Address]
     ask: Callable[[float], Sequence[str]]  # timeout in seconds -> the endpoints that failed
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         return self.ask(limit)
 
 

@@ -251,7 +251,7 @@ def versions(world: World) -> PodVersions:
     current, system = world.things.get(Release), world.installation
     pods = system.parts.ready_pods(system.application)
     answers = {pod.name: system.instance(pod).send("GET", system.version_page, within=_ANSWER_S) for pod in pods}
-    told = {name: str(one.told("version") or cause_of(one)) for name, one in answers.items()}
+    told = {name: str(one.json_field("version") or cause_of(one)) for name, one in answers.items()}
     serving, before = in_service(system), {pod.uid for pod in current.old}
     desired = system.parts.state(system.application).wanted
     return PodVersions(told, desired, [pod.name for pod in pods if pod.uid in before and pod.ip in serving])

@@ -6,26 +6,27 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
+from holdfast.base.compat import keep_old_fields
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.scenario.world import World
 
 
 @dataclass(frozen=True, slots=True)
 class Comparison:
-    """The result of a comparison: `what` names the record, and `found` lists its differences, if any."""
+    """How a stored record differs from what was confirmed to a client. Without differences, it is intact."""
 
-    what: str
-    found: Sequence[str]
+    name: str  # of the record, such as "order 1042"
+    differences: Sequence[str]
     figure: str = ""  # the size of the difference, for the headline of a failure
 
     @property
-    def changed(self) -> str:
+    def headline(self) -> str:
         """The headline for a record that should have stayed the same."""
-        headline = f"The {self.what} is not there any more as it was"
+        headline = f"The {self.name} is not there any more as it was"
         return f"{headline}: {self.figure}" if self.figure else headline
 
     def __str__(self) -> str:
-        return f"{self.what}: {'; '.join(self.found) or 'as it should be'}"
+        return f"{self.name}: {'; '.join(self.differences) or 'as it should be'}"
 
 
 class Confirmed(Protocol):
@@ -37,4 +38,7 @@ class Confirmed(Protocol):
 
 def has_no_differences() -> ComplaintMatcher[Comparison]:
     """Match a comparison that found no difference."""
-    return without_complaints("no difference", lambda compared: compared.found)
+    return without_complaints("no difference", lambda compared: compared.differences)
+
+
+keep_old_fields(Comparison, what="name", found="differences")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import ClassVar
 
+from holdfast.base.compat import keep_old_overrides
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.clients.http import HttpResponse
 
@@ -12,14 +13,14 @@ from holdfast.clients.http import HttpResponse
 class TimedResponses:
     """Base class for responses whose time a step judges, such as pages, connections or protocol greetings."""
 
-    unserved: ClassVar[str] = "Not everybody was answered in time"  # the headline if a response is missing or late
+    late_headline: ClassVar[str] = "Not everybody was answered in time"
 
     @property
     def ids(self) -> frozenset[str]:
         """The request IDs to search for in logs; empty if the requests had none."""
         return frozenset()
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """Describe each response that failed or took longer than `limit` seconds."""
         raise NotImplementedError
 
@@ -37,7 +38,7 @@ class HttpResponses(TimedResponses):
 class Inspection:
     """Base class for an observation of the platform that is compared with its profile."""
 
-    broken: ClassVar[str] = "Something is not as agreed"  # the headline if there are differences
+    mismatch_headline: ClassVar[str] = "Something is not as agreed"
 
     def differences(self) -> Sequence[str]:
         """Describe everything that is missing, different or unexpected."""
@@ -45,10 +46,14 @@ class Inspection:
 
 
 def come_within(limit: float) -> ComplaintMatcher[Sequence[str]]:
-    """Match an empty result of `Answers.trouble`."""
-    return without_complaints(f"every answer within {limit:g} s", lambda trouble: trouble)
+    """Match an empty result of `TimedResponses.late_or_failed`."""
+    return without_complaints(f"every answer within {limit:g} s", lambda problems: problems)
 
 
 def is_as_agreed() -> ComplaintMatcher[Inspection]:
     """Match an inspection that found no difference."""
     return without_complaints("exactly what was agreed", lambda inspection: inspection.differences())
+
+
+keep_old_overrides(TimedResponses, trouble="late_or_failed", unserved="late_headline")
+keep_old_overrides(Inspection, broken="mismatch_headline")

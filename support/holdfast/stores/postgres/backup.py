@@ -20,7 +20,7 @@ from holdfast.verdicts.restore import span
 class LatestBackup(Inspection):
     """When the last good backup was finished."""
 
-    broken: ClassVar[str] = "There is no backup as fresh as agreed"
+    mismatch_headline: ClassVar[str] = "There is no backup as fresh as agreed"
     cronjob: str
     age: timedelta | None  # None: there has never been one
     agreed: timedelta

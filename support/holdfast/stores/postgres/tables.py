@@ -46,14 +46,14 @@ WHERE child.id IS NOT NULL
 class Tables(Inspection, TimedResponses):
     """Every database for which tables were agreed."""
 
-    broken: ClassVar[str] = "A database does not have what was agreed"
+    mismatch_headline: ClassVar[str] = "A database does not have what was agreed"
     wrong: Sequence[str]
     slowest: float  # seconds for the answers of one database
 
     def differences(self) -> Sequence[str]:
         return self.wrong
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         return [f"a database took {self.slowest:.1f} s"] if self.slowest > limit else []
 
 

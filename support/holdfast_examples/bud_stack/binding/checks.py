@@ -8,7 +8,8 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
 from holdfast import ComplaintMatcher, Deadline, HttpResponse, Unknown, World, expect, without_complaints
-from holdfast.plugin.checks import HttpResponses, InvalidRequest, InvalidRequests, RejectionReason, RequestBatch
+from holdfast.plugin.checks import HttpResponses, RejectionReason
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.waiting import poll_every
 

@@ -129,7 +129,16 @@ def _create(system: Platform) -> Customers:
     urls, headers = [system.website.base + call.path], {"Host": system.website.host, **call.headers}
     told, rate = {"id": "project.id"}, system.pace(_RATE)
     probe = WriteProbe(
-        _PROJECTS, rate, urls, headers, call.body, told, ledger, wrote={"name": name}, done=(200,), refused=_SURELY_NOT
+        _PROJECTS,
+        rate,
+        urls,
+        headers,
+        call.body,
+        told,
+        ledger,
+        written_facts={"name": name},
+        expect_status=(200,),
+        rejected=_SURELY_NOT,
     )
     return _come(
         system,

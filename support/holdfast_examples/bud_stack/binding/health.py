@@ -29,7 +29,9 @@ Check = Callable[[Platform], Sequence[str]]
 
 
 def _tells(answer: HttpResponse, place: str) -> Sequence[str]:
-    return not_accepted([answer]) or ([f"{answer.path} does not tell {place}"] if answer.told(place) is None else [])
+    return not_accepted([answer]) or (
+        [f"{answer.path} does not tell {place}"] if answer.json_field(place) is None else []
+    )
 
 
 def _inside(part: str, asked: str, place: str, body: Any = None) -> Check:
@@ -86,7 +88,7 @@ class Health:
     wrong: Mapping[str, Sequence[str]]
     seconds: float
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """Each part that does not work, and a check that took longer than `limit` seconds."""
         found = [f"the {part}: {text}" for part, texts in self.wrong.items() for text in texts]
         return found + ([f"the whole check took {self.seconds:.1f} s"] if self.seconds > limit else [])
@@ -111,7 +113,9 @@ def look_up(world: World) -> Health:
 
 def finds_all_working(limit: float) -> ComplaintMatcher[Health]:
     """Matches when nothing is wrong with any part, and all checks together took at most so many seconds."""
-    return without_complaints(f"every part at work, checked within {limit:g} s", lambda seen: seen.trouble(limit))
+    return without_complaints(
+        f"every part at work, checked within {limit:g} s", lambda seen: seen.late_or_failed(limit)
+    )
 
 
 def names_exactly(parts: Collection[str]) -> ComplaintMatcher[Health]:

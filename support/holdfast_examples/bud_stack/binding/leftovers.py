@@ -101,7 +101,7 @@ def _end_work(system: Platform) -> None:
 def _remove_all(system: Platform, asked: str, finding: str) -> None:
     calls = [system.by(system.operator, asked.format(one["id"])) for one in system.rows(finding, system.mark)]
     for answer in system.ask_all(calls, _AT_ONCE):
-        if answer.told("error.code") != "being_deleted":
+        if answer.json_field("error.code") != "being_deleted":
             expect(answer, answered(200), "Something that the scenario has made cannot be removed")
     if calls:
         _await_none(system, finding, system.mark)

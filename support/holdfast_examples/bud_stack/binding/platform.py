@@ -88,7 +88,7 @@ class Platform(OnPostgresAndRedis):
         known = UNAVAILABLE if text == UNAVAILABLE.text else super().reason(text)
         if self.own.refusal_codes:
             return known
-        return replace(known, told={}, also=[replace(one, told={}) for one in known.also])
+        return replace(known, json_fields={}, alternatives=[replace(one, json_fields={}) for one in known.alternatives])
 
     @cached_property
     def mark(self) -> str:
@@ -146,7 +146,7 @@ class Platform(OnPostgresAndRedis):
         """A new session. Raises Broken when there is none."""
         answer = self.ask(self.logging_in(who, **otherwise))
         expect(answer, answered(200), "Somebody with the right password could not log in")
-        return dict(answer.told("token"))
+        return dict(answer.json_field("token"))
 
     def lasting(self, access: str) -> str:
         """Access to the same session that outlasts the scenario, so that nobody has to renew it during a failure."""
@@ -159,7 +159,7 @@ class Platform(OnPostgresAndRedis):
 
     def id_of(self, who: Person) -> str:
         """Of the account."""
-        found = str(self.do(who, "GET /users/me").told("user.id"))
+        found = str(self.do(who, "GET /users/me").json_field("user.id"))
         self.account_ids |= {found} if who in self.people else set()
         return found
 
@@ -173,7 +173,7 @@ class Platform(OnPostgresAndRedis):
     def new_key(self, who: Person) -> Mapping[str, Any]:
         """Id and key of a new access key for the first project."""
         wanted = {"name": self.unique(), "project_id": self.project_of(who)}
-        return dict(self.do(who, "POST /credentials/", wanted).told("result"))
+        return dict(self.do(who, "POST /credentials/", wanted).json_field("result"))
 
     # Ways
 
@@ -185,8 +185,8 @@ class Platform(OnPostgresAndRedis):
         """The application, so many at the same time, or all. No credential in an answer is ever shown."""
         answers = self.website.send_all(calls, at_once, ANSWER_S) if calls else []
         for one in answers:
-            mask_secrets(one.told("result.key"))  # tokens are known by their form
-            self.workflows |= {one.told("workflow_id")} - {None}
+            mask_secrets(one.json_field("result.key"))  # tokens are known by their form
+            self.workflows |= {one.json_field("workflow_id")} - {None}
         return answers
 
     def do(self, who: Person, asked: str, body: Any = None) -> HttpResponse:
@@ -202,7 +202,7 @@ class Platform(OnPostgresAndRedis):
     def listed(self, who: Person, path: str, name: str) -> Iterator[Any]:
         """Every entry of a list, page after page; `path` ends in ? or &."""
         page = 0
-        while entries := self.do(who, f"GET {path}limit={_PAGE}&page={(page := page + 1)}").told(name):
+        while entries := self.do(who, f"GET {path}limit={_PAGE}&page={(page := page + 1)}").json_field(name):
             yield from entries
             if len(entries) < _PAGE:
                 return

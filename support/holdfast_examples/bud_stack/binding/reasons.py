@@ -10,7 +10,7 @@ from holdfast.plugin.checks import RejectionReason
 def _reason(text: str, **statuses: int) -> RejectionReason:
     """The platform's words for it, each with its status."""
     first, *others = (RejectionReason(text, status, {"error.code": code}) for code, status in statuses.items())
-    return RejectionReason(text, first.status, first.told, also=others)
+    return RejectionReason(text, first.status, first.json_fields, alternatives=others)
 
 
 TAKEN = _reason("the name is taken", name_taken=400, email_taken=400)

@@ -43,11 +43,18 @@ class Sight:
     @classmethod
     def of(cls, answer: HttpResponse) -> Sight:
         """From any answer that tells of one."""
-        told = answer.told("workflow_steps") or {}
+        told = answer.json_field("workflow_steps") or {}
         events: Any = next((one for name, one in told.items() if name.endswith("_events")), {})
         begun = {one["id"]: one["payload"]["content"] for one in events.get("steps", ()) if one["payload"]}
         steps, said = ({name: str(one[key]) for name, one in begun.items()} for key in ("status", "message"))
-        return cls(time.monotonic(), answer.told("status"), answer.told("reason") or "", events.get("eta"), steps, said)
+        return cls(
+            time.monotonic(),
+            answer.json_field("status"),
+            answer.json_field("reason") or "",
+            events.get("eta"),
+            steps,
+            said,
+        )
 
     def __str__(self) -> str:
         latest = [f"{name} {status}" for name, status in self.steps.items()][-1:]
@@ -101,7 +108,7 @@ class Work:
         """Notes what an answer tells of it, if anything."""
         if answer.status == 200:
             self.sights.append(Sight.of(answer))
-            self.made = answer.told("workflow_steps")
+            self.made = answer.json_field("workflow_steps")
 
 
 @dataclass(frozen=True, slots=True)

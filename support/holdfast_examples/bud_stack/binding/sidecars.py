@@ -54,7 +54,7 @@ class Sidecar:
 class Sidecars(Inspection, TimedResponses):
     """All of them, by the names of their pods."""
 
-    broken: ClassVar[str] = "A sidecar is not as agreed"
+    mismatch_headline: ClassVar[str] = "A sidecar is not as agreed"
     agreed: Dapr
     seen: Mapping[str, Sidecar]
     refusal: str = ""  # with which the first has not stored the value
@@ -76,7 +76,7 @@ class Sidecars(Inspection, TimedResponses):
         if not one.shares:
             yield "shares nothing: a value stored through one sidecar cannot be read through another"
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """See Answers."""
         slowest = {name: max(one.health.duration, one.metadata.duration) for name, one in self.seen.items()}
         return [f"{name} took {seconds:.1f} s" for name, seconds in slowest.items() if seconds > limit]

@@ -11,7 +11,6 @@ from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.served import Refusals
 from holdfast.checks.workloads.replacement import Deletion
 from holdfast.clients.http import HttpRequest, HttpResponse
-from holdfast.scenario.inspections.refusals import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast.verdicts.attempts import Attempt as Try
 from holdfast_examples.bud_stack.binding import checks, health, reasons
 from holdfast_examples.bud_stack.binding.accounts import guessing, passwords, sessions, signing_up
@@ -30,6 +29,7 @@ from holdfast_examples.bud_stack.tests.fake_platform import (
     answer,
     refusal,
 )
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 from support.tests.controls.control import THING, Control, fake, looked_at, thing
 
 _OK, _CLOSED, _TAKEN = answer({}), refusal(401, "session_ended"), refusal(400, "name_taken")

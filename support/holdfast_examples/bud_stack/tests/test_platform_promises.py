@@ -16,7 +16,6 @@ from holdfast.base.errors import Unknown
 from holdfast.base.matchers.base import mismatch
 from holdfast.base.paths import project_dir
 from holdfast.observer.observer import HttpAnswer
-from holdfast.scenario.inspections.refusals import InvalidRequests, is_refused_because
 from holdfast_examples.bud_stack.binding import checks, reasons, sidecars
 from holdfast_examples.bud_stack.binding.accounts import guessing, secrecy
 from holdfast_examples.bud_stack.binding.questions import usage
@@ -34,6 +33,7 @@ from holdfast_examples.bud_stack.tests.fake_platform import (
     sight,
     work,
 )
+from holdfast_examples.common.binding.rejections import InvalidRequests, is_refused_because
 from support.tests.controls.control import fake
 
 CANCELLED = "Cancelled by user"

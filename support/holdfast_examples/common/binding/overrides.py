@@ -9,9 +9,8 @@ import secrets
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any, TypeVar
 
-from holdfast import ComplaintMatcher, Deadline, World, without_complaints
+from holdfast import ComplaintMatcher, Deadline, ScenarioFaults, World, without_complaints
 from holdfast.checks.workloads.rollout import look_at
-from holdfast.faults.base import Injection
 from holdfast.faults.releases import Released, rolled_out
 from holdfast.plugin.faults import Hit, Whom, means
 from holdfast.scenario.injection.hits import Select, describes
@@ -49,7 +48,7 @@ def change(world: World, part: str, settings: Mapping[str, str], what: str, *, a
         "metadata": {"annotations": {_ASKED: secrets.token_hex(4)}},
         "spec": {"containers": [{"name": entry.container, "env": env}]},
     }
-    if earlier := _open(ready.open, entry.name):
+    if earlier := _active_change(world, entry.name):
         earlier.change, earlier.what = body, what
         earlier.inject(system.cluster)
     else:
@@ -65,7 +64,9 @@ def change(world: World, part: str, settings: Mapping[str, str], what: str, *, a
     world.eventually(look, working, FULL_STRENGTH_S, reason, must_take_it=True)
 
 
-def _open(injections: list[Injection], deployment: str) -> Released | None:
-    """The change that the workload has already."""
-    faults = [one.fault for one in injections]
-    return next((one for one in faults if isinstance(one, Released) and one.deployment == deployment), None)
+def _active_change(world: World, deployment: str) -> Released | None:
+    """Return the change that this Deployment already has, if any."""
+    for injection in ScenarioFaults(world).active():
+        if isinstance(injection.fault, Released) and injection.fault.deployment == deployment:
+            return injection.fault
+    return None

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from holdfast import ComplaintMatcher, HttpResponse, without_complaints
-from holdfast.plugin.checks import InvalidRequests, RejectionReason, RequestBatch
 
 
 def wrong_status(answer: HttpResponse) -> str:
@@ -19,8 +18,3 @@ def answered(status: int, *others: int) -> ComplaintMatcher[HttpResponse]:
         return [] if response.status in expected else [wrong_status(response)]
 
     return without_complaints(f"an answer {' or '.join(map(str, expected))}", complaints)
-
-
-def are_rejected(reason: RejectionReason) -> ComplaintMatcher[InvalidRequests | RequestBatch]:
-    """Match requests that were all rejected for this reason."""
-    return without_complaints(f"a refusal because {reason.text}", lambda requests: requests.complaints(reason))

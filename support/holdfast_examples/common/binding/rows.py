@@ -9,6 +9,7 @@ from typing import Any
 
 from holdfast import ComplaintMatcher, without_complaints
 from holdfast.plugin.checks import Comparison
+from holdfast.plugin.traffic import StoredRow, row_of_write
 
 Row = Mapping[str, Any]
 
@@ -22,9 +23,16 @@ def differences(wanted: Row, seen: Row, names: Sequence[str]) -> list[str]:
     ]
 
 
+def row_of_item(
+    text: str, ledger: str, item: str, quantity: int, facts: Mapping[str, str] | None = None
+) -> StoredRow | None:
+    """Return the write behind a stored sale, or None if its note `text` is not of this ledger."""
+    return row_of_write(text, ledger, {"item": item, "quantity": str(quantity)}, facts)
+
+
 def is_identical() -> ComplaintMatcher[Comparison]:
     """Match a comparison that found no difference."""
-    return without_complaints("no difference", lambda comparison: comparison.found)
+    return without_complaints("no difference", lambda comparison: comparison.differences)
 
 
 def plain(value: Any) -> Any:

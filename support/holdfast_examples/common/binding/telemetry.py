@@ -1,4 +1,4 @@
-"""Reads the examples' logs and metrics.
+"""Reads the examples' logs, metrics and versions.
 
 Uses holdfast's internal modules to read them exactly as the shared steps do.
 """
@@ -10,8 +10,11 @@ from typing import Any
 
 from holdfast import Deadline, HttpResponse, Installation, Pod, World, throughout
 from holdfast.checks.web import logs, metrics, request_ids, request_logs, secrets_in_logs
-from holdfast.plugin.checks import LogFormat, TimedResponses
+from holdfast.plugin.checks import TimedResponses
 from holdfast.report.redaction import spellings
+from holdfast.scenario.platform.installation import Versions
+from holdfast_examples.common.binding import log_checks
+from holdfast_examples.common.binding.log_checks import LogFormat
 
 LOG_DELAY_S = logs.WRITTEN_S
 _ABSENT_S = 2.0  # for which a request must stay out of a log: its line would have been written by then
@@ -27,7 +30,7 @@ def json_lines(text: str, containing: str = "") -> list[Mapping[str, Any]]:
 
 def is_logged(system: Installation, log_format: LogFormat, workload: str, text: str) -> bool:
     """Return whether any container of a workload has logged this text."""
-    return any(log.part == workload and text in log.text for log in logs.read_logs(system, log_format))
+    return any(log.part == workload and text in log.text for log in log_checks.read_logs(system, log_format))
 
 
 def logged_ids(system: Installation, responses: TimedResponses, workload: str) -> frozenset[str]:
@@ -69,6 +72,11 @@ def metric_totals(system: Installation, workload: str, pod: Pod) -> Mapping[str,
     return metrics.figures_of(system, workload, pod)
 
 
+def scrape_counters(system: Installation, workload: str, pod: Pod) -> Series:
+    """Scrape a pod, and return its counters without the gauges. Raises Unknown if the scrape fails."""
+    return metrics.read_text(metrics.scrape(system, workload, pod))
+
+
 def series_in(response: HttpResponse) -> Series:
     """Parse the response of a metrics endpoint."""
     return metrics.read_series(response.text)
@@ -82,3 +90,25 @@ def samples_of(name: str, scrapes: Iterable[Series]) -> list[tuple[Mapping[str, 
             if metric == name:
                 samples.append((metrics.labels_of(labels), value))
     return samples
+
+
+class ReportsVersions(Installation):
+    """An installation whose application reports its version on its health page."""
+
+    def deployed_version(self) -> str | None:
+        """Return the version that every pod should report, or None if the profile does not say where it is set."""
+        raise NotImplementedError
+
+    def versions(self) -> Versions | None:
+        """Return the deployed version and what each ready pod reports."""
+        deployed = self.deployed_version()
+        if deployed is None:
+            return None
+        reported = {}
+        for pod in self.parts.ready_pods("application"):
+            response = self.instance(pod).send("GET", self.version_page)
+            if response.status == 200:
+                reported[pod.name] = str(response.json_field("version"))
+            else:
+                reported[pod.name] = response.describe_error()
+        return Versions(deployed, reported)

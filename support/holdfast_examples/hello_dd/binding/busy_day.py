@@ -7,8 +7,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 
 from holdfast import HttpRequest, HttpResponse, World, expect
-from holdfast.plugin.checks import CounterReadings, ExpectedLogs, ExpectedRise, LogFormat, LoggedRequest
+from holdfast_examples.common.binding.counter_checks import CounterReadings, ExpectedRise, read_while
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.log_checks import ExpectedLogs, LogFormat, LoggedRequest
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.orders import new_customer
@@ -46,7 +47,7 @@ def live(world: World) -> tuple[CounterReadings, ExpectedLogs]:
     demand_open(world.installation.profile, "store_telemetry", "new_products")  # it sells the product out
     times, customer, key = world.things.get(Product).pieces, new_customer(), secrets.token_hex(16)
     latest: dict[str, HttpResponse] = {}
-    readings = CounterReadings.scrape_during(world.installation, GATEWAY, _live(world, times, customer, key, latest))
+    readings = read_while(world.installation, GATEWAY, _live(world, times, customer, key, latest))
     requests = {
         what: LoggedRequest(answer.request_id, _DONE[what][1], _events(what)) for what, answer in latest.items()
     }

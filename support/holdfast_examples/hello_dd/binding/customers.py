@@ -4,13 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from decimal import Decimal
 
 from holdfast import expect
 from holdfast.plugin.traffic import (
     LONGEST_S,
     HttpProbe,
-    LoadPlan,
     ProbePlan,
     ResponsePattern,
     StoredRow,
@@ -18,10 +16,10 @@ from holdfast.plugin.traffic import (
     TrafficSpec,
     WriteProbe,
     new_ledger,
-    row_of_item,
 )
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.rows import row_of_item
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import OnlineStore
 
@@ -37,8 +35,6 @@ SELECT customer_id AS note, order_id AS id, total, product_id AS item, quantity
 FROM orders.orders JOIN orders.order_items USING (order_id) WHERE status = 'CONFIRMED' AND customer_id LIKE %s
 """
 _HURRY = 4  # multiple of their rate at most, before a fault and after it
-# Of a crowd: each opens two pages a second, and comes within a minute and a half; then half a minute at the peak.
-_PAGES, _COMING_S, _PEAK_S = 2, 90, 30
 
 
 @dataclass(slots=True)
@@ -71,8 +67,8 @@ def _buy(system: OnlineStore, rate: float) -> Customers:
         ledger,
         {"item": goods},
         {"item": "{item}", "quantity": "1"},
-        refused=_REFUSED,
-        open=(_IN_PROGRESS,),
+        rejected=_REFUSED,
+        indeterminate=(_IN_PROGRESS,),
     )
     return _come(system, probe, ledger)
 
@@ -93,7 +89,7 @@ def _look_up(system: OnlineStore, rate: float) -> Customers:
     receipts = system.website.send_all(orders, at_once=1)
     for receipt in receipts:
         expect(receipt, answered(201), "An order was not confirmed before anything was broken")
-    paths = [system.look_up(str(receipt.told("orderId"))).path for receipt in receipts]
+    paths = [system.look_up(str(receipt.json_field("orderId"))).path for receipt in receipts]
     return _come(system, _asking(system, _LOOK_UPS, rate, paths, {"status": "CONFIRMED"}))
 
 
@@ -121,11 +117,3 @@ def come(system: OnlineStore, doing: str) -> Customers:
     """Customers who do this all the time, whatever the store does."""
     begin, rate = DOING[doing]
     return begin(system, system.pace(rate))
-
-
-def crowd(system: OnlineStore, number: int) -> LoadPlan:
-    """So many customers, more and more of them, who open the page of a product that nobody buys."""
-    product = system.in_stock(price=Decimal("1299.99"))  # another one than on any other page
-    url, seconds = system.website.base + api.page(product.id).path, _COMING_S + _PEAK_S
-    right = (product.id, str(product.price))
-    return LoadPlan(url, number * _PAGES, seconds, {"Host": system.website.host}, grows=_COMING_S, holds=right)

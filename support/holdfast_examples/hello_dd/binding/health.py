@@ -6,8 +6,8 @@ from collections.abc import Collection
 from dataclasses import dataclass
 
 from holdfast import ComplaintMatcher, HttpResponse, World, without_complaints
-from holdfast.plugin.checks import RequestBatch
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import STOCK, store_of
 
@@ -46,7 +46,7 @@ def names_as_broken(services: Collection[str]) -> ComplaintMatcher[HealthCheck]:
 
 
 def _wrong(answer: HttpResponse, broken: Collection[str]) -> list[str]:
-    told = answer.told("services" if answer.status == 200 else "error.details.services")
+    told = answer.json_field("services" if answer.status == 200 else "error.details.services")
     status = [f"the health check was answered {answer.status or 'not at all'}: {answer.describe_error()}"]
     if not isinstance(told, dict):
         return status

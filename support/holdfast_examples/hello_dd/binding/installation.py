@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from holdfast.plugin.traffic import LoadPlan, Traffic
-from holdfast_examples.hello_dd.binding import customers
+from holdfast.plugin.traffic import Traffic
+from holdfast_examples.hello_dd.binding import customers, load
 from holdfast_examples.hello_dd.binding.store import OnlineStore
 
 
@@ -14,6 +14,4 @@ class HelloDD(OnlineStore):
         """Start the traffic of the step "customers are <doing>"."""
         return customers.come(self, doing)
 
-    def crowd(self, number: int) -> LoadPlan:
-        """Return the plan for a load that ramps up to this many customers."""
-        return customers.crowd(self, number)
+    crowd = load.crowd

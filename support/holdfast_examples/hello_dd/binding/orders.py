@@ -9,10 +9,11 @@ from decimal import Decimal
 from typing import Any
 
 from holdfast import ComplaintMatcher, HttpRequest, HttpResponse, Unknown, World, expect, without_complaints
-from holdfast.plugin.checks import Comparison, InvalidRequest, InvalidRequests, RequestBatch
+from holdfast.plugin.checks import Comparison
 from holdfast_examples.common.binding import sales
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.rows import Row, differences
 from holdfast_examples.common.binding.sales import ConcurrentSales, PricedSale, Remaining, Sale
@@ -64,7 +65,7 @@ class Orders(RequestBatch, Sale, PricedSale, ConcurrentSales):
     @property
     def numbers(self) -> Sequence[str]:
         """See ConcurrentSales."""
-        return [str(answer.told("orderId")) for answer in self.confirmed]
+        return [str(answer.json_field("orderId")) for answer in self.confirmed]
 
     @property
     def causes(self) -> Sequence[str]:
@@ -112,9 +113,9 @@ def _flat(receipt: Mapping[str, Any]) -> Mapping[str, Any]:
 
 
 def _tells_what_is_left(answer: HttpResponse, pieces: int) -> bool:
-    left = answer.told("error.details.available")
-    asked = answer.told("error.details.requested")
-    return only_left(left).fits(answer) and isinstance(left, int) and left < pieces == asked
+    left = answer.json_field("error.details.available")
+    asked = answer.json_field("error.details.requested")
+    return only_left(left).matches(answer) and isinstance(left, int) and left < pieces == asked
 
 
 def _confirmed(world: World, product: Product) -> list[Row]:

@@ -9,7 +9,7 @@ from decimal import Decimal
 from typing import Any
 
 from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, without_complaints
-from holdfast.plugin.checks import RequestBatch
+from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.hello_dd.binding import api
 from holdfast_examples.hello_dd.binding.store import STOCK, OnlineStore, Product, store_of
@@ -103,7 +103,7 @@ def beside_stored(world: World) -> Shown:
 
 def _as_told(product: Product, stock: HttpResponse) -> Mapping[str, Any]:
     """While the stock service is stopped, the product is as the scenario took it."""
-    now = {"stock_level": stock.told("stockLevel"), "reserved_stock": stock.told("reservedStock")}
+    now = {"stock_level": stock.json_field("stockLevel"), "reserved_stock": stock.json_field("reservedStock")}
     return {**_as_stored(product), **(now if stock.status == 200 else {"reserved_stock": product.reserved})}
 
 

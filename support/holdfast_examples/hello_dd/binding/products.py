@@ -93,8 +93,8 @@ def _product(product: str, stock: HttpResponse, price: HttpResponse) -> Product:
 
 def figure(service: str, product: str, answer: HttpResponse, name: str) -> Any:
     """One field of what a service itself says of a product. Raises Unknown when it does not say that."""
-    if answer.status == 200 and answer.told(name) is not None:
-        return answer.told(name)
+    if answer.status == 200 and answer.json_field(name) is not None:
+        return answer.json_field(name)
     why = f"its answer has no {name}" if answer.status == 200 else answer.describe_error()
     headline = f"the {service} does not tell of the product {product}: {why}"
     remedy = f"Under own.products, name only products for which it answers GET {answer.path} with {name}."

@@ -18,7 +18,7 @@ _FAILURES = {
 
 
 def _reason(text: str, status: int, code: str, *also: RejectionReason) -> RejectionReason:
-    return RejectionReason(text, status, {"error.code": code}, also=also)
+    return RejectionReason(text, status, {"error.code": code}, alternatives=also)
 
 
 _ALL = (

@@ -10,9 +10,9 @@ from datetime import timedelta
 from hamcrest import not_none
 
 from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, expect, format_value, without_complaints
-from holdfast.plugin.checks import RequestBatch
 from holdfast_examples.common.binding import shared_faults
 from holdfast_examples.common.binding.doors import demand_open, why_shut
+from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.rows import Row, differences
 from holdfast_examples.common.binding.shared_faults import ProxiedCalls
@@ -74,7 +74,7 @@ def keep_busy(world: World) -> Report:
 def _who_makes(world: World, report: Report) -> str | None:
     """The instance whose log has the report."""
     system, (accepted,) = store_of(world), report.answers
-    container, number = system.profile.entry(WORKER).container, str(accepted.told("jobId"))
+    container, number = system.profile.entry(WORKER).container, str(accepted.json_field("jobId"))
     pods = system.parts.ready_pods(WORKER)
     logs = {pod.name: system.cluster.logs(system.namespace, pod.name, container, since_s=_RECENT_S) for pod in pods}
     return next((name for name, text in logs.items() if number in text), None)
@@ -113,20 +113,22 @@ def _end(world: World, report: Report, limit: float) -> HttpResponse:
 def _status(world: World, report: Report) -> HttpResponse:
     (accepted,) = report.answers
     expect(accepted, answered(202), "A stock report was not accepted")
-    return store_of(world).website.ask(api.report_status(str(accepted.told("jobId"))))
+    return store_of(world).website.ask(api.report_status(str(accepted.json_field("jobId"))))
 
 
 def _is(*statuses: str) -> ComplaintMatcher[HttpResponse]:
     return without_complaints(
         " or ".join(statuses),
         lambda seen: (
-            [] if seen.told("status") in statuses else [f"it is {seen.told('status') or seen.describe_error()}"]
+            []
+            if seen.json_field("status") in statuses
+            else [f"it is {seen.json_field('status') or seen.describe_error()}"]
         ),
     )
 
 
 def _empty(report: HttpResponse) -> list[str]:
-    empty = report.told("status") == "completed" and not report.told("result")
+    empty = report.json_field("status") == "completed" and not report.json_field("result")
     return ["a report was called completed and has no result"] if empty else []
 
 
@@ -137,14 +139,14 @@ def has_the_right_figures(stored: Row, attempts: int = 1) -> ComplaintMatcher[Ht
     """
 
     def complaints(report: HttpResponse) -> list[str]:
-        if report.told("status") != "completed" or _empty(report):
-            return _empty(report) or [f"it has failed: {format_value(report.told('error'))}"]
-        if report.told("attempts") < attempts:
+        if report.json_field("status") != "completed" or _empty(report):
+            return _empty(report) or [f"it has failed: {format_value(report.json_field('error'))}"]
+        if report.json_field("attempts") < attempts:
             raise Unknown("the report was finished before its worker was lost")
-        lines = report.told("result.lines")
+        lines = report.json_field("result.lines")
         line: Row = next((one for one in lines if one["productId"] == stored["productId"]), {})
         sums = {total: sum(one[name] for one in lines) for total, name in _TOTALS.items()}
-        wrong = differences(sums, report.told("result.totals"), list(sums))
+        wrong = differences(sums, report.json_field("result.totals"), list(sums))
         twice = len(lines) - len({one["productId"] for one in lines})
         if twice:
             return [f"the report was made more than once: {twice} of its lines are there again"]
@@ -157,9 +159,11 @@ def has_failed_because_of(service: str) -> ComplaintMatcher[HttpResponse]:
     """Matches a report that is marked as failed, with an error that names this service."""
 
     def complaints(report: HttpResponse) -> list[str]:
-        named = str(report.told("error.code")).startswith(api.BEHIND[service])
-        if report.told("status") == "failed" and named:
+        named = str(report.json_field("error.code")).startswith(api.BEHIND[service])
+        if report.json_field("status") == "failed" and named:
             return []
-        return _empty(report) or [f"it is {report.told('status')}, its error is {format_value(report.told('error'))}"]
+        return _empty(report) or [
+            f"it is {report.json_field('status')}, its error is {format_value(report.json_field('error'))}"
+        ]
 
     return without_complaints(f"a report that has failed because of the {service}", complaints)

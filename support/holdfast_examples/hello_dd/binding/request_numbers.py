@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from holdfast import ComplaintMatcher, World, without_complaints
-from holdfast.plugin.checks import RequestBatch
 from holdfast_examples.common.binding import telemetry
+from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.hello_dd.binding.store import GATEWAY, PRICE, STOCK
 
 _RECENT_S = 120  # of log that are read: a scenario's requests are younger

@@ -18,8 +18,8 @@ from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.base.expect import expect
 from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.profiles import load_profile
-from holdfast.scenario.inspections.refusals import is_refused_because
 from holdfast.scenario.world import World
+from holdfast_examples.common.binding.rejections import is_refused_because
 from holdfast_examples.common.binding.sales import costs
 from holdfast_examples.common.tests.shut_doors import promises_by_reach, published, scenarios
 from holdfast_examples.hello_dd.binding import (

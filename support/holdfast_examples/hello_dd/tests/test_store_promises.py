@@ -15,9 +15,20 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
 from holdfast.clients.http import HttpResponse
 from holdfast.profiles import load_profile
-from holdfast.scenario.inspections.refusals import is_refused_because
+from holdfast_examples.common.binding.rejections import is_refused_because
 from holdfast_examples.common.binding.sales import confirms_exactly, costs
-from holdfast_examples.hello_dd.binding import api, books, busy_day, customers, health, orders, pages, reasons, reports
+from holdfast_examples.hello_dd.binding import (
+    api,
+    books,
+    busy_day,
+    customers,
+    health,
+    load,
+    orders,
+    pages,
+    reasons,
+    reports,
+)
 from holdfast_examples.hello_dd.binding.installation import HelloDD
 from holdfast_examples.hello_dd.binding.settings import Own
 from holdfast_examples.hello_dd.binding.store import PRICE, STOCK, Product
@@ -125,11 +136,11 @@ def test_an_order_costs_what_its_pieces_cost() -> None:
 @pytest.mark.usefixtures("any_store")
 def test_an_order_is_stored_and_shown_as_it_was_confirmed() -> None:
     row = orders._flat(receipt().body)
-    assert ordered(receipt()).beside_stored(world_with(row)).found == []
-    assert "stored: total" in ordered(receipt()).beside_stored(world_with({**row, "total": "1.00"})).found[0]
-    assert "stored: status" in ordered(receipt()).beside_stored(world_with()).found[0]
+    assert ordered(receipt()).beside_stored(world_with(row)).differences == []
+    assert "stored: total" in ordered(receipt()).beside_stored(world_with({**row, "total": "1.00"})).differences[0]
+    assert "stored: status" in ordered(receipt()).beside_stored(world_with()).differences[0]
     other = replace(receipt(status="FAILED"), status=200)
-    assert "shown: status" in ordered(receipt()).beside_stored(world_with(row, shown=other)).found[0]
+    assert "shown: status" in ordered(receipt()).beside_stored(world_with(row, shown=other)).differences[0]
 
 
 @pytest.mark.usefixtures("any_store")
@@ -338,6 +349,6 @@ def test_a_confirmed_order_is_known_again_by_its_customer() -> None:
 
 def test_a_crowd_opens_two_pages_a_second_each() -> None:
     store: Any = Store()
-    plan = customers.crowd(store, 100)
+    plan = load.crowd(store, 100)
     assert (plan.rate, plan.seconds, plan.requests) == (200, 120, 15_000)
     assert "1299.99" in plan.holds

@@ -22,9 +22,9 @@ def tells(**wanted: object) -> ComplaintMatcher[HttpResponse]:
         if not 200 <= answer.status < 300:  # the statuses that mean "done"
             return [wrong_status(answer)]
         return [
-            f"{name} is {answer.told(name)!r} instead of {value!r}"
+            f"{name} is {answer.json_field(name)!r} instead of {value!r}"
             for name, value in wanted.items()
-            if answer.told(name) != value
+            if answer.json_field(name) != value
         ]
 
     return without_complaints(", ".join(f"{name} {value}" for name, value in wanted.items()), complaints)

@@ -61,7 +61,7 @@ class Visitor:
     def session(self, person: Person) -> Session:
         """A session of that person. Raises Unknown when signing in fails: what follows could not be judged."""
         answer = self.sign_in(person.username, person.password)
-        token = answer.told("access")
+        token = answer.json_field("access")
         if answer.status != 200 or not token:
             raise Unknown(f"{person.username} could not sign in: {answer}")
         return Session(self.way, str(token))

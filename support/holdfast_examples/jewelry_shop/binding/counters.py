@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from holdfast import Unknown, World
-from holdfast.plugin.checks import CounterReadings, ExpectedRise
+from holdfast_examples.common.binding.counter_checks import CounterReadings, ExpectedRise, read_while
 from holdfast_examples.jewelry_shop.binding.shop import shop_of
 from holdfast_examples.jewelry_shop.binding.store import Store
 
@@ -26,7 +26,7 @@ def count(world: World) -> CounterReadings:
     """
     work = _serve(world.things.get(Store), _REQUESTS, _SALES_MADE)
     rises = served(_REQUESTS, _SALES_MADE, own_metric=shop_of(world).own.sales_metric)
-    return CounterReadings(rises, CounterReadings.scrape_during(world.installation, "application", work))
+    return CounterReadings(rises, read_while(world.installation, "application", work))
 
 
 def served(requests: int, sales: int, *, own_metric: bool = True) -> Sequence[ExpectedRise]:

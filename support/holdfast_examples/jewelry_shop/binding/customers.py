@@ -19,10 +19,9 @@ from holdfast.plugin.traffic import (
     TrafficSpec,
     WriteProbe,
     new_ledger,
-    row_of_item,
 )
 from holdfast_examples.common.binding import stores
-from holdfast_examples.common.binding.rows import Row
+from holdfast_examples.common.binding.rows import Row, row_of_item
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store
 
@@ -203,7 +202,7 @@ def order_valuations(system: Shop, company: str) -> Customers:
         store.stock(f"RING{number:02}", "750.00", _PLENTY)
     headers = {**store.owner.authorization, "Host": system.profile.site.host}
     url, told = f"{_entrance(system)}/api/jobs/valuations/", {"id": "id"}
-    probe = WriteProbe(JOBS, _WORK_RATE, [url], headers, {"pace_ms": 0}, told, done=(202,), refused=_REFUSED)
+    probe = WriteProbe(JOBS, _WORK_RATE, [url], headers, {"pace_ms": 0}, told, expect_status=(202,), rejected=_REFUSED)
     run = system.observer.start(_plan(system, [probe]))
     return Customers(run, "", JOBS, system=system, store=store, specification=replace(_SPEC, min_successes=_FEW_JOBS))
 
@@ -250,7 +249,7 @@ def _selling(
         ledger,
         {"till": [store.shop.terminal_id, *tills], "item": [piece.id for piece in store.pieces]},
         {"item": "{item}", "quantity": "1"},
-        refused=_REFUSED,
+        rejected=_REFUSED,
     )
 
 

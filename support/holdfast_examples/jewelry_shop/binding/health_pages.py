@@ -48,7 +48,7 @@ class Pages:
 class HealthPages(TimedResponses):
     """What all ready instances say, and what is true beside it."""
 
-    unserved: ClassVar[str] = "A status page is missing or late"
+    late_headline: ClassVar[str] = "A status page is missing or late"
     pages: Sequence[Pages]
     version: str  # empty: none is configured
     workers: Sequence[str]  # instances that are ready
@@ -57,7 +57,7 @@ class HealthPages(TimedResponses):
     def __str__(self) -> str:
         return ", ".join(map(str, self.pages)) or "nobody"
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """See Answers: what a page says is another question."""
         pages = [(one.pod, path, answer) for one in self.pages for path, answer in one.answers.items()]
         silent = [f"{pod}: {path} {answer.error}" for pod, path, answer in pages if answer.error]
@@ -103,7 +103,7 @@ def _of_instance(pages: Pages, health: HealthPages, seconds: float, missing: str
     own, live, startup, ready, detailed = (pages.answers[path] for path in _PAGES)
     if not health.detailed:
         return [*slow, *_plain_pages(pages, health, missing)]
-    wanted = {"status": "ok", "version": health.version or own.told("version"), "pod": pages.pod}
+    wanted = {"status": "ok", "version": health.version or own.json_field("version"), "pod": pages.pod}
     found = _page(own, 200, wanted, ["environment"])
     found += _page(live, 200, {"status": "alive"}) + _page(startup, 200, {"status": "started"})
     return [*slow, *found, *_ready_page(ready, missing), *_detailed_page(detailed, missing, health.workers)]
@@ -119,15 +119,15 @@ def _plain_pages(pages: Pages, health: HealthPages, missing: str) -> list[str]:
         for one, status in wanted
         if one.status != status
     ]
-    if health.version and own.told("version") != health.version:
-        found.append(f"{own.path}: version is {own.told('version')!r} instead of {health.version!r}")
+    if health.version and own.json_field("version") != health.version:
+        found.append(f"{own.path}: version is {own.json_field('version')!r} instead of {health.version!r}")
     for part, name in _CHECKS.items():
-        told = detailed.told(f"checks.{name}.status")
+        told = detailed.json_field(f"checks.{name}.status")
         if part == missing and told in (*_WELL, None):
             found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} away and called {format_value(told)}")
         elif part not in _WITH.get(missing, {missing}) and told not in _WELL:
             found.append(f"the {NAMES[part]} {_be(part, 'is', 'are')} called {format_value(told)}")
-    named = workers_in(detailed.told("checks.celery") or {})
+    named = workers_in(detailed.json_field("checks.celery") or {})
     if not missing and sorted(named) != sorted(health.workers):
         found.append(
             f"{detailed.path} names the workers {format_value(named)}, ready are {format_value(sorted(health.workers))}"
@@ -151,7 +151,7 @@ def _page(answer: HttpResponse, status: int, wanted: Mapping[str, Any], others: 
 
 def _named(answer: HttpResponse) -> str:
     """What a page calls missing, and why."""
-    told = answer.told("checks") or answer.body
+    told = answer.json_field("checks") or answer.body
     parts = told.items() if isinstance(told, dict) else []
     bad = [
         f"{name} {part.get('status')} ({part.get('message') or part.get('reason')})"
@@ -170,7 +170,7 @@ def _ready_page(answer: HttpResponse, missing: str) -> list[str]:
     found = _page(answer, status, {"status": word}, ["database", "cache"])
     if found:
         return found
-    database, cache = answer.told("database"), answer.told("cache")
+    database, cache = answer.json_field("database"), answer.json_field("cache")
     if away:
         return _unavailable(database, "database", "reason") + _well(cache, "cache")
     found = _well(database, "database")
@@ -184,7 +184,7 @@ def _detailed_page(answer: HttpResponse, missing: str, workers: Sequence[str]) -
         return [f"health page said ok while the {NAMES[missing]} {_be(missing, 'was', 'were')} away"]
     status, word = (503, "unhealthy") if missing else (200, "healthy")
     found = _page(answer, status, {"status": word}, ["checks"])
-    checks = answer.told("checks")
+    checks = answer.json_field("checks")
     if found or not isinstance(checks, dict) or set(checks) != set(_CHECKS.values()):
         return found or [f"{answer.path} tells of {checks} only"]
     for part, name in _CHECKS.items():

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from holdfast import HttpRequest, HttpResponse, Installation, World, expect
-from holdfast.plugin.checks import ExpectedLogs, LogFormat, LoggedRequest
+from holdfast_examples.common.binding.log_checks import ExpectedLogs, LogFormat, LoggedRequest
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.background.finished import demand_finished
 from holdfast_examples.jewelry_shop.binding.background.valuations import Valuation

@@ -46,13 +46,13 @@ def move_in(way: Sender, owner: Person, employee: Person, slug: str, company_nam
     Raises Unknown when the account is refused or has no tenant, Broken when the shop refuses anything else.
     """
     signed_in = Visitor(way).sign_in(owner.username, owner.password)
-    if signed_in.status in (400, 401) or (signed_in.status == 200 and not signed_in.told("user.tenant_id")):
+    if signed_in.status in (400, 401) or (signed_in.status == 200 and not signed_in.json_field("user.tenant_id")):
         why = "it has no tenant, or needs a second factor" if signed_in.status == 200 else signed_in.describe_error()
         headline = f"{owner.username} cannot work as the owner of a shop: {why}"
         remedy = "Correct own.shops or own.open_shop in the profile."
         raise Unknown(Explanation(headline, remedies=[remedy]))
     expect(signed_in, answered(200), "The owner of a shop cannot sign in")
-    session, last = Session(way, str(signed_in.told("access"))), signed_in
+    session, last = Session(way, str(signed_in.json_field("access"))), signed_in
     tills = [row for row in session.rows("/api/terminals/") if row["is_active"]]
     if not tills:
         branches = session.rows("/api/branches/")
@@ -62,7 +62,7 @@ def move_in(way: Sender, owner: Person, employee: Person, slug: str, company_nam
         last = session.add_till(f"till-{secrets.token_hex(4)}", (branches or [last.body])[0]["id"])
         expect(last, answered(201), "A shop cannot open its first till")
     till = (tills or [last.body])[0]
-    ids = (str(signed_in.told("user.tenant_id")), slug, company_name, str(till["branch"]), str(till["id"]))
+    ids = (str(signed_in.json_field("user.tenant_id")), slug, company_name, str(till["branch"]), str(till["id"]))
     return OpenShop(*ids, owner, employee, replace(last, text="")), session  # a sign-in's text holds tokens
 
 

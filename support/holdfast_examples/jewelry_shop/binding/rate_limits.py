@@ -39,7 +39,7 @@ class Patience:
         waited = 0.0
         while is_limited(answer := send()):
             pause = _SIGN_IN_PAUSE_S if answer.path == SIGN_IN else _PAUSE_S
-            if waited + pause > _PATIENCE_S or str(answer.told("rate_limit")).endswith("/h"):
+            if waited + pause > _PATIENCE_S or str(answer.json_field("rate_limit")).endswith("/h"):
                 raise Skipped(
                     f"a rate limit of the shop keeps answering {answer.method} {answer.path} with {answer.status}: "
                     "raise it for the tests (profile key own.unlimited_requests)"

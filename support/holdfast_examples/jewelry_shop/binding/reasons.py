@@ -12,7 +12,7 @@ _ALL = (
     RejectionReason("it contains a mistake", 400),
     RejectionReason("the short name is taken", 409, {"error": "slug_taken"}),
     # In a sale the ring's number is a part of what was sent, and so a mistake in it.
-    RejectionReason("the shop has no such ring", 404, elsewhere={SALE: 400}),
+    RejectionReason("the shop has no such ring", 404, status_by_path={SALE: 400}),
     RejectionReason("the name or password is wrong", 401),
     RejectionReason("the name or password is missing", 400),
     RejectionReason("nobody is signed in", 401),

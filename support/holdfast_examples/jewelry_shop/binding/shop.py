@@ -9,11 +9,11 @@ from functools import cached_property, partial
 from typing import Any, TypeVar
 
 from holdfast import HttpResponse, Installation, Pod, Skipped, Unknown, World, expect
-from holdfast.plugin.checks import Versions
 from holdfast.plugin.postgres import Clients
 from holdfast.plugin.system import Account as Kept
 from holdfast.plugin.traffic import Leftover
 from holdfast_examples.common.binding.stores import OnPostgresAndRedis
+from holdfast_examples.common.binding.telemetry import ReportsVersions
 from holdfast_examples.jewelry_shop.binding import leftovers, other_shops
 from holdfast_examples.jewelry_shop.binding.api import OpenShop, Person, Session
 from holdfast_examples.jewelry_shop.binding.rate_limits import TOO_MANY, AtInstance, Entrance, Patience
@@ -34,7 +34,7 @@ _SERVED_S = 12.0  # as for every call of a session
 _ASKED_EACH = 4  # an instance has several processes, each with connections of its own
 
 
-class Shop(OnPostgresAndRedis):
+class Shop(OnPostgresAndRedis, ReportsVersions):
     """The system under test as one scenario uses it. What it opens is removed through `clean_up`."""
 
     reasons = {**Installation.reasons, **REASONS}  # noqa: RUF012 (as in its base)
@@ -107,17 +107,9 @@ class Shop(OnPostgresAndRedis):
         keys = {"deadline": "DB_DEADLINE_S", "pool_wait": "DB_POOL_WAIT_S", "start_delay": "SHOP_START_DELAY_S"}
         return Clients(**{name: float(told[key]) for name, key in keys.items() if key in told})
 
-    def versions(self) -> Versions | None:
-        """As the health page of each instance tells it."""
-        if not self.own.version:
-            return None
-        pods = self.parts.ready_pods("application")
-        answers = {pod.name: self.instance(pod).send("GET", "/health/") for pod in pods}
-        told = {
-            name: str(one.told("version")) if one.status == 200 else one.describe_error()
-            for name, one in answers.items()
-        }
-        return Versions(self.configured(self.own.version), told)
+    def deployed_version(self) -> str | None:
+        """Read the version from the ConfigMap that the profile names."""
+        return self.configured(self.own.version) if self.own.version else None
 
     def unserved(self) -> list[str]:
         """Readiness is what an instance says of itself; an answer out of the database is what its customers get.
@@ -166,7 +158,7 @@ class Shop(OnPostgresAndRedis):
     def is_idle(self, name: str, pod: Pod, since: str) -> str:
         """A worker works when the health page counts it, the scheduler when another period has come."""
         if name == "background worker":
-            checks = self.way.send("GET", "/health/detailed/").told("checks") or {}
+            checks = self.way.send("GET", "/health/detailed/").json_field("checks") or {}
             return "" if pod.name in workers_in(checks.get("celery", {})) else "is not among the workers"
         if name == "scheduler" and self.own.gold_price:
             return "" if self.latest_work() > since else "has sent nothing yet"

@@ -63,7 +63,7 @@ class Shops:
         person = self._administrator()
         answer = self._visitor.sign_in(person.username, person.password)
         expect(answer, answered(200), "The platform administrator cannot sign in")
-        return Session(self._visitor.way, str(answer.told("access")))
+        return Session(self._visitor.way, str(answer.json_field("access")))
 
     def request(self, company_name: str, slug: str = "") -> tuple[HttpResponse, OpenShop | None]:
         """One attempt to open a shop with branch, till, owner and sales staff; the shop is None when it was refused."""
@@ -102,7 +102,7 @@ class Shops:
         """Somebody of a shop, signed in. Raises Broken with the cause when the shop refuses it."""
         answer = self._visitor.sign_in(person.username, person.password)
         expect(answer, answered(200), f"{person.role} of a new shop cannot sign in")
-        return Session(self._visitor.way, str(answer.told("access")))
+        return Session(self._visitor.way, str(answer.json_field("access")))
 
     def _remove(self, slug: str) -> None:
         """Reads the books of the shop, then deletes it with all its rows; a shop that never came to be is no error."""
@@ -136,7 +136,7 @@ def delete(administrator: Session, row: Body) -> HttpResponse:
 
 def _surely_refused(asked: list[HttpResponse]) -> bool:
     """Whether the shop said that nothing was done; then there is nothing to remove."""
-    return any(400 <= answer.status < 500 or answer.told("outcome") == "not_done" for answer in asked)
+    return any(400 <= answer.status < 500 or answer.json_field("outcome") == "not_done" for answer in asked)
 
 
 def _deleted(answer: HttpResponse) -> None:

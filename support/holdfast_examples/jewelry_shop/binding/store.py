@@ -77,7 +77,7 @@ class Store:
         if self._category == _NO_CATEGORY:
             answer = self.owner.add_category(unique("Rings"), self.shop.tenant_id)
             expect(answer, answered(201), "A new shop cannot add a category of goods")
-            self._category = str(answer.told("id"))
+            self._category = str(answer.json_field("id"))
         return self._category
 
     def stock(self, article: str, price: str, quantity: int) -> Piece:
@@ -91,8 +91,8 @@ class Store:
 
     def id_of(self, sent: Mapping[str, Any], confirmed: HttpResponse) -> str:
         """Of a new piece; the published shop confirms one without it. Raises Broken when it is not listed either."""
-        if confirmed.told("id"):
-            return str(confirmed.told("id"))
+        if confirmed.json_field("id"):
+            return str(confirmed.json_field("id"))
         for row in self.owner.each_row(f"/api/inventory/items/?search={sent['sku']}"):
             if row["sku"] == sent["sku"]:
                 return str(row["id"])
@@ -102,7 +102,9 @@ class Store:
     def correct(self, piece: Piece, kind: str, quantity: int) -> None:
         """ADD, DEDUCT or SET, while nobody sells. Raises Broken when it is refused."""
         expect(self.owner.adjust(piece.id, kind, quantity), answered(200), "A correction of stock was refused")
-        lines = [line for sale in self.confirmed for line in sale.told("items") if line["inventory_item"] == piece.id]
+        lines = [
+            line for sale in self.confirmed for line in sale.json_field("items") if line["inventory_item"] == piece.id
+        ]
         left = self.stocked[piece.id] - sum(int(line["quantity"]) for line in lines)
         self._corrected[piece.id] += {"ADD": quantity, "DEDUCT": -quantity, "SET": quantity - left}[kind]
 
@@ -123,7 +125,7 @@ class Store:
         answers = [self.owner.add_till(unique("till"), self.shop.branch_id) for _ in range(number)]
         for answer in answers:
             expect(answer, answered(201), "A shop cannot open a further till")
-        return [str(answer.told("id")) for answer in answers]
+        return [str(answer.json_field("id")) for answer in answers]
 
     def rush(self, piece: Piece, tills: Sequence[str]) -> list[HttpResponse]:
         """Every till sells one piece at the same moment; the answers in the order of the tills."""

@@ -174,7 +174,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (isolation.RowSecurity([], "jewelry_app", [RIGHTS]), "no table"),
     ),
     "well": lambda: Case(
-        without_complaints("every answer in time", lambda asked: asked.trouble(2)),
+        without_complaints("every answer in time", lambda asked: asked.late_or_failed(2)),
         request_logs.CustomerRequests([OK]),
         (request_logs.CustomerRequests([replace(OK, status=302)]), "302"),
         (request_logs.CustomerRequests([replace(OK, seconds=3)]), "took 3.00 s"),

@@ -69,7 +69,7 @@ class Order:
     @property
     def server(self) -> str:
         """Where the first answer has placed it; where that names no server, the first record."""
-        return str(self.answers[0].told("nodeId") or self.first_on)
+        return str(self.answers[0].json_field("nodeId") or self.first_on)
 
 
 class Cloud(Installation):
@@ -100,7 +100,7 @@ class Cloud(Installation):
 
     def reason(self, text: str) -> RejectionReason:
         """See Installation."""
-        if (known := super().reason(text)).told:
+        if (known := super().reason(text)).json_fields:
             demand_open(self.profile, "answer_fields")
         return known
 
@@ -201,9 +201,9 @@ class Cloud(Installation):
     def shown(self, path: str, name: str) -> Any:
         """What the gateway shows on a page under a name. Raises Unknown when it does not."""
         answer = self.ask(self.gateway.to("GET", path))
-        if answer.told(name) is None:
+        if answer.json_field(name) is None:
             raise Unknown(f"the gateway does not tell: {answer}")
-        return answer.told(name)
+        return answer.json_field(name)
 
     def aside(self, request: Request) -> HttpResponse:
         """A request to a witness, whose answer no customer ever gets."""
@@ -226,9 +226,9 @@ class Cloud(Installation):
         """The paths that the stand-in was asked for, where this text is in the path or the request's number."""
         demand_open(self.profile, "repositories")
         answer = self.aside(self.plain(GITHUB).to("GET", f"/_calls?about={about}"))
-        if answer.told("calls") is None:
+        if answer.json_field("calls") is None:
             raise Unknown(f"the stand-in for GitHub does not tell who has called: {answer}")
-        return list(answer.told("calls"))
+        return list(answer.json_field("calls"))
 
     def log_of(self, part: str) -> str:
         """What the instances of a part have written since the scenario began, and a moment before."""
@@ -270,9 +270,9 @@ class Cloud(Installation):
             return
         there = {pod.ip for pod in self.parts.ready_pods(SCHEDULER)}
         for name, page in self.status_pages(GATEWAY).items():
-            if page.told("source") != "discovery":
-                yield f"{name} does not use service discovery ({page.told('discoveryError') or page})"
-            elif str(page.told("prow_scheduler")).partition(":")[0] not in there:
+            if page.json_field("source") != "discovery":
+                yield f"{name} does not use service discovery ({page.json_field('discoveryError') or page})"
+            elif str(page.json_field("prow_scheduler")).partition(":")[0] not in there:
                 yield f"{GONE_ASTRAY} ({name})"
 
     def _unknown_servers(self) -> Iterator[str]:

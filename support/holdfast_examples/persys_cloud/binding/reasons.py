@@ -9,7 +9,7 @@ from holdfast.plugin.checks import RejectionReason
 
 def _reason(text: str, *ways: tuple[int, str]) -> RejectionReason:
     first, *others = (RejectionReason(text, status, {"error.code": code}) for status, code in ways)
-    return RejectionReason(text, first.status, first.told, also=others)
+    return RejectionReason(text, first.status, first.json_fields, alternatives=others)
 
 
 _ALL = (

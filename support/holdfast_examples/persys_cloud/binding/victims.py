@@ -11,7 +11,7 @@ from functools import partial
 
 from hamcrest import equal_to, greater_than
 
-from holdfast import Cluster, Pod, PodDeleted, Unknown, Workload, World, inject
+from holdfast import Cluster, Pod, PodDeleted, ScenarioFaults, Unknown, Workload, World, inject
 from holdfast.checks.workloads.replacement import await_full_number, stop_all
 from holdfast.faults.base import Injection
 from holdfast.faults.crashes import ProcessesKilled
@@ -26,7 +26,6 @@ from holdfast.plugin.traffic import Incident
 from holdfast.scenario.injection.disturbances import job_settings
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.injection.victim import VictimAction
-from holdfast.scenario.platform.workloads import all_pods
 from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.overrides import change, change_of
@@ -78,7 +77,7 @@ def _lose(world: World, fault: Fault, pod: Pod) -> None:
 
 
 def _leader(world: World) -> tuple[Workload, Pod]:
-    injector(world)  # its look at everything comes first: the leader may change meanwhile
+    ScenarioFaults(world).prepare()  # first, because the leader may change during its checks
     return world.the(Workload, SCHEDULER), leading.leader(cloud_of(world))
 
 
@@ -101,7 +100,10 @@ def _freeze_leader(world: World, seconds: float) -> None:
 def _replace_one(world: World) -> None:
     schedulers = world.the(Workload, SCHEDULER)
     pod = schedulers.ready_pods()[0]
-    world.things.put(Before(frozenset(one.uid for one in all_pods(world.installation))))
+    uids: set[str] = set()
+    for workload in world.installation.workloads:
+        uids.update(existing.uid for existing in workload.pods())
+    world.things.put(Before(frozenset(uids)))
     _lose(world, PodDeleted(world.installation.namespace, pod.name, by_force=True), pod)
 
 

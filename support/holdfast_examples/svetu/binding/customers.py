@@ -104,7 +104,7 @@ def come(system: Marketplace, doing: str) -> Customers:
     groups, title = {probe.name: probe.name.partition("-")[0] for probe in probes}, f"{TITLE} {{seq}}"
     call = OVER_HTTP[PUBLISH](Listing(0, title, PRICE, seller.number, "{note}"))
     new = ([base + call.path], _headers(system, seller), call.body, {"id": "id"}, ledger)
-    probes.append(WriteProbe(_NEW, _NEW_RATE, *new, wrote={"title": title}, refused=_REFUSED))
+    probes.append(WriteProbe(_NEW, _NEW_RATE, *new, written_facts={"title": title}, rejected=_REFUSED))
     share = system.left_data.expect(LISTINGS_LEFT, counted=False)
     run = system.observer.start(ProbePlan(probes, LONGEST_S))
     spec = TrafficSpec(

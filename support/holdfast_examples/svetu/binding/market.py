@@ -197,7 +197,7 @@ class Marketplace(Installation):
     def reason(self, text: str) -> RejectionReason:
         """See Installation. The codes of gRPC are the same everywhere."""
         known = super().reason(text)
-        return known if self.own.error_codes else replace(known, told={})
+        return known if self.own.error_codes else replace(known, json_fields={})
 
     @cached_property
     def rollout(self) -> Mapping[str, str]:

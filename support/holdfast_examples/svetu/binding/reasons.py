@@ -10,7 +10,7 @@ from holdfast.plugin.checks import RejectionReason
 def _reason(text: str, status: int, code: str, of_grpc: str = "") -> RejectionReason:
     """The monolith's own word for it, and that of the listings service, which speaks gRPC."""
     also = [RejectionReason(text, status, {"error.code": of_grpc})] if of_grpc else []
-    return RejectionReason(text, status, {"error.code": code}, also=also)
+    return RejectionReason(text, status, {"error.code": code}, alternatives=also)
 
 
 UNCERTAIN = "the monolith does not know whether the listing was published"

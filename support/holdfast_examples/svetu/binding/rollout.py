@@ -198,7 +198,7 @@ _IN_FORCE = {
 class Settings(Inspection):
     """The roll-out as its operator has set it, beside what each instance of the monolith says is in force."""
 
-    broken: ClassVar[str] = "The marketplace does not run with the roll-out that its operator chose"
+    mismatch_headline: ClassVar[str] = "The marketplace does not run with the roll-out that its operator chose"
     wanted: Mapping[str, float]
     told: Sequence[Mapping[str, float]]
     unread: float  # settings that no program reads

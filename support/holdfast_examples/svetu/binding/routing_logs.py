@@ -7,8 +7,8 @@ from dataclasses import dataclass
 from functools import partial
 
 from holdfast import ComplaintMatcher, World, without_complaints
-from holdfast.plugin.checks import CounterReadings, ExpectedRise
 from holdfast_examples.common.binding import telemetry
+from holdfast_examples.common.binding.counter_checks import CounterReadings, ExpectedRise, read_while
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.svetu.binding.api import HELPED, LISTINGS, MONOLITH, SIDE
 from holdfast_examples.svetu.binding.market import INVITED, ORDINARY, STAFF, market_of
@@ -52,7 +52,7 @@ def come_all(world: World) -> CounterReadings:
             seen[kind] = come(world, system.people(kind, _EACH), "open a listing")
             yield
 
-    readings = CounterReadings.scrape_during(system, MONOLITH, work())
+    readings = read_while(system, MONOLITH, work())
     world.things.put(Everybody(seen))
     helped = sum(HELPED in one.headers for visits in seen.values() for one in visits.answers)
     routes = [

@@ -8,10 +8,10 @@ from dataclasses import replace
 from typing import Any
 
 from holdfast import ComplaintMatcher, Deadline, Unknown, World, without_complaints
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding import jwt
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.common.binding.shared_faults import ProxiedCalls
 from holdfast_examples.svetu.binding.api import CHANGE, LISTINGS, OPEN, PRICE, PUBLISH, REMOVE, TITLE, Listing

@@ -10,9 +10,10 @@ from decimal import Decimal
 from hamcrest import equal_to
 
 from holdfast import ComplaintMatcher, Deadline, HttpResponse, World, expect, without_complaints
-from holdfast.plugin.checks import Comparison, RejectionReason, RequestBatch
+from holdfast.plugin.checks import Comparison, RejectionReason
 from holdfast_examples.common.binding import telemetry
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.svetu.binding import api
 from holdfast_examples.svetu.binding.api import (

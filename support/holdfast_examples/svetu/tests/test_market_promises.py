@@ -15,7 +15,7 @@ from holdfast.base.matchers import ComplaintMatcher
 from holdfast.base.matchers.base import mismatch
 from holdfast.clients.http import HttpRequest, HttpResponse
 from holdfast.profiles import load_profile
-from holdfast.scenario.inspections.refusals import is_refused_because
+from holdfast_examples.common.binding.rejections import is_refused_because
 from holdfast_examples.svetu.binding import (
     api,
     consistency,

@@ -175,7 +175,7 @@ def test_a_general_feature_speaks_of_its_website_alone_whatever_else_the_platfor
 def test_a_website_is_reached_as_its_customers_reach_it(tmp_path: Path, home: Home, change: str, asked: str) -> None:
     made = world_of(tmp_path, home, PROFILE.replace("notes:8000", change))
     visits = ingress_nodes.visit(made.installation)
-    assert visits.trouble(2) == []
+    assert visits.late_or_failed(2) == []
     seen: Any = made.installation.observer
     assert seen.asked[0] == ("GET", asked, change.partition('"')[0])
     assert seen.asked[1][1] == f"{asked}start", "the page to which the first one leads"
@@ -191,7 +191,7 @@ def test_every_machine_with_an_entrance_lets_customers_in(tmp_path: Path, home: 
     made = world_of(tmp_path, home, PROFILE.replace("notes:8000", "notes.example.org"))
     seen: Any = made.installation.observer
     seen.broken = lambda url: "10.5.0.1" in url
-    told = ingress_nodes.visit(made.installation).trouble(2)
+    told = ingress_nodes.visit(made.installation).late_or_failed(2)
     assert len(told) == 1
     assert told[0].startswith("through two: / was answered 503")
 
@@ -199,7 +199,7 @@ def test_every_machine_with_an_entrance_lets_customers_in(tmp_path: Path, home: 
 def test_why_nobody_is_served_stands_first(world: World) -> None:
     seen: Any = world.installation.observer
     seen.broken, seen.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
-    told = ingress_nodes.visit(world.installation).trouble(2)
+    told = ingress_nodes.visit(world.installation).late_or_failed(2)
     assert told[0] == "notes leads to port 8000, where no process listens: 10.0.0.0, 10.0.0.1"
     assert told[1].startswith("through the Service notes: ")
 
@@ -211,7 +211,7 @@ def test_one_wrong_answer_among_several_is_found_and_a_stranger_behind_the_servi
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"].append(stranger)
     seen: Any = world.installation.observer
     seen.broken = lambda _: len(seen.asked) == 41
-    told = ingress_nodes.visit(world.installation).trouble(2)
+    told = ingress_nodes.visit(world.installation).late_or_failed(2)
     assert told[0] == "the Service notes also leads to pod maintenance, which the profile does not know"
 
 
@@ -232,7 +232,7 @@ def test_a_network_policy_is_named_only_if_it_shuts_customers_out(
     home.put("networkpolicies", {"metadata": {"name": "lock"}, "spec": spec}, SPACE)
     seen: Any = world.installation.observer
     seen.ask_http = lambda *_, **__: HttpAnswer(0, {}, "", 5.0, "time is over")
-    told = ingress_nodes.visit(world.installation).trouble(2)
+    told = ingress_nodes.visit(world.installation).late_or_failed(2)
     assert (told[0] == "the NetworkPolicy lock admits nothing from other namespaces to front") is named
 
 
@@ -251,7 +251,7 @@ def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
     seen: Any = world.installation.observer
     seen.broken = lambda _: True
-    told = ingress_nodes.visit(world.installation).trouble(2)
+    told = ingress_nodes.visit(world.installation).late_or_failed(2)
     assert told[0] == "notes has no endpoints: no pod has the labels of its selector, app=fornt"
 
 

@@ -77,7 +77,7 @@ def probes(system: Any, doing: str = "looking at pages") -> list[HttpProbe]:
 def test_a_website_may_be_an_address_of_either_family(tmp_path: Path, host: str) -> None:
     with served(pages({"/": (200, "")}), None, host) as port:
         system = system_of(tmp_path, f'url: "http://{with_port(host, port)}"')
-        assert (system.profile.site.service, ingress_nodes.visit(system).trouble(2)) == ("", [])
+        assert (system.profile.site.service, ingress_nodes.visit(system).late_or_failed(2)) == ("", [])
 
 
 def test_a_bare_ipv6_address_of_an_entrance_gets_brackets(tmp_path: Path) -> None:
@@ -91,7 +91,7 @@ def test_a_bare_ipv6_address_of_an_entrance_gets_brackets(tmp_path: Path) -> Non
 def test_the_page_has_the_status_that_the_profile_names(tmp_path: Path, agreed: int, status: int, told: str) -> None:
     with served(pages({"/": (status, "/sign-in")}), None) as port:
         system = system_of(tmp_path, at(port, f", status: {agreed}"))
-        found = "".join(ingress_nodes.visit(system).trouble(2))
+        found = "".join(ingress_nodes.visit(system).late_or_failed(2))
         assert (told in found, bool(found)) == (True, bool(told))
         if not told:
             assert [list(one.expect_status) for one in probes(system)] == [[agreed]]
@@ -104,7 +104,7 @@ def test_a_redirect_to_https_is_followed_on_the_same_host_only(tmp_path: Path, n
         served(pages({"/": (308, f"https://{name}:{secure}/")}), None) as plain,
     ):
         system = system_of(tmp_path, at(plain))
-        found = "".join(ingress_nodes.visit(system).trouble(2))
+        found = "".join(ingress_nodes.visit(system).late_or_failed(2))
         assert (told in found, bool(found)) == (True, bool(told))
         if not told:
             assert [list(one.urls) for one in probes(system)] == [[f"https://127.0.0.1:{secure}/start"]]

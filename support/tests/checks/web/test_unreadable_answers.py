@@ -57,7 +57,7 @@ def test_so_is_its_json_on_every_way(lab: Lab, system: Any) -> None:
     for answer in answers:
         assert (answer.status, "compressed with br" in f"{answer} {answer!r}") == (200, True)
         with pytest.raises(Unknown, match="compressed with br"):
-            answer.told("error")
+            answer.json_field("error")
     with pytest.raises(Unknown, match="compressed with br"):
         system.observer.ask_http(system.profile.site.url).json()
 

@@ -82,23 +82,23 @@ def test_customers_of_a_fault_get_the_same_remedy(tmp_path: Path, home: Home, do
 def test_a_refusal_is_red_once_the_observer_is_let_in(tmp_path: Path, home: Home, peer: Json) -> None:
     fence(home)
     fence(home, peer, name="allow")
-    assert "Connect call failed" in ingress_nodes.visit(answering(tmp_path, home, REJECTED)).trouble(2)[-1]
+    assert "Connect call failed" in ingress_nodes.visit(answering(tmp_path, home, REJECTED)).late_or_failed(2)[-1]
 
 
 def test_a_service_without_endpoints_is_red_behind_any_policy(tmp_path: Path, home: Home) -> None:
     fence(home)
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"] = []
-    assert "notes has no endpoints" in ingress_nodes.visit(answering(tmp_path, home, DROPPED)).trouble(2)[0]
+    assert "notes has no endpoints" in ingress_nodes.visit(answering(tmp_path, home, DROPPED)).late_or_failed(2)[0]
 
 
 def test_one_silent_instance_is_red(tmp_path: Path, home: Home) -> None:
-    assert ingress_nodes.visit(answering(tmp_path, home, DROPPED, HttpAnswer(200, {}, PAGE, 0.0, ""))).trouble(2)
+    assert ingress_nodes.visit(answering(tmp_path, home, DROPPED, HttpAnswer(200, {}, PAGE, 0.0, ""))).late_or_failed(2)
 
 
 def test_a_policy_against_the_ingress_controller_is_red(tmp_path: Path, home: Home) -> None:
     fence(home)
     system = answering(tmp_path, home, HttpAnswer(504, {}, "Gateway Timeout", 2.0, ""), profile=PUBLIC)
-    assert ingress_nodes.visit(system).trouble(2)
+    assert ingress_nodes.visit(system).late_or_failed(2)
 
 
 @pytest.mark.parametrize(("answer", "remedy"), [(UNRESOLVED, "key `address`"), (DROPPED, "every firewall")])
@@ -124,7 +124,7 @@ def test_a_policy_in_the_observers_own_namespace_is_unknown(tmp_path: Path, home
     ],
 )
 def test_a_mesh_that_refuses_strangers_is_unknown(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
-    assert ingress_nodes.visit(answering(tmp_path, home, answer)).trouble(2)
+    assert ingress_nodes.visit(answering(tmp_path, home, answer)).late_or_failed(2)
     home.objects["pods", SPACE, "notes-0"]["spec"]["initContainers"] = [{"name": "istio-proxy"}]
     with pytest.raises(Unknown, match=r"service mesh \(istio-proxy\)"):
         ingress_nodes.visit(answering(tmp_path, home, answer))
@@ -174,7 +174,7 @@ def test_whether_a_controller_serves_an_ingress(body: Json, running: str, told: 
 def test_a_class_without_a_controller_is_the_first_cause(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
     home.put("ingresses", ingress("alb"), SPACE)
     system, cause = answering(tmp_path, home, answer, profile=PUBLIC), "there is no IngressClass alb"
-    assert cause in ingress_nodes.visit(system).trouble(2)[0]
+    assert cause in ingress_nodes.visit(system).late_or_failed(2)[0]
     assert diagnosis.diagnose(system, "entrance").causes == [], "it explains only a host that is not served"
     with pytest.raises(Unknown, match=cause):
         system.customers("looking at pages")
@@ -193,5 +193,5 @@ def test_the_class_is_named_without_the_right_to_list_classes(
     monkeypatch.setattr(home, "list", refusing)
     home.put("ingresses", ingress("alb"), SPACE)
     system = answering(tmp_path, home, NOT_FOUND, profile=PUBLIC)
-    assert "check that a controller serves its class alb" in ingress_nodes.visit(system).trouble(2)[0]
+    assert "check that a controller serves its class alb" in ingress_nodes.visit(system).late_or_failed(2)[0]
     assert diagnosis.diagnose(system, "entrance").causes == []

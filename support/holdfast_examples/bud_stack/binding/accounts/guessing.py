@@ -8,13 +8,14 @@ from dataclasses import dataclass, replace
 from functools import partial
 
 from holdfast import ComplaintMatcher, HttpRequest, HttpResponse, Unknown, without_complaints
-from holdfast.plugin.checks import InvalidRequest, RejectionReason
+from holdfast.plugin.checks import RejectionReason
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform, new_password
 from holdfast_examples.bud_stack.binding.reasons import TOO_MANY
 from holdfast_examples.bud_stack.binding.settings import Rate
+from holdfast_examples.common.binding.rejections import InvalidRequest
 
 Trying = Callable[[Platform, str], HttpRequest]  # something that would be accepted, from this address
 
@@ -67,7 +68,7 @@ def is_slowed_down() -> ComplaintMatcher[Flood]:
     """Matches when the agreed number has passed, and the next was told when to come back."""
 
     def complaints(flood: Flood) -> list[str]:
-        refused, rate = [one for one in flood.answers if flood.refusal.fits(one)], flood.rate
+        refused, rate = [one for one in flood.answers if flood.refusal.matches(one)], flood.rate
         passed = [one for one in flood.answers if one not in refused]
         if not refused and max(one.seconds for one in passed) >= rate.seconds:
             raise Unknown("the attempts took longer than the time in which they are counted")

@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast import HttpRequest, HttpResponse, World, expect, mask_secrets
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import sessions, signing_up
 from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted, nothing_wrong
@@ -18,6 +17,7 @@ from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.bud_stack.binding.work import messages
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 
 _MAILS = 5  # that one account gets until its password was changed
 

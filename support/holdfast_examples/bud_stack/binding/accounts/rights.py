@@ -9,7 +9,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from holdfast import HttpRequest
-from holdfast.plugin.checks import InvalidRequest
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.accounts import signing_up
 from holdfast_examples.bud_stack.binding.checks import Searched, attempted, not_accepted
@@ -25,6 +24,7 @@ from holdfast_examples.bud_stack.binding.questions import asking, usage
 from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.bud_stack.binding.work import forms, messages, orders, progress
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.rejections import InvalidRequest
 
 PRIED = "a stranger could read or change what belongs to another customer"
 RISEN = "a customer became an administrator by asking for it"
@@ -40,7 +40,9 @@ def pry(system: Platform) -> None:
     """Another customer tries everything with what the customer has: project, workflow, model, key and usage."""
     model, owner, stranger = orders.the_model(system), system.customer, system.new_customer()
     project, form = model.entered["project_id"], forms.begin_model(system, owner, by=owner)
-    spare = system.do(owner, "POST /projects/", {"name": system.unique()}).told("project.id")  # no model keeps it there
+    spare = system.do(owner, "POST /projects/", {"name": system.unique()}).json_field(
+        "project.id"
+    )  # no model keeps it there
     checks.demand_worked(asking.ask(system, model))
     usage.demand_recorded(system.world, _RECORDED_S)
     joining = {"users": [{"user_id": system.id_of(stranger)}]}

@@ -7,12 +7,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast import Broken, ComplaintMatcher, Deadline, Unknown, without_complaints
-from holdfast.plugin.checks import ExpectedLogs, LogFormat
 from holdfast_examples.bud_stack.binding.accounts import sessions
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong
 from holdfast_examples.bud_stack.binding.platform import APPLICATION, GATEWAY, Platform, bearing
 from holdfast_examples.bud_stack.binding.work import messages, orders
 from holdfast_examples.common.binding import telemetry
+from holdfast_examples.common.binding.log_checks import ExpectedLogs, LogFormat
 
 _ANY_FORM = LogFormat((), {}, {}, (), frozenset(), lambda _, __: (), {})  # nothing is said of the form of a line
 _HOLDING = """SELECT text FROM unnest(%s::text[]) AS text, (SELECT string_agg(query_to_xml(
@@ -33,7 +33,7 @@ class Used:
 def use_secrets(system: Platform) -> None:
     """Sign-up, log-in, renewal, a new key and its use, and a new cluster. Raises Unknown when no log tells of it."""
     who, first = system.customer, system.log_in(system.customer)
-    second = system.surely(sessions.renewing(system, first["refresh_token"])).told("token")
+    second = system.surely(sessions.renewing(system, first["refresh_token"])).json_field("token")
     key, added = system.new_key(who), orders.add_cluster(system)
     system.service(GATEWAY).ask(bearing(key["key"], "GET /v1/models"))
     used = {who.password: "password", key["key"]: "key", added.target.token: "access file"}

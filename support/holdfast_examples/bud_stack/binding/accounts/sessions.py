@@ -10,7 +10,6 @@ from datetime import datetime
 from typing import Any
 
 from holdfast import HttpRequest, HttpResponse, Unknown, World
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import APPLICATION, Platform, bearing, new_password, platform_of
@@ -18,6 +17,7 @@ from holdfast_examples.bud_stack.binding.reasons import NO_SESSION
 from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.common.binding import jwt
 from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import differences
 
 Session = Mapping[str, Any]  # as a log-in tells it
@@ -130,7 +130,7 @@ def _renew_at_once(system: Platform) -> None:
     answers = system.ask_all([renewing(system, code) for _ in range(_AT_ONCE)])
 
     def afterwards() -> list[str]:
-        (new,) = (one.told("token") for one in answers if one.status == 200)
+        (new,) = (one.json_field("token") for one in answers if one.status == 200)
         return not_accepted(
             system.ask_all([bearing(new["access_token"], PROFILE), renewing(system, new["refresh_token"])])
         )
@@ -209,7 +209,7 @@ def wrong_times(system: Platform, begun: Begun, slack: float) -> list[str]:
 
     def renew() -> HttpResponse:
         answer = system.ask(renewing(system, session["refresh_token"]))
-        session.update(answer.told("token") or {})
+        session.update(answer.json_field("token") or {})
         return answer
 
     page = bearing(session["access_token"], PROFILE)

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from holdfast import World
-from holdfast.plugin.checks import Comparison, InvalidRequest, InvalidRequests
+from holdfast.plugin.checks import Comparison
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, Race, attempted, left, not_accepted, nothing_wrong
 from holdfast_examples.bud_stack.binding.platform import Platform, bearing, new_password, platform_of
@@ -16,6 +16,7 @@ from holdfast_examples.bud_stack.binding.records import Person
 from holdfast_examples.bud_stack.binding.work.mistakes import ACCEPTED
 from holdfast_examples.bud_stack.binding.work.operating import SAME_NAME
 from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import differences
 
 SIGN_UP = "/auth/register"
@@ -136,11 +137,13 @@ def shut_out(system: Platform, account: Account) -> list[str]:
         unknown = system.own.platform_tables and not system.rows(_STORED, account.who.email)
         return ["success was announced although nothing was stored yet", *wrong] if unknown else wrong
     pages = system.ask_all(
-        [bearing(answer.told("token.access_token"), one) for one in ("GET /users/me", "GET /projects/")]
+        [bearing(answer.json_field("token.access_token"), one) for one in ("GET /users/me", "GET /projects/")]
     )
-    found = not_accepted(pages) or differences(account.ordinary, pages[0].told("user"), list(account.ordinary))
+    found = not_accepted(pages) or differences(account.ordinary, pages[0].json_field("user"), list(account.ordinary))
     return found + (
-        [] if pages[1].told("total_record") == 1 else [f"there are {pages[1].told('total_record')} projects"]
+        []
+        if pages[1].json_field("total_record") == 1
+        else [f"there are {pages[1].json_field('total_record')} projects"]
     )
 
 

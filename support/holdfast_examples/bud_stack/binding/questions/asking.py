@@ -86,7 +86,7 @@ def are_answered() -> ComplaintMatcher[Sequence[Question]]:
     """Matches when each has the answer of the model that it was meant for."""
 
     def wrong(one: Question) -> list[str]:
-        choices = one.answer.told("choices") or [{"message": {}}]
+        choices = one.answer.json_field("choices") or [{"message": {}}]
         right = choices[0]["message"].get("content") == right_answer(one.model.entered["uri"], one.text, one.words)
         return not_accepted([one.answer]) or ([] if right else [f"{one.model.name} gave an answer that is not its own"])
 

@@ -10,7 +10,6 @@ from functools import partial
 from typing import Any
 
 from holdfast import HttpRequest, World
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, Searched, Withdrawn, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import (
@@ -28,6 +27,7 @@ from holdfast_examples.bud_stack.binding.work import orders
 from holdfast_examples.bud_stack.binding.work.forms import MODEL
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 
 _SIDE_DOOR = "POST /inference"
 _LARGEST = 2**20  # bytes of a question

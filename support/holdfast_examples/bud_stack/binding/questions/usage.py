@@ -10,7 +10,6 @@ from datetime import timedelta
 from typing import Any
 
 from holdfast import ComplaintMatcher, Deadline, HttpRequest, ScenarioFaults, Unknown, World, without_complaints
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast.plugin.traffic import Incident
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
@@ -18,6 +17,7 @@ from holdfast_examples.bud_stack.binding.questions import asking
 from holdfast_examples.bud_stack.binding.records import Person, Question, Work
 from holdfast_examples.bud_stack.binding.work import orders
 from holdfast_examples.bud_stack.binding.work.forms import MODEL
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast_examples.common.binding.rows import differences
 
 Record = Mapping[str, Any]
@@ -41,8 +41,8 @@ def records(system: Platform, who: Person) -> list[Record]:
         answer = system.ask(HttpRequest(first.method, first.path, first.body | {"offset": len(found)}, first.headers))
         if wrong := not_accepted([answer]):
             raise Unknown(wrong[0])
-        found += answer.told("items")
-        if not answer.told("has_more"):
+        found += answer.json_field("items")
+        if not answer.json_field("has_more"):
             return found
 
 
@@ -141,7 +141,7 @@ def wrong_totals(system: Platform) -> list[str]:
     rate = round(100 * sum(one["is_success"] for one in single) / len(single), 2)  # percent, with two decimals
     sums = {"total_requests": len(single), "success_rate": rate}
     sums |= {total: sum(one[name] for one in single) for total, name in _SUMS.items()}
-    told = system.surely(looking(system, system.customer, SUMMING, metrics=list(sums))).told("summary")
+    told = system.surely(looking(system, system.customer, SUMMING, metrics=list(sums))).json_field("summary")
     return differences(sums, {name: round(one["value"], 2) for name, one in told.items()}, list(sums))
 
 

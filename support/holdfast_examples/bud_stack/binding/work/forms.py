@@ -54,7 +54,7 @@ def begin_cluster(system: Platform) -> Work:
     demand_open(system.profile, "platform_tables")
     work = Work(CLUSTER, system.unique())
     naming = cluster_step(system, system.operator, first_step(CLUSTER, cluster_type="ON_PREM", name=work.name))
-    work.id = system.surely(naming).told("workflow_id")
+    work.id = system.surely(naming).json_field("workflow_id")
     return work
 
 
@@ -77,7 +77,7 @@ def for_cloud_model(system: Platform, maker: str = "ref", name: str = "") -> Wor
     """Of the only maker who is known, unless another one is named."""
     demand_open(system.profile, "platform_tables", "example_models")
     work, operator = Work(CLOUD, name or system.unique()), system.operator
-    work.id = system.do(operator, ADDING, first_step(CLOUD, provider_type="cloud_model")).told("workflow_id")
+    work.id = system.do(operator, ADDING, first_step(CLOUD, provider_type="cloud_model")).json_field("workflow_id")
     provider = next(system.listed(operator, "/models/providers?", "providers"))
     system.do(operator, ADDING, step(work, 2, provider_id=provider["id"]))
     system.do(operator, ADDING, step(work, 3, cloud_model_id=None))
@@ -102,7 +102,7 @@ def begin_model(system: Platform, owner: Person, uri: str = ORDINARY, by: Person
     """Only the first step, which says what is deployed for whom; by the operator, unless somebody else is named."""
     chosen = {"model_id": model_id(system, uri), "project_id": system.project_of(owner)}
     work = Work(MODEL, system.unique(), owner=owner, entered={"uri": uri, **chosen})
-    work.id = system.do(by or system.operator, DEPLOYING, first_step(MODEL, **chosen)).told("workflow_id")
+    work.id = system.do(by or system.operator, DEPLOYING, first_step(MODEL, **chosen)).json_field("workflow_id")
     return work
 
 
@@ -120,7 +120,7 @@ def choosing(system: Platform, work: Work, cluster: str) -> HttpRequest:
 
 def shown_cluster(system: Platform, added: Work) -> Mapping[str, Any]:
     """What the platform shows of a cluster that was added."""
-    return dict(system.do(system.operator, f"GET /clusters/{added.made['cluster_id']}").told("cluster"))
+    return dict(system.do(system.operator, f"GET /clusters/{added.made['cluster_id']}").json_field("cluster"))
 
 
 def for_model(
@@ -150,7 +150,7 @@ def press(system: Platform, works: Sequence[Work], times: int = 1) -> list[HttpR
     for place, work in enumerate(works):
         work.pressed, work.changed = answers[place * times : (place + 1) * times], begun
         for answer in work.pressed:
-            work.id = work.id or answer.told("workflow_id") or ""
+            work.id = work.id or answer.json_field("workflow_id") or ""
             work.see(answer)
     system.current = works
     system.ordered += [work for work in works if work not in system.ordered]

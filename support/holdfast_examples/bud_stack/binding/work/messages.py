@@ -9,13 +9,13 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast import Broken, Deadline, Unknown, World
-from holdfast.plugin.checks import InvalidRequests
 from holdfast_examples.bud_stack.binding import stored
 from holdfast_examples.bud_stack.binding.checks import nothing_wrong, often
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
 from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import progress, troubles
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.rejections import InvalidRequests
 
 PROGRESS, USAGE, MAILS, SET_ASIDE = "budAppMessages", "budMetricsInferences", "budNotifyMessages", "poisonMessages"
 _LATEST = "500"  # entries of a stream: some minutes of everybody's work

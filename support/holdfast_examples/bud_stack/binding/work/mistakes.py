@@ -9,7 +9,6 @@ from typing import Any
 import yaml
 
 from holdfast import HttpRequest, World
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import Mistaken, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform, platform_of
@@ -17,6 +16,7 @@ from holdfast_examples.bud_stack.binding.records import Work
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress, targets, troubles
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 
 ACCEPTED = "invalid input was accepted"
 Mistake = tuple[Callable[[Platform, Work], HttpRequest], str]  # the step that has it, and what its refusal must name

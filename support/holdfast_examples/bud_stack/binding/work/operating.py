@@ -7,13 +7,13 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests, RequestBatch
 from holdfast_examples.bud_stack.binding import checks, reasons, stored
 from holdfast_examples.bud_stack.binding.checks import Race, Withdrawn, attempted, not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.questions import asking
 from holdfast_examples.bud_stack.binding.records import Person, Work
 from holdfast_examples.bud_stack.binding.work import forms, orders, progress, witnesses
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests, RequestBatch
 
 Deed = Callable[[Platform], object]
 SWALLOWED = "a failure never reached the workflow: the order was accepted"
@@ -88,7 +88,7 @@ def _remove_used(system: Platform) -> None:
         if refused := not_accepted(answers := system.ask_all(calls, 1)):
             return refused
         going = Work(
-            "cluster_deletion", "", answers[0].told("workflow_id"), pressed=answers[:1], changed=time.monotonic()
+            "cluster_deletion", "", answers[0].json_field("workflow_id"), pressed=answers[:1], changed=time.monotonic()
         )
         progress.complete(system, [going])
         looks = system.ask_all([system.by(operator, looking) for _, looking in removals.values()])

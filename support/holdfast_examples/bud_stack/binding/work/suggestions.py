@@ -8,12 +8,12 @@ from math import ceil
 from typing import Any
 
 from holdfast import ComplaintMatcher, HttpResponse, format_value, without_complaints
-from holdfast.plugin.checks import InvalidRequest
 from holdfast_examples.bud_stack.binding import checks, stored
 from holdfast_examples.bud_stack.binding.checks import not_accepted
 from holdfast_examples.bud_stack.binding.platform import Platform
 from holdfast_examples.bud_stack.binding.work import forms, orders, targets, witnesses
 from holdfast_examples.bud_stack.binding.work.forms import CLUSTER, ORDINARY
+from holdfast_examples.common.binding.rejections import InvalidRequest
 
 IGNORED = "the suggestion ignores how much room there is"
 _SMALL_PODS, _DEAR = 2, 2.0  # instances in the small cluster; price of the large one, twice the usual
@@ -71,7 +71,7 @@ def are_right(limit: float) -> ComplaintMatcher[Suggested]:
     def complaints(seen: Suggested) -> list[str]:
         if refused := not_accepted([seen.answer]):
             return refused
-        offers, reason = seen.answer.told("clusters"), str(seen.answer.told("reason"))
+        offers, reason = seen.answer.json_field("clusters"), str(seen.answer.json_field("reason"))
         own, costs = [one for one in offers if one["name"] in seen.own], [one["cost_per_token"] for one in offers]
         named, sizes = [one["name"] for one in own], {one["benchmarks"]["replicas"] for one in own}
         found = (

@@ -90,7 +90,9 @@ def _cluster_is(status: str) -> Callable[[Platform], list[str]]:
 
 def _model_has_failed(system: Platform) -> list[str]:
     deployed = orders.the_model(system)
-    shown = system.do(deployed.customer, f"GET /endpoints/{deployed.endpoint}/model-cluster-detail").told("result")
+    shown = system.do(deployed.customer, f"GET /endpoints/{deployed.endpoint}/model-cluster-detail").json_field(
+        "result"
+    )
     found = [] if shown["status"] == "failure" and shown["reason"] else [f"it is {shown['status']}: {shown['reason']}"]
     return found + ["the gateway still has its route"] * len(system.of_gateway(f"model_table:{deployed.endpoint}"))
 
@@ -116,7 +118,7 @@ def still_down(system: Platform, killed: str) -> list[str]:
     deployed = orders.the_model(system)
     lives = any(one["metadata"]["name"] == killed for one in deployed.target.listed("pods", deployed.name))
     (answer,) = system.service(GATEWAY).send_all([asking.question(deployed, "Are you back?")], within=ANSWER_S)
-    clear = answer.status == 200 or _UNANSWERED.get(answer.status, "") == answer.told("error.code")
+    clear = answer.status == 200 or _UNANSWERED.get(answer.status, "") == answer.json_field("error.code")
     expect(
         [] if clear else [str(answer)], nothing_wrong("an answer or a clear error"), "A customer was not told clearly"
     )

@@ -37,7 +37,7 @@ def in_catalogue(system: Platform, uri: str) -> Mapping[str, Any]:
     """What the model service says that a model needs and can do."""
     answer = system.inside(MODEL_SERVICE).ask(system.as_service(HttpRequest("GET", "/model-info/catalogue")))
     expect(answer, answered(200), "The model service does not tell what it offers")
-    return dict(next(one for one in answer.told("models") if one["uri"] == uri))
+    return dict(next(one for one in answer.json_field("models") if one["uri"] == uri))
 
 
 def _once(place: str, rows: list[Any], wanted: Mapping[str, Any]) -> list[str]:
@@ -75,7 +75,9 @@ def _cluster(system: Platform, work: Work) -> Iterator[str]:
     told = system.inside(CLUSTER_SERVICE).ask(
         system.as_service(HttpRequest("GET", f"/cluster/{shown['cluster_id']}/nodes"))
     )
-    if (known := sorted((one["name"], one["cpu_m"], one["memory_mi"]) for one in told.told("nodes") or ())) != sizes:
+    if (
+        known := sorted((one["name"], one["cpu_m"], one["memory_mi"]) for one in told.json_field("nodes") or ())
+    ) != sizes:
         yield (
             f"its machines are shown with these millicores and MiB: {format_value(known)}, "
             f"and have {format_value(sizes)}"
@@ -91,7 +93,7 @@ def _model(system: Platform, work: Work) -> Iterator[str]:
     elif there > 1 or ready != wanted:
         yield f"it has {there} workloads with {ready} ready instances, and one with {wanted} is promised"
     yield from (f"it is also in {target.namespace}, which nobody chose" for target, found in workloads.items() if found)
-    shown = system.do(work.customer, f"GET /endpoints/{work.endpoint}/model-cluster-detail").told("result")
+    shown = system.do(work.customer, f"GET /endpoints/{work.endpoint}/model-cluster-detail").json_field("result")
     flat = {
         **shown,
         **shown["deployment_config"],

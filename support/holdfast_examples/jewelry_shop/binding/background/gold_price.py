@@ -49,8 +49,8 @@ def ask(system: Shop, store: Store, limit: float) -> Price:
         return Price(float("inf"), "", "the shop knows no gold price", missing_hands(system))
     if answer.status != 200:
         raise Unknown(f"the shop does not tell the gold price: {answer.describe_error()}")
-    age = float(answer.told("age_s"))
-    return Price(age, str(answer.told("period_start")), "", missing_hands(system) if age > limit else ())
+    age = float(answer.json_field("age_s"))
+    return Price(age, str(answer.json_field("period_start")), "", missing_hands(system) if age > limit else ())
 
 
 def is_younger_than(limit: float, after: datetime | None = None) -> ComplaintMatcher[Price]:

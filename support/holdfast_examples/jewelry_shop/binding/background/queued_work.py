@@ -1,17 +1,12 @@
-"""Valuations that were accepted while the cache, which has their queue, changed its master.
-
-Uses holdfast's internal modules to read the record of a Redis failover.
-"""
+"""Valuations that were accepted while the cache, which has their queue, changed its master."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
 from holdfast import Broken, ComplaintMatcher, Unknown, World, attach_table, without_complaints
-from holdfast.plugin.store import RecoveryBudget, budget
+from holdfast.plugin.store import Failover, RecoveryBudget, budget
 from holdfast.plugin.traffic import Traffic, start_traffic
-from holdfast.stores.redis.failover import MasterFailover
-from holdfast.stores.redis.view import CacheView
 from holdfast_examples.jewelry_shop.binding.background import stored_jobs
 from holdfast_examples.jewelry_shop.binding.background.jobs import AcceptedJobs, is_finished_once
 from holdfast_examples.jewelry_shop.binding.background.valuations import WORKER
@@ -55,7 +50,9 @@ def keep_ordering(world: World, company: str) -> None:
 
 def demand_finished(world: World, limit: float) -> None:
     """Raises Broken unless every accepted job ends exactly once in time, and no other is found."""
-    story, system, traffic = MasterFailover.of(world), shop_of(world), world.traffic
+    story, system, traffic = Failover.of(world), shop_of(world), world.traffic
+    if story.store.name != system.cache.name:
+        raise Unknown(f"what was broken tells nothing of this: {story.injection.fault.target}")
     moment = world.things.get(MomentBefore).text
     story.await_end()
     journal = traffic.stop()
@@ -69,14 +66,15 @@ def demand_finished(world: World, limit: float) -> None:
 
     reason = f"Accepted work was not finished exactly once within {limit:g} s"
     work = world.eventually(look, is_finished_once(limit), limit, reason)
-    demand_other_master(story, system.cache.view())
+    demand_other_master(story, system)
     slowest = max((job.seconds or 0.0 for job in work.stored), default=0.0)
     rows = [("bar", str(_bar(system))), ("work", str(work)), ("slowest", f"{slowest:.1f} s")]
     attach_table("Accepted work", ["figure", "value"], rows)
 
 
-def demand_other_master(story: MasterFailover, view: CacheView) -> None:
+def demand_other_master(story: Failover, system: Shop) -> None:
     """Raises Unknown when the cache did not change its master: then nothing was tried."""
+    view = system.cache.view()
     if view.master is None or view.master.pod.name == story.leader.name:
         raise Unknown(f"the cache did not change its master while work was accepted: {view}")
 

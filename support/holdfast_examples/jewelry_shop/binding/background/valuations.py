@@ -70,9 +70,9 @@ class Valuation:
     @property
     def id(self) -> str:
         """The id of the work. Raises Unknown when it was not accepted."""
-        if self.answer.status != 202 or not self.answer.told("id"):
+        if self.answer.status != 202 or not self.answer.json_field("id"):
             raise Unknown(f"no valuation was accepted: {self.answer}")
-        return str(self.answer.told("id"))
+        return str(self.answer.json_field("id"))
 
 
 def stock_kinds(store: Store, number: int) -> None:

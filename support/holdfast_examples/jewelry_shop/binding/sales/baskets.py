@@ -11,20 +11,18 @@ import secrets
 import time
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import cast
 
 from holdfast import (
     Broken,
     ComplaintMatcher,
     HttpResponse,
     Installation,
-    ObserverError,
     Unknown,
     World,
     expect,
     without_complaints,
 )
-from holdfast.observer.observer import RespError
-from holdfast.stores.redis.cluster import redis_of
 from holdfast.stores.redis.durability import (
     KeptValue,
     ServerLosses,
@@ -35,6 +33,7 @@ from holdfast.stores.redis.durability import (
     store_everywhere,
 )
 from holdfast_examples.common.binding.responses import answered
+from holdfast_examples.common.binding.stores import REDIS_ERRORS, OnPostgresAndRedis
 from holdfast_examples.jewelry_shop.binding.store import Store
 
 _BASKET_S = 60  # seconds that a parked basket lives: long enough to be looked for
@@ -72,9 +71,9 @@ class Baskets:
             return read(None, trouble=f"does not answer: {broken.explanation.headline}")
         if found.status == 404:
             return read(None)
-        if found.told("ttl_s") is None:
+        if found.json_field("ttl_s") is None:
             return read(None, trouble=f"tells no lifetime: {found.describe_error()}")
-        return read(str(found.told("content")), float(found.told("ttl_s")))
+        return read(str(found.json_field("content")), float(found.json_field("ttl_s")))
 
     def plain(self, stored: str) -> str:
         """The content as the shop was given it; it stores texts as JSON."""
@@ -125,13 +124,14 @@ class ValuePlace:
 
 def find_on_master(system: Installation, value: Value) -> ValuePlace:
     """Looks for the value on the server behind the master's host name. Raises Unknown when there is no master."""
-    view = redis_of(system).view()
+    cache = cast(OnPostgresAndRedis, system).cache
+    view = cache.view()
     pod, name = master_of(view), view.watchers[0].master
     try:
-        by_name, by_address = redis_of(system).process_at(name), redis_of(system).process_at(pod.ip)
-    except (ObserverError, RespError) as error:
+        by_name, by_address = cache.process_at(name), cache.process_at(pod.ip)
+    except REDIS_ERRORS as error:
         raise Unknown(f"the master {name} could not be asked: {error}") from error
-    return ValuePlace(pod.name, name, by_name == by_address, bool(redis_of(system).keys_of(pod, f"*{value.name}*")))
+    return ValuePlace(pod.name, name, by_name == by_address, bool(cache.keys_of(pod, f"*{value.name}*")))
 
 
 def lies_on_the_master(word: str) -> ComplaintMatcher[ValuePlace]:

@@ -33,7 +33,7 @@ class Rush(ConcurrentSales):
     @property
     def numbers(self) -> Sequence[str]:
         """See ConcurrentSales."""
-        return [str(answer.told("sale_number")) for answer in self.answers if answer.status == 201]
+        return [str(answer.json_field("sale_number")) for answer in self.answers if answer.status == 201]
 
     @property
     def causes(self) -> Sequence[str]:
@@ -59,10 +59,10 @@ class Rush(ConcurrentSales):
 
 def _tells_what_is_left(answer: HttpResponse) -> bool:
     """In fields, or as the published shop does, in its sentence."""
-    if answer.told("code") is None:
+    if answer.json_field("code") is None:
         return _LEFT_IN_WORDS.search(answer.text) is not None
-    told = (answer.told("code"), answer.told("requested"))
-    return told == ("insufficient_stock", 1) and answer.told("available") is not None
+    told = (answer.json_field("code"), answer.json_field("requested"))
+    return told == ("insufficient_stock", 1) and answer.json_field("available") is not None
 
 
 @dataclass(frozen=True, slots=True)

@@ -87,7 +87,7 @@ def ended(world: World) -> Ended:
 
 def _has_begun(answer: HttpResponse) -> bool:
     """One that was turned away because of too many others has lost nothing: nobody had begun to answer it."""
-    return answer.failure not in _NEVER_SENT and answer.told("error") != "busy"
+    return answer.failure not in _NEVER_SENT and answer.json_field("error") != "busy"
 
 
 def end_well() -> ComplaintMatcher[Ended]:

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, expect, without_complaints
-from holdfast.plugin.checks import Comparison, InvalidRequest, InvalidRequests
+from holdfast.plugin.checks import Comparison
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
@@ -92,7 +93,7 @@ def is_found_within(seconds: float) -> ComplaintMatcher[Search]:
 
     def complaints(search: Search) -> list[str]:
         late = [f"it took {search.seconds:.2f} s"] if search.seconds > seconds else []
-        return [*search.compared.found, *late]
+        return [*search.compared.differences, *late]
 
     return without_complaints(f"the same values by every way within {seconds:g} s", complaints)
 

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast import HttpResponse, Unknown, World, expect, format_value
-from holdfast.plugin.checks import Comparison, InvalidRequest, InvalidRequests
+from holdfast.plugin.checks import Comparison
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.rows import differences
 from holdfast_examples.jewelry_shop.binding.api import OpenShop
@@ -92,7 +93,7 @@ def readiness(system: Shop) -> Comparison:
     found = [] if pods else ["no instance of the application is ready"]
     for pod in pods:
         answer = system.instance(pod).send("GET", "/health/ready/")
-        if answer.status != 200 or answer.told("status") != "ready":
+        if answer.status != 200 or answer.json_field("status") != "ready":
             found.append(f"{pod.name}: {answer.describe_error()}")
     return Comparison("the application", found or migrations(system))
 

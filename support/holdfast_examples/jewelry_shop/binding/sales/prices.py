@@ -101,7 +101,7 @@ class Priced(PricedSale):
             raise Unknown(f"the feature promises {total}, the agreed arithmetic gives {self.sums.total}")
         found = _told("asked before", self, self.preview, 200, "tax_amount")
         found += _told("confirmed", self, self.confirmation, 201, "tax")
-        return found or [*_lines("confirmed", self, self.confirmation.told("items")), *_in_the_books(self)]
+        return found or [*_lines("confirmed", self, self.confirmation.json_field("items")), *_in_the_books(self)]
 
 
 def price_and_sell(system: Shop, store: Store, goods: Sequence[Line], reduction: Reduction, rate: Decimal) -> Priced:
@@ -114,7 +114,7 @@ def price_and_sell(system: Shop, store: Store, goods: Sequence[Line], reduction:
     figures = {"tax_rate": f"{rate:.2f}", "discount_type": reduction.kind, "discount_value": f"{reduction.value:.2f}"}
     body = order(store.shop.terminal_id, items, **figures)
     preview, confirmation = store.till.preview(body), store.till.place(body)
-    sale = confirmation.told("id") if confirmation.status == 201 else None
+    sale = confirmation.json_field("id") if confirmation.status == 201 else None
     stored, lines = (system.truth.sale(sale), system.truth.lines(sale)) if sale else ([], [])
     return Priced(goods, rate, compute(goods, reduction, rate), preview, confirmation, stored, lines)
 

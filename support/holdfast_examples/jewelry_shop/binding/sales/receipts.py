@@ -56,7 +56,7 @@ def make_sales(store: Store, number: int) -> Round:
     for index in range(number):
         answer = store.sell((store.pieces[0], index % _MOST + 1), tax=_RATES[index % len(_RATES)])
         expect(answer, answered(201), "A sale was not completed")
-        confirmed[str(answer.told("id"))] = Decimal(str(answer.told("total")))
+        confirmed[str(answer.json_field("id"))] = Decimal(str(answer.json_field("total")))
     return Round(store, confirmed, time.monotonic())
 
 

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from holdfast import World
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.jewelry_shop.binding.api import Body, order
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
 from holdfast_examples.jewelry_shop.binding.store import Piece, Store

@@ -57,7 +57,7 @@ def demand_completed(selling: Selling, limit: float, table: Any) -> None:
 
 def number_of(system: Shop, selling: Selling) -> Comparison:
     """The sale's number has the agreed form, with the day, and occurs once in the shop."""
-    number = str(selling.answer.told("sale_number"))
+    number = str(selling.answer.json_field("sale_number"))
     shop = selling.store.shop.tenant_id
     rows = system.truth.ask("SELECT id FROM sales WHERE tenant_id = %s AND sale_number = %s", [shop, number])
     found = [] if len(rows) == 1 else [f"{len(rows)} sales are stored under {number}"]
@@ -71,14 +71,14 @@ def number_of(system: Shop, selling: Selling) -> Comparison:
 def copies_of(system: Installation, selling: Selling) -> ReplicaVisibility:
     """On which followers a confirmed sale is visible. Raises Broken when it was not confirmed at all."""
     expect(selling.answer, answered(201), "The sale was not confirmed")
-    return visibility.copies_of(system, "SELECT id FROM sales WHERE id = %s", selling.answer.told("id"))
+    return visibility.copies_of(system, "SELECT id FROM sales WHERE id = %s", selling.answer.json_field("id"))
 
 
 def remaining(system: Shop, store: Store, piece: Piece) -> Remaining:
     """Asks the shop, and the database."""
     shown = store.till.item(piece.id)
     expect(shown, answered(200), "The shop does not show its goods")
-    return Remaining(piece.opening, int(shown.told("quantity")), int(system.truth.item(piece.id)[0]["quantity"]))
+    return Remaining(piece.opening, int(shown.json_field("quantity")), int(system.truth.item(piece.id)[0]["quantity"]))
 
 
 def rings_left(world: World) -> Remaining:
@@ -111,7 +111,7 @@ def same_everywhere(system: Shop, selling: Selling) -> Comparison:
         everywhere = {"the entrance": till.sale(told["id"])}
     else:
         everywhere = system.every_instance(lambda pod: system.at_instance(till, pod).sale(told["id"]))
-    found = list(stored_sale(system, selling).found)
+    found = list(stored_sale(system, selling).differences)
     for name, shown in everywhere.items():
         if shown.status != 200:
             found.append(f"{name}: {shown.describe_error()}")
@@ -144,7 +144,7 @@ def go_through_working_day(system: Shop, company: str, clock: Callable[[], float
     piece = store.stock("RING", "750.00", 10)  # ten pieces: what the journey promises to bring down to nine
     answer = store.sell((piece, 1))
     expect(answer, answered(201), "The sale of the working day was not confirmed")
-    shown = store.till.sale(str(answer.told("id")))
+    shown = store.till.sale(str(answer.json_field("id")))
     expect(shown, answered(200), "The sale of the working day cannot be read back")
     seconds = clock() - started
     return WorkingDay(Selling(store, piece, 1, answer), remaining(system, store, piece), seconds)

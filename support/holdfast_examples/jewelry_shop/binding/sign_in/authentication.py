@@ -7,8 +7,8 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 
 from holdfast import ComplaintMatcher, HttpResponse, Pod, Skipped, Unknown, World, without_complaints
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding import jwt
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.jewelry_shop.binding.api import Body, OpenShop, Person, Sender, Session, Visitor, order
 from holdfast_examples.jewelry_shop.binding.reasons import SALE, SIGN_IN
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of
@@ -60,7 +60,7 @@ def _use(system: Shop, person: Person, made_at: str, session: Session, pod: Pod)
     served_by = answer.headers.get("x-served-by", pod.name)
     if system.own.served_by_header and served_by != pod.name:
         raise Unknown(f"asked {pod.name}, {served_by} has answered: the instances cannot be told apart")
-    known = answer.status == 200 and answer.told("username") == person.username
+    known = answer.status == 200 and answer.json_field("username") == person.username
     return Honoured(made_at, pod.name, answer, known)
 
 
@@ -130,7 +130,7 @@ def come_with(system: Shop, store: Store, what: str) -> InvalidRequests:
     Raises Unknown when a sign-in that the suite has made by the same means is refused, too: then nothing is proved.
     """
     first = Visitor(system.way).sign_in(store.shop.owner.username, store.shop.owner.password)
-    access, refresh = str(first.told("access") or ""), str(first.told("refresh") or "")
+    access, refresh = str(first.json_field("access") or ""), str(first.json_field("refresh") or "")
     key = system.secret(system.own.signing_key)
     now = system.cluster.now()
     genuine = Session(system.way, jwt.lasting(access, key, now)).profile()

@@ -43,7 +43,7 @@ def leave(system: Shop, store: Store | None) -> Keepsakes:
     basket = Basket(f"basket-{store.shop.slug[-4:]}", f"two rings for {store.shop.slug}")  # four letters of its own
     answer = store.till.park_basket(basket.name, basket.content, _KEPT_S)
     expect(answer, answered(200), "A basket could not be parked")
-    if not answer.told("copies"):
+    if not answer.json_field("copies"):
         raise Unknown("the basket was parked without a copy: nobody has promised to keep it")
     kept = Keepsakes(store, person.username, cookie, basket)
     wrong = look(system, kept).missing
@@ -81,6 +81,6 @@ def look(system: Shop, kept: Keepsakes) -> LostFromCache:
         missing[SIGN_IN] = f"the sign-in is not known any more ({page.status}: {page.describe_error()})"[
             :200
         ]  # its beginning
-    if basket.status != 200 or basket.told("content") != kept.basket.content:
+    if basket.status != 200 or basket.json_field("content") != kept.basket.content:
         missing[BASKET] = f"the basket is gone ({basket.status}: {basket.describe_error()})"[:200]  # says it all
     return LostFromCache(missing, 2)

@@ -72,7 +72,7 @@ def demand_recognised(world: World, role: str, limit: float) -> None:
 
 def recognised(system: Shop, sign_in: SignIn) -> Comparison:
     """The answer to the sign-in and the profile page name the person, the role and the shop."""
-    user = sign_in.answer.told("user") or {}
+    user = sign_in.answer.json_field("user") or {}
     wanted = sign_in.expected()
     found = [f"sign-in: {text}" for text in differences(wanted, user, list(wanted))]
     profile = system.shops.session(sign_in.person).profile()
@@ -91,7 +91,7 @@ def stored_person(system: Shop, sign_in: SignIn) -> Comparison:
         return Comparison("the person", [f"{len(rows)} people are stored under that name"])
     wanted, noted = sign_in.expected(), str(rows[0]["last_login"] or "")
     found = differences(wanted, rows[0], list(wanted))
-    found += differences(sign_in.answer.told("user") or {}, rows[0], ["branch_id"])
+    found += differences(sign_in.answer.json_field("user") or {}, rows[0], ["branch_id"])
     if not noted or noted == sign_in.noted_before:
         found.append(f"the sign-in was not noted: the last one is of {noted or 'never'}")
     return Comparison("the person", found)

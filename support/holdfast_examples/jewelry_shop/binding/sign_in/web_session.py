@@ -162,7 +162,7 @@ def _set(answer: HttpResponse) -> str:
 def _opened(system: Shop, pod: Pod, cookie: str, username: str) -> str:
     headers = {"Cookie": f"{COOKIE}={cookie}", "Accept": "application/json"}
     answer = system.instance(pod).send("GET", _DASHBOARD, headers=headers, within=_ANSWER_S)
-    if answer.status == 200 and answer.told("user") == username:
+    if answer.status == 200 and answer.json_field("user") == username:
         return ""
     return "it leads to the sign-in page" if answer.status == _SIGNED_OUT else answer.describe_error()
 

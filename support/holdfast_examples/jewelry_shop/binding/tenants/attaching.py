@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.shop import Shop
 from holdfast_examples.jewelry_shop.binding.store import Store

@@ -8,7 +8,7 @@ from itertools import islice
 from typing import Any
 
 from holdfast import ComplaintMatcher, World, expect, without_complaints
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.rows import Row
 from holdfast_examples.jewelry_shop.binding.shop import Shop, shop_of

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from holdfast import ComplaintMatcher, HttpResponse, Unknown, World, expect, without_complaints
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.jewelry_shop.binding.api import Body, Session, order
 from holdfast_examples.jewelry_shop.binding.reasons import SALE
@@ -94,7 +94,7 @@ def _sale_of(store: Store) -> Call:
 
 
 def _calls(store: Store, able: Own) -> list[Call]:
-    piece, sale = store.pieces[0].id, str(store.confirmed[0].told("id"))
+    piece, sale = store.pieces[0].id, str(store.confirmed[0].json_field("id"))
     line = {"inventory_item_id": piece, "quantity": 1}
     change = {"adjustment_type": "ADD", "quantity": 1, "reason": "stocktaking"}
     paths = [

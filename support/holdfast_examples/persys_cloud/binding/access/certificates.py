@@ -13,7 +13,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
 from holdfast import HttpResponse, World
-from holdfast.plugin.checks import Inspection, InvalidRequests
+from holdfast.plugin.checks import Inspection
+from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
@@ -136,7 +137,7 @@ def demand_real_name(world: World) -> None:
 class Shown(Inspection):
     """What came of calling each instance, of a caller who demands its own name or another one."""
 
-    broken: ClassVar[str] = "The certificate of a gateway or scheduler is not for its own name alone"
+    mismatch_headline: ClassVar[str] = "The certificate of a gateway or scheduler is not for its own name alone"
     calls: Sequence[
         tuple[str, str, bool, HttpResponse]
     ]  # instance, the name demanded, whether that is its own, the answer

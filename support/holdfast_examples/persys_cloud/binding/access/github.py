@@ -11,10 +11,11 @@ from typing import Any, ClassVar
 from urllib.parse import parse_qsl, urlencode, urlsplit
 
 from holdfast import HttpRequest, HttpResponse, Unknown, World, expect, format_value, mask_secrets
-from holdfast.plugin.checks import HttpResponses, InvalidRequests
+from holdfast.plugin.checks import HttpResponses
 from holdfast_examples.common.binding import jwt, telemetry
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.waiting import wait_until
 from holdfast_examples.persys_cloud.binding.access.turned_down import Refuser, attempt
@@ -38,15 +39,15 @@ _NO_SECRET = Check("no key of the platform and no token of GitHub", "An answer h
 class SignedIn(HttpResponses):
     """The three answers on the way from the link to the platform's token, all asked for under one number."""
 
-    unserved: ClassVar[str] = "Signing in took too long"
+    late_headline: ClassVar[str] = "Signing in took too long"
     answers: Sequence[HttpResponse] = field(repr=False)
 
     @property
     def token(self) -> str:
         """Of the platform."""
-        return str(self.answers[-1].told("token"))
+        return str(self.answers[-1].json_field("token"))
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """See Answers: the limit is for all of them together."""
         took = sum(one.seconds for one in self.answers)
         return [f"the whole sign-in took {took:.2f} s"] if took > limit else []
@@ -58,7 +59,7 @@ def _to_github(cloud: Cloud, number: str = "") -> tuple[dict[str, str], list[Htt
     numbered = {"X-Request-ID": number or HttpRequest.new_id(cloud.run)}
     link = cloud.ask(cloud.plain(GATEWAY).to("GET", "/auth/login", headers=numbered))
     expect(link, answered(200), "Nobody gets a link to sign in with GitHub")
-    place = urlsplit(str(link.told("URL")))
+    place = urlsplit(str(link.json_field("URL")))
     agreed = cloud.aside(cloud.plain(GITHUB).to("GET", f"{place.path}?{place.query}", headers=numbered))
     expect(agreed, answered(302), "The link does not lead to a page of GitHub that sends people back")
     return dict(parse_qsl(urlsplit(agreed.headers["location"]).query)), [link, agreed]
@@ -74,9 +75,11 @@ def sign_in(cloud: Cloud) -> SignedIn:
     """Raises Broken when the person gets no token."""
     query, answers = _to_github(cloud, number := HttpRequest.new_id(cloud.run))
     back = cloud.ask(_back(cloud, query, number))
-    refused = [] if back.told("token") else [f"somebody who comes back from GitHub is refused: {back.describe_error()}"]
+    refused = (
+        [] if back.json_field("token") else [f"somebody who comes back from GitHub is refused: {back.describe_error()}"]
+    )
     Check("a token of the platform", "Nobody can sign in with GitHub").now(refused)
-    mask_secrets(str(back.told("token")))
+    mask_secrets(str(back.json_field("token")))
     return SignedIn([*answers, back])
 
 
@@ -87,12 +90,12 @@ def _list(cloud: Cloud, token: str) -> Request:
 def look_at_lists(world: World) -> tuple[Any, Any]:
     """The repositories as the gateway lists them, and as GitHub itself does for the token that the platform keeps."""
     cloud, signed_in = cloud_of(world), world.things.get(SignedIn)
-    kept = cloud.records.texts(_GITHUB_TOKENS).get(signed_in.answers[-1].told("user.login"), "")
+    kept = cloud.records.texts(_GITHUB_TOKENS).get(signed_in.answers[-1].json_field("user.login"), "")
     there = cloud.aside(cloud.plain(GITHUB).to("GET", "/user/repos", headers={"Authorization": f"Bearer {kept}"}))
     if there.status != 200 or not there.body:
         raise Unknown(f"GitHub itself lists nothing for this person: {format_value(there)}")
     listed = cloud.ask(_list(cloud, signed_in.token))
-    return listed.told("repos") or listed.describe_error(), there.body
+    return listed.json_field("repos") or listed.describe_error(), there.body
 
 
 def demand_repositories(world: World) -> None:
@@ -156,7 +159,7 @@ def _used(cloud: Cloud, good: Mapping[str, str]) -> Mapping[str, str]:
 
 def _expired(world: World, good: Mapping[str, str]) -> Mapping[str, str]:
     pages = cloud_of(world).status_pages(GATEWAY).values()
-    lasts = max(float(page.told("settings.oauth_state_ttl_s") or 0) for page in pages)
+    lasts = max(float(page.json_field("settings.oauth_state_ttl_s") or 0) for page in pages)
     if not lasts:
         raise Unknown("the gateway does not tell for how long the state of a sign-in is good")
     wait_until(world, time.monotonic() + lasts + _LEASE_S, "The state does not end")
@@ -186,7 +189,7 @@ def come_back_wrongly(world: World, table: Any) -> InvalidRequests:
     requests = [_back(cloud, _RETURNS[name][0](world, _to_github(cloud)[0])) for name in names]
 
     def tokens_made(answers: Sequence[HttpResponse]) -> list[str]:
-        return ["a refused sign-in has got a token" for one in answers if one.told("token")]
+        return ["a refused sign-in has got a token" for one in answers if one.json_field("token")]
 
     return attempt(
         world,

@@ -14,9 +14,9 @@ from datetime import UTC, datetime
 from typing import Any
 
 from holdfast import Pod, Unknown, World, expect
-from holdfast.plugin.checks import InvalidRequests
 from holdfast_examples.common.binding.doors import demand_open
 from holdfast_examples.common.binding.former_cells import mistakes_of, reworded
+from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.common.binding.waiting import wait_until
 from holdfast_examples.persys_cloud.binding.access import decoys

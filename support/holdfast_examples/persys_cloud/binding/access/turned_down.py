@@ -8,7 +8,8 @@ from dataclasses import dataclass, field
 from typing import ClassVar
 
 from holdfast import HttpResponse, Unknown, World
-from holdfast.plugin.checks import HttpResponses, InvalidRequest, InvalidRequests
+from holdfast.plugin.checks import HttpResponses
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import STAND_IN, Cloud, cloud_of
 from holdfast_examples.persys_cloud.binding.operating import counts
@@ -37,14 +38,14 @@ class Refuser:
 class TurnedDown(HttpResponses):
     """The answers to what must be refused. That none comes may be the refusal, so only time counts here."""
 
-    unserved: ClassVar[str] = "A refusal did not come in time"
+    late_headline: ClassVar[str] = "A refusal did not come in time"
     answers: Sequence[HttpResponse]
     beside: Sequence[HttpResponse] = ()
     undone: Callable[[], Sequence[str]] = list  # what the correct requests have not brought about yet
     refuser: Refuser | None = None
     counted_before: Mapping[str, float] = field(default_factory=dict)
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """See Answers."""
         late = [
             f"{one.path}: {one.error or one.status} after {one.seconds:.2f} s"
@@ -117,7 +118,7 @@ def demand_correct_accepted(world: World) -> None:
     if not seen.beside:
         raise Unknown("no correct request was made")
     refused = [one for one in seen.beside if not 200 <= one.status < 300]  # the statuses that mean "done"
-    away = [OUT_OF_SERVICE] if any(one.told("error.code") == "scheduler_unavailable" for one in refused) else []
+    away = [OUT_OF_SERVICE] if any(one.json_field("error.code") == "scheduler_unavailable" for one in refused) else []
     _BESIDE.now([*away, *(f"{one.method} {one.path}: {one.describe_error()}" for one in refused)])
     _BESIDE.soon(world, seen.undone)
 

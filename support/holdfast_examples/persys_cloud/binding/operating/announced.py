@@ -122,16 +122,18 @@ class InUse:
     def complaints(self, source: str) -> Iterator[str]:
         """Which gateway does not use this source, or not with success."""
         for name, page in self.pages.items():
-            listed, order = {one["address"] for one in page.told("schedulers") or ()}, self.orders[name]
-            if page.told("source") != source:
-                yield f"{name} uses the source {page.told('source')}: {page.told('discoveryError') or 'no error'}"
+            listed, order = {one["address"] for one in page.json_field("schedulers") or ()}, self.orders[name]
+            if page.json_field("source") != source:
+                error = page.json_field("discoveryError") or "no error"
+                yield f"{name} uses the source {page.json_field('source')}: {error}"
             elif order.status != 200:
-                gone = source == DISCOVERED and page.told("prow_scheduler") not in ("", *self.named.values())
-                yield f"{GONE_ASTRAY if gone else 'an order has failed'} ({name}: {order.told('error.code') or order})"
+                gone = source == DISCOVERED and page.json_field("prow_scheduler") not in ("", *self.named.values())
+                problem = GONE_ASTRAY if gone else "an order has failed"
+                yield f"{problem} ({name}: {order.json_field('error.code') or order})"
             elif source != DISCOVERED:
                 continue
-            elif listed != set(self.named.values()) or page.told("prow_scheduler") not in listed:
-                uses = f"{page.told('prow_scheduler')} of {format_value(sorted(listed))}"
+            elif listed != set(self.named.values()) or page.json_field("prow_scheduler") not in listed:
+                uses = f"{page.json_field('prow_scheduler')} of {format_value(sorted(listed))}"
                 yield f"{name} uses {uses}, announced are {format_value(self.named)}"
             elif order.headers.get("x-instance") not in self.named:
                 yield f"an order at {name} was answered by {order.headers.get('x-instance')}, who is not announced"

@@ -124,7 +124,9 @@ def look(world: World) -> Comparison:
     if since.before is None:
         raise Unknown("nobody has read the figures before")
     orders = [one for one in cloud.answers[since.answers :] if one.path == ORDER]
-    outcomes = Counter({True: "repeated", False: "accepted"}.get(one.told("repeated"), "refused") for one in orders)
+    outcomes = Counter(
+        {True: "repeated", False: "accepted"}.get(one.json_field("repeated"), "refused") for one in orders
+    )
     rises: dict[tuple[str, ...], int] = {(GATEWAY, "http_requests_total", ORDER): len(orders)}
     rises |= {
         (SCHEDULER, "prow_scheduler_orders_total", word): outcomes[word] for word in ("accepted", "repeated", "refused")

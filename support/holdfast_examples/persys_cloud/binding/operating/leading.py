@@ -43,7 +43,9 @@ def _read(cloud: Cloud, pods: Sequence[Pod], looks: int) -> list[Leaders]:
     for start in range(0, len(answers), len(one)):
         stored, *pages = answers[start : start + len(one)]
         named = [json.loads(text)["instance"] for text in texts_of(stored.body).values()]
-        found.append(Leaders([page.told("instance") for page in pages if page.told("leader")], "".join(named)))
+        found.append(
+            Leaders([page.json_field("instance") for page in pages if page.json_field("leader")], "".join(named))
+        )
     return found
 
 

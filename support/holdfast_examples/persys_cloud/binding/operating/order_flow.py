@@ -74,9 +74,9 @@ def _order(cloud: Cloud) -> Traffic:
         {},
         _body(cloud, "{id}"),
         {"id": "workloadId"},
-        turns={"id": ids},
-        done=(200,),
-        refused=_REFUSED,
+        placeholders={"id": ids},
+        expect_status=(200,),
+        rejected=_REFUSED,
         within=ANSWER_S,
         tls=way.tls,
     )
@@ -91,7 +91,7 @@ def _use(cloud: Cloud) -> Traffic:
     page, shown = [f"{way.base}/workloads/{body['id']}"], {"id": body["id"]}
     probes = [
         HttpProbe("new", _ON_NEW, page, expect_fields=shown, tls=way.tls),
-        HttpProbe("kept", _ON_KEPT, page, expect_fields=shown, tls=way.tls, kept=True),
+        HttpProbe("kept", _ON_KEPT, page, expect_fields=shown, tls=way.tls, keep_alive=True),
         HttpProbe("slow", _ON_SLOW, [way.base + ORDER], method="POST", json=body, sending_s=_SENDING_S, tls=way.tls),
     ]
     run = cloud.observer.start(ProbePlan(probes, LONGEST_S, spares="always"))

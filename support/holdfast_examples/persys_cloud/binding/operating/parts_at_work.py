@@ -27,14 +27,14 @@ _READY = Check("every part there and ready", "A part is not ready again although
 class AtWork(TimedResponses, Inspection):
     """Each instance's own word and a real answer of it; the seconds of DNS, whom it names; the defects that are on."""
 
-    unserved: ClassVar[str] = "A part does not answer"
-    broken: ClassVar[str] = "A deliberate defect is switched on"
+    late_headline: ClassVar[str] = "A part does not answer"
+    mismatch_headline: ClassVar[str] = "A deliberate defect is switched on"
     answers: Sequence[tuple[str, HttpResponse]]
     dns_s: float
     named: Sequence[str]
     defects: Sequence[str]
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """See Answers."""
         found = [
             f"{pod} does not answer {one.path}: {one.describe_error()}"
@@ -99,7 +99,7 @@ class Readiness:
         for pod, answer in self.unable:
             if pod.ready or answer.status == 200:
                 yield f"{pod.name} counts as ready although it cannot reach the {missing}"
-            elif missing not in str(answer.told("reason")):
+            elif missing not in str(answer.json_field("reason")):
                 yield f"{pod.name} does not name the {missing}: {answer}"
         yield from (f"{pod.name} ran before and is not ready any more" for pod in self.others if not pod.ready)
         if not self.unable:

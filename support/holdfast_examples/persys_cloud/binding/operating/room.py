@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from holdfast import HttpResponse, Unknown, World, format_value
-from holdfast.plugin.checks import InvalidRequest, InvalidRequests
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.rejections import InvalidRequest, InvalidRequests
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
 from holdfast_examples.persys_cloud.binding.cloud import Cloud, Order, cloud_of
@@ -36,7 +36,7 @@ class Lacking:
     def complaints(self) -> Iterator[str]:
         """Which server is missing in a refusal, or has other reasons."""
         for answer in self.answers:
-            told = answer.told("error.details.reasons") or {}
+            told = answer.json_field("error.details.reasons") or {}
             for server, lacks in self.lacks.items():
                 if not set(lacks) <= set(told.get(server, ())):
                     yield f"of {server} it says {told.get(server) or 'nothing'} instead of {', '.join(lacks)}"

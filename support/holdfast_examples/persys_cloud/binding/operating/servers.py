@@ -35,7 +35,7 @@ _MOVED = Check(
 class Servers(Inspection):
     """The platform's list, beside what each agent was told and the address to which its name leads."""
 
-    broken: ClassVar[str] = "The servers are not listed as they are"
+    mismatch_headline: ClassVar[str] = "The servers are not listed as they are"
     listed: Sequence[Record]
     told: Mapping[str, Record]  # server -> fields that the list must have
     found: Mapping[str, str]  # server -> address in DNS

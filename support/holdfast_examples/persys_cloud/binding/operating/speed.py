@@ -167,7 +167,7 @@ def ask_every_page(world: World, number: int) -> Pages:
             (status,),
             within=_LONGEST_S,
             tls=one.way.tls,
-            kept=name not in _ON_NEW,
+            keep_alive=name not in _ON_NEW,
         )
         for name, (one, status) in _every_page(world, cloud).items()
     ]

@@ -7,8 +7,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from holdfast import HttpRequest, World
-from holdfast.plugin.checks import ExpectedLogs, LogFormat, LoggedRequest, RequestBatch
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.log_checks import ExpectedLogs, LogFormat, LoggedRequest
+from holdfast_examples.common.binding.rejections import RequestBatch
 from holdfast_examples.persys_cloud.binding.access import certificates, github, signatures
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now, moment_of
 from holdfast_examples.persys_cloud.binding.cloud import cloud_of

@@ -10,10 +10,10 @@ from statistics import median
 from typing import Any
 
 from holdfast import HttpResponse, Unknown, World
-from holdfast.plugin.checks import InvalidRequests
 from holdfast.plugin.traffic import Attempt as Asked
 from holdfast.plugin.traffic import HttpProbe, ProbePlan
 from holdfast_examples.common.binding.former_cells import mistakes_of
+from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.persys_cloud.binding import figures
 from holdfast_examples.persys_cloud.binding.access.turned_down import OUT_OF_SERVICE, TurnedDown, attempt
 from holdfast_examples.persys_cloud.binding.checks import Check
@@ -79,7 +79,7 @@ def send_mistakes(world: World, table: Any) -> InvalidRequests:
 
 def unclear(answer: HttpResponse, field: str) -> Iterator[str]:
     """Why a customer does not learn from a refusal where the mistake is, or learns too much."""
-    named = [str(one.get("field")) for one in answer.told("error.details.fields") or ()]
+    named = [str(one.get("field")) for one in answer.json_field("error.details.fields") or ()]
     if field not in (name.partition(".")[0] for name in named):
         yield f"the refusal names {', '.join(named) or 'no field'} instead of {field}"
     if inside := _INSIDE.search(answer.text):

@@ -8,8 +8,9 @@ from itertools import cycle, islice
 from typing import ClassVar
 
 from holdfast import HttpResponse, Unknown, World, expect, format_value
-from holdfast.plugin.checks import HttpResponses, InvalidRequests
+from holdfast.plugin.checks import HttpResponses
 from holdfast_examples.common.binding.doors import demand_open
+from holdfast_examples.common.binding.rejections import InvalidRequests
 from holdfast_examples.common.binding.responses import answered
 from holdfast_examples.persys_cloud.binding.access.turned_down import attempt
 from holdfast_examples.persys_cloud.binding.checks import Check, count_from_now
@@ -32,10 +33,10 @@ _ONCE = Check(
 class Served(HttpResponses):
     """Requests that must all be carried out."""
 
-    unserved: ClassVar[str] = "A customer was refused, or had to wait"
+    late_headline: ClassVar[str] = "A customer was refused, or had to wait"
     answers: Sequence[HttpResponse]
 
-    def trouble(self, limit: float) -> Sequence[str]:
+    def late_or_failed(self, limit: float) -> Sequence[str]:
         """See Answers."""
         late = [one for one in self.answers if one.seconds > limit]
         found = [f"the customer had to wait {one.seconds:.2f} s for {one.path} ({one.request_id})" for one in late]
@@ -51,7 +52,9 @@ def send(cloud: Cloud, orders: Sequence[Order], requests: Sequence[Request] = ()
     asked = requests or [cloud.gateway.to("POST", ORDER, one.body) for one in orders]
     for order, answer in zip(orders, cloud.ask_all(asked, at_once), strict=True):
         order.answers.append(answer)
-    accepted = {one.id: one for one in orders if any(answer.told("workloadId") == one.id for answer in one.answers)}
+    accepted = {
+        one.id: one for one in orders if any(answer.json_field("workloadId") == one.id for answer in one.answers)
+    }
     known = {one.id for one in cloud.orders}
     cloud.orders += [one for name, one in accepted.items() if name not in known]
     return list(accepted.values())
@@ -141,9 +144,12 @@ class Repeated:
 
     def complaints(self) -> Iterator[str]:
         """Why it was not one order."""
-        if (new := sum(one.told("repeated") is False for one in self.answers)) != 1:
+        if (new := sum(one.json_field("repeated") is False for one in self.answers)) != 1:
             yield f"the same order was taken as a new one {new} times"
-        if len(told := {(one.status, one.told("workloadId"), one.told("nodeId")) for one in self.answers}) != 1:
+        if (
+            len(told := {(one.status, one.json_field("workloadId"), one.json_field("nodeId")) for one in self.answers})
+            != 1
+        ):
             yield f"the answers differ: {format_value(sorted(map(str, told)))}"
         if self.starts != 1:
             yield f"it was started {self.starts} times"

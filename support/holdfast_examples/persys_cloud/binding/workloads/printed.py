@@ -25,7 +25,7 @@ class Output:
 
     def complaints(self) -> Iterator[str]:
         """What is missing, foreign or too much."""
-        variables, lines = self.order.body["envVars"], self.answer.told("logs")
+        variables, lines = self.order.body["envVars"], self.answer.json_field("logs")
         if self.record_size > _LARGEST_RECORD:
             yield f"the record grows with what a workload prints: it has {self.record_size} bytes"
         if lines is None:
@@ -37,7 +37,7 @@ class Output:
             yield f"{len(shown)} lines are shown that end with {format_value(shown[-1:])}, {len(printed)} were printed"
         if not much and lines.count(_WARNING) != 1:
             yield "what it has printed as an error is not shown once"
-        if self.answer.told("truncated") is not much:
+        if self.answer.json_field("truncated") is not much:
             yield "the output is cut and does not say so" if much else "a short output is said to be cut"
         if sum(map(len, lines)) > _LONGEST_OUTPUT:
             yield "the output is not cut"

@@ -1,0 +1,132 @@
+"""Judges requests that a system must reject: the response, and whether they changed any stored data."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from typing import ClassVar
+
+from holdfast import ComplaintMatcher, HttpResponse, Unknown, format_value, throughout, without_complaints
+from holdfast.plugin.checks import Forbidden, HttpResponses, RejectionReason
+
+_POLL_S = 1.0  # between two checks that nothing has changed
+_SENTENCE = re.compile(r"[A-Z]\w*( \S+){2,}\.")  # at least three words
+_TECHNICAL = re.compile(r"\S*(?:://|\d\.\d|:\d|\w[_(.]\w|[a-z][A-Z]|Error|Exception|[\[\]{}<>=])\S*")
+
+
+@dataclass(frozen=True, slots=True)
+class InvalidRequest:
+    """One request that must be rejected, with its response."""
+
+    what: str  # describes the request, as the subject of a sentence
+    answer: HttpResponse
+    consequence: str = ""  # the complaint if the request was accepted
+
+    def complaints(self, reason: RejectionReason) -> list[str]:
+        """Describe the response, unless it is a rejection for this reason."""
+        response = self.answer
+        if reason.matches(response):
+            return []
+        if 200 <= response.status < 300:
+            return [self.consequence or f"{self.what} was accepted: {response.method} {response.path}"]
+        outcome = f"{self.what} was answered {response.status or 'not at all'}"
+        return [f"{outcome}, which is no refusal because {reason.text}: {response.describe_error()}"]
+
+
+def _no_snapshot() -> Sequence[str]:
+    raise Unknown("no step has noted what was stored before")
+
+
+@dataclass(frozen=True, slots=True)
+class InvalidRequests(Forbidden):
+    """Requests that must all be rejected, and must leave the stored data unchanged."""
+
+    what: str  # as the subject of a sentence, such as "Signing in with a wrong password"
+    tried: Sequence[InvalidRequest]
+    changes: Callable[[], Sequence[str]] = _no_snapshot  # describes how the data differs from before the requests
+    settles_s: float = 0.0  # for how long background work could still change the data
+
+    def __str__(self) -> str:
+        return f"{self.what}, {len(self.tried)} times"
+
+    def title(self) -> str:
+        return self.what
+
+    def complaints(self, reason: RejectionReason) -> Sequence[str]:
+        if not self.tried:  # which would prove nothing
+            return [f"not attempted: {self.what}"]
+        complaints = []
+        for request in self.tried:
+            complaints.extend(request.complaints(reason))
+        return complaints
+
+
+@dataclass(frozen=True, slots=True)
+class RequestBatch(HttpResponses, Forbidden):
+    """The responses to one kind of request. When response times are judged, a rejection counts as a response."""
+
+    late_headline: ClassVar[str] = "Not everybody had an answer in time"
+    what: str  # as the subject of a sentence
+    answers: Sequence[HttpResponse]
+
+    def __str__(self) -> str:
+        statuses = sorted({response.status for response in self.answers})
+        return f"{self.what}: {len(self.answers)} answers {format_value(statuses)}"
+
+    def late_or_failed(self, limit: float) -> Sequence[str]:
+        if not self.answers:
+            return ["no request was sent"]
+        problems = []
+        for response in self.answers:
+            if response.error or response.seconds > limit:
+                problems.append(f"{response.path}: {response.error or 'an answer'} after {response.seconds:.2f} s")
+        return problems
+
+    def title(self) -> str:
+        return self.what
+
+    def complaints(self, reason: RejectionReason) -> Sequence[str]:
+        if not self.answers:
+            return ["no request was sent"]
+        complaints = []
+        for response in self.answers:
+            complaints.extend(InvalidRequest(self.what, response).complaints(reason))
+        return complaints
+
+
+def is_explained() -> ComplaintMatcher[HttpResponses]:
+    """Match error responses that each have a sentence for customers, an error code and the request ID."""
+
+    def complaints(requests: HttpResponses) -> list[str]:
+        if not requests.answers:
+            return ["no request was sent"]
+        problems = []
+        for response in requests.answers:
+            for problem in _message_problems(response):
+                problems.append(f"{response.path} was answered {problem}")
+        return problems
+
+    return without_complaints("a clear sentence, its code and the number of the request", complaints)
+
+
+def _message_problems(answer: HttpResponse) -> Iterator[str]:
+    sentence = str(answer.json_field("error.message") or "")
+    if not _SENTENCE.fullmatch(sentence):
+        yield f"without a clear sentence: {sentence or answer.text!r}"
+    elif technical := _TECHNICAL.search(sentence):
+        yield f"with technical details ({technical[0]}): {sentence}"
+    if not answer.json_field("error.code") or answer.json_field("requestId") != answer.request_id:
+        yield "without a code, or without its number"
+
+
+def is_refused_because(reason: RejectionReason) -> ComplaintMatcher[Forbidden]:
+    """Match an attempt that was rejected for this reason."""
+    return without_complaints(f"a refusal because {reason.text}", lambda attempt: attempt.complaints(reason))
+
+
+def demand_unchanged(attempt: InvalidRequests) -> None:
+    """Raise Broken if the stored data differs from before the attempt, now or within its `settles_s`."""
+    unchanged: ComplaintMatcher[Sequence[str]] = without_complaints("everything stored as before", list)
+    reason = f"{attempt.what} has changed what is stored"
+    throughout(lambda _: attempt.changes(), unchanged, attempt.settles_s, reason, every=_POLL_S)

@@ -1,0 +1,53 @@
+"""The released member names of public classes work as attributes, keywords and overrides."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from typing import ClassVar
+
+from holdfast import HttpResponse
+from holdfast.plugin.checks import Comparison, Inspection, RejectionReason, TimedResponses
+from holdfast.plugin.traffic import HttpProbe, ResponsePattern, WriteProbe
+from holdfast_examples.common.binding.rejections import RequestBatch
+
+
+def test_old_keywords_reach_the_observer_under_the_same_keys() -> None:
+    pattern = {"least": 500, "most": 503, "place": "error.code", "text": "busy"}
+    keywords = {"told": {"id": "order"}, "turns": {"item": ["rye"]}, "wrote": {"item": "{item}"}, "done": (200,)}
+    probe = WriteProbe("orders", 1, [], {}, {}, **keywords, refused=[], open=[ResponsePattern(**pattern)])
+    assert probe.spec().items() >= {**keywords, "refused": [], "open": [pattern]}.items()
+    assert HttpProbe("pages", 1, [], kept=True).spec()["kept"] is True
+
+
+def test_an_old_field_can_be_read_and_replaced() -> None:
+    comparison = replace(Comparison(what="order", found=[]), found=["no total"])
+    assert comparison == Comparison("order", ["no total"])
+    assert (comparison.what, comparison.found, comparison.changed) == ("order", ["no total"], comparison.headline)
+
+
+def test_a_reason_with_old_keywords_matches() -> None:
+    response = HttpResponse("GET", "/a", 400, '{"code": "gone"}')
+    reason = RejectionReason("it is gone", 404, told={"code": response.told("code")}, elsewhere={"/a": 400})
+    assert RejectionReason("it is gone", 410, also=[reason]).fits(response)
+    assert not replace(reason, told={"code": "other"}).fits(response)
+
+
+def test_old_overrides_are_used_under_the_new_names() -> None:
+    class Slow:
+        def trouble(self, limit: float) -> list[str]:
+            return [f"over {limit}"]
+
+    @dataclass(frozen=True, slots=True)
+    class Ovens(Slow, TimedResponses, Inspection):
+        unserved: ClassVar[str] = "Late"
+        broken: ClassVar[str] = "Cold"
+
+    assert (Ovens().late_or_failed(2), Ovens.late_headline, Ovens.mismatch_headline) == (["over 2"], "Late", "Cold")
+
+
+def test_an_old_override_can_extend_a_shipped_class() -> None:
+    class Stricter(RequestBatch):
+        def trouble(self, limit: float) -> list[str]:
+            return [*super().trouble(limit), "more"]
+
+    assert Stricter("orders", []).late_or_failed(1) == [*RequestBatch("orders", []).late_or_failed(1), "more"]
