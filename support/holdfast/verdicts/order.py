@@ -68,7 +68,7 @@ class InOrder(Checker):
         return [(EVERYWHERE, Verdict("kept", f"{evidence}, and all of them are in order"))]
 
     def _compare(self, entries: Sequence[_Entry], writes: Mapping[Key, Operation]) -> _Comparison:
-        """Compare the order at one place with every proof."""
+        """Check each partition's stored order against all that is known about the real order of its writes."""
         copies = Counter(write_id for _, write_id in entries)
         partitions: dict[str, dict[Key, Operation]] = defaultdict(dict)
         for partition, write_id in entries:
@@ -117,12 +117,12 @@ class _Comparison:
     overtaken_by: dict[Key, Key] = field(default_factory=dict)  # write -> a later write that is listed before it
     proved: set[Key] = field(default_factory=set)  # the writes that are listed after a certainly earlier one
 
-    def scan(self, writes: Iterable[Operation], proof: Callable[[Operation], _Interval]) -> None:
-        """Go through the writes in their listed order, and compare each with the newest and oldest one before it."""
+    def scan(self, writes: Iterable[Operation], interval_of: Callable[[Operation], _Interval]) -> None:
+        """Record which of the listed writes were overtaken, and which are provably in order."""
         newest: dict[str, tuple[float, Key]] = {}  # scale -> the highest start of an interval, and its write
         oldest: dict[str, float] = {}  # scale -> the lowest end of an interval
         for operation in writes:
-            scale, earliest, latest = proof(operation)
+            scale, earliest, latest = interval_of(operation)
             newest_start, newest_write = newest.get(scale, (-inf, operation.write))
             oldest_end = oldest.get(scale, inf)
             if latest < newest_start:
@@ -134,7 +134,7 @@ class _Comparison:
 
 
 def _entries_by_place(read: ReadBack, writes: Mapping[Key, Operation]) -> dict[str, list[_Entry]]:
-    """Return each place's writes in its order. Consumers overlap, so only positions give the deliveries an order."""
+    """Return each member's writes as stored, and the deliveries by position, because consumers overlap in time."""
     deliveries = read.history.deliveries
     delivered = {delivery.write for delivery in deliveries}
     duplicated: set[Key] = set()

@@ -18,7 +18,7 @@ from holdfast.report.redaction import MASK, SHORTEST_SECRET, readable, redact, s
 _OUTPUT_TAIL_BYTES = 32 * 1024
 _GRACE_S = 2.0  # between SIGTERM and SIGKILL
 # Leads the command's process group, and kills the group when its input closes. That happens even if holdfast is killed.
-_KEEPER = ("sh", "-c", "trap '' TERM; echo; read _; kill -KILL 0")
+_WATCHDOG = ("sh", "-c", "trap '' TERM; echo; read _; kill -KILL 0")
 
 _SECRET_NAME = re.compile("pass|pwd|pw$|secret|token|key|cred|auth|sig", re.IGNORECASE)
 _PLAIN_NAME = re.compile("PATH|HOME|(OLD)?PWD|SHELL|TERM|LANG|LC_.*|USER|LOGNAME|TMPDIR|VIRTUAL_ENV|_")
@@ -84,9 +84,9 @@ class Command:
         self._environment = dict(os.environ)
         self._output = b""
         self._truncated = False
-        self._keeper = subprocess.Popen(_KEEPER, stdin=subprocess.PIPE, stdout=subprocess.PIPE, process_group=0)
-        assert self._keeper.stdout
-        self._keeper.stdout.readline()  # from now on the keeper survives a SIGTERM to the group
+        self._watchdog = subprocess.Popen(_WATCHDOG, stdin=subprocess.PIPE, stdout=subprocess.PIPE, process_group=0)
+        assert self._watchdog.stdout
+        self._watchdog.stdout.readline()  # from now on the watchdog survives a SIGTERM to the group
         try:
             self._process = subprocess.Popen(
                 words,
@@ -94,10 +94,10 @@ class Command:
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT,
-                process_group=self._keeper.pid,
+                process_group=self._watchdog.pid,
             )
         except (OSError, ValueError) as error:
-            self._dismiss_keeper()
+            self._stop_watchdog()
             reason = error.strerror if isinstance(error, OSError) else error
             headline = f"the command `fail_over` ({program_of(words)}) could not be started: {reason}"
             remedy = "Install it where holdfast runs, and give each argument as a list item: no shell reads it."
@@ -113,13 +113,13 @@ class Command:
     def end(self) -> None:
         """Kill a running command and its children. Those of a finished command are left alone. Safe to repeat."""
         if self.code is None:
-            os.killpg(self._keeper.pid, signal.SIGTERM)
+            os.killpg(self._watchdog.pid, signal.SIGTERM)
             with contextlib.suppress(subprocess.TimeoutExpired):
                 self._process.wait(_GRACE_S)
-            os.killpg(self._keeper.pid, signal.SIGKILL)
+            os.killpg(self._watchdog.pid, signal.SIGKILL)
             self._process.kill()  # it may have left the group
             self._process.wait()
-        self._dismiss_keeper()
+        self._stop_watchdog()
         self._reader.join(_GRACE_S)
 
     def output(self) -> str:
@@ -136,7 +136,7 @@ class Command:
                 self._truncated |= len(self._output) + len(chunk) > _OUTPUT_TAIL_BYTES
                 self._output = (self._output + chunk)[-_OUTPUT_TAIL_BYTES:]
 
-    def _dismiss_keeper(self) -> None:
-        self._keeper.kill()
-        with self._keeper:  # leaving the block closes its pipes and waits for it
+    def _stop_watchdog(self) -> None:
+        self._watchdog.kill()
+        with self._watchdog:  # leaving the block closes its pipes and waits for it
             pass
