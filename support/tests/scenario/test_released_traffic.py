@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import copy
-from dataclasses import FrozenInstanceError, dataclass, replace
-from unittest.mock import MagicMock
+from dataclasses import FrozenInstanceError, dataclass, field, replace
+from unittest.mock import MagicMock, patch
 
 import pytest
 
@@ -115,3 +115,38 @@ def test_blamed_findings_are_also_among_the_things():
     assert world.things.get(Blamed).findings == ["first"]
     world.things.put(Blamed(["second"]))
     assert world.blamed_findings == ["second"]
+
+
+@pytest.mark.parametrize("slots", [True, False])
+def test_replace_takes_a_new_specification(slots):
+    @dataclass(slots=slots)
+    class Buyers(Traffic):
+        written: str = "sales"
+
+    original = Buyers("run", "", DIRECT, needed=7, settled_until=5.0)
+    spec = TrafficSpec(max_rate=9.0)
+    second = replace(original, specification=spec)
+    assert (second.specification, second.settled_until, original.needed) == (spec, 5.0, 7)
+    assert replace(original, specification=spec, who="guests").specification == replace(spec, clients_noun="guests")
+    second.needed = 7
+    assert second.specification.min_successes == 7
+    assert copy.deepcopy(second) == copy.copy(second) == second
+
+
+@pytest.mark.parametrize("slots", [True, False])
+def test_a_default_that_is_no_argument_limits_the_rate(slots):
+    @dataclass(slots=slots)
+    class Gentle(Writers):
+        most: float = field(default=5.0, init=False)
+
+    assert Gentle(None, "", DIRECT).specification.max_rate == 5.0
+
+
+def test_a_method_that_a_step_replaces_on_one_object_is_called():
+    traffic = Writers(healthy_run(), "", DIRECT)
+    with patch.object(traffic, "thicken") as thicken:
+        traffic.raise_rate_for_fault()
+    traffic.run.allow.assert_not_called()
+    traffic.raise_rate_for_fault()
+    thicken.assert_called_once()
+    traffic.run.allow.assert_called_once()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass, field, fields, replace
+from dataclasses import MISSING, dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, Self
 
 from holdfast.base.waiting import Deadline
@@ -70,13 +70,15 @@ class ReleasedTraffic:
     """Accepts the released constructor arguments in their order, and forwards each moved field to its part.
 
     They remain dataclass fields, because plugins derive dataclasses from `Traffic` and call `dataclasses.replace`.
-    That function passes every one of them, which overrides a `specification` given to it. Assign that instead.
+    That function passes every field of the original, which would undo a new `specification`. It also passes
+    `_original_spec`, by which the constructor recognises the values that were merely copied.
     """
 
     specification: TrafficSpec = field(default_factory=TrafficSpec, kw_only=True)  # later arguments amend it
     run: ProbeRun
     ledger: str
     leading: str
+    _original_spec: TrafficSpec | None = field(default=None, kw_only=True, repr=False, compare=False)
     journal: Journal | None = _NOT_GIVEN
     others: list[ProbeRun] = _NOT_GIVEN
     instances: list[str] = _NOT_GIVEN
@@ -107,7 +109,7 @@ class ReleasedTraffic:
     sending_s: float = _NOT_GIVEN
     target: str = _NOT_GIVEN
     companions: list[ProbeRun] = _NOT_GIVEN
-    companion_targets: dict[str, str] = _NOT_GIVEN
+    companion_targets: dict[str, str] = field(default=_NOT_GIVEN, kw_only=True)
     faulted: bool = _NOT_GIVEN
     invalid: bool = _NOT_GIVEN
     promised: PromisedReturn | None = _NOT_GIVEN
@@ -139,11 +141,25 @@ class ReleasedTraffic:
                 setattr(duplicate, name, getattr(self, name))
         return duplicate
 
+    def _prepare_moved_fields(self, original_spec: TrafficSpec | None) -> None:
+        """Run in the constructor, before it assigns the moved fields."""
+        has_new_spec = original_spec is not None and original_spec is not self.specification
+        for declared in fields(self):
+            if declared.name not in MOVED_FIELDS:
+                continue
+            part, new_name = MOVED_FIELDS[declared.name]
+            if declared.init and has_new_spec and part == "specification":
+                vars(self).setdefault("_copied_values", {})[declared.name] = getattr(original_spec, new_name)
+            elif not declared.init and declared.default is not MISSING:
+                setattr(self, declared.name, declared.default)  # a dataclass leaves such a default in the class
+
     # Properties would not do: the slots and defaults of a derived dataclass hide them.
     # Type checkers must not see these two methods, or they would accept any attribute.
     if not TYPE_CHECKING:
 
         def __getattribute__(self, name: str) -> Any:
+            if name == "_original_spec":
+                return self.specification
             if name not in MOVED_FIELDS:
                 return object.__getattribute__(self, name)
             part, new_name = MOVED_FIELDS[name]
@@ -153,13 +169,24 @@ class ReleasedTraffic:
             return value
 
         def __setattr__(self, name: str, value: Any) -> None:
-            if name not in MOVED_FIELDS:
+            if name == "_original_spec":
+                self._prepare_moved_fields(value)
+            elif name not in MOVED_FIELDS:
                 object.__setattr__(self, name, value)
                 if name == "run":
                     self.running_probes.main_run = value
+                elif name in RENAMED_METHODS and callable(value):
+                    object.__setattr__(self, RENAMED_METHODS[name], value)
             elif value is not _NOT_GIVEN:
+                if value is vars(self).get("_copied_values", {}).pop(name, _NOT_GIVEN):
+                    return
                 part, new_name = MOVED_FIELDS[name]
                 if part == "specification":
                     self.specification = replace(self.specification, **{new_name: value})
                 else:
                     setattr(getattr(self, part), new_name, value)
+
+        def __delattr__(self, name: str) -> None:
+            object.__delattr__(self, name)
+            if name in RENAMED_METHODS:  # as when `mock.patch.object` ends
+                vars(self).pop(RENAMED_METHODS[name], None)
