@@ -287,16 +287,11 @@ def restart_all_members(world: World, noun: str) -> None:
 
 
 def freeze(world: World, noun: str, whom: Whom, seconds: float) -> Failover:
-    """Freeze the primary, all replicas or all members of a store that has a leader."""
-    whom = _parse_whom(whom, supported=(Whom.PRIMARY, Whom.REPLICAS, Whom.ALL))
+    """Freeze the primary or all replicas. To freeze every member, use `freeze_members`."""
+    whom = _parse_whom(whom, supported=(Whom.PRIMARY, Whom.REPLICAS))
     incident = begin(world, noun)
     store = incident.store
-    if whom is Whom.PRIMARY:
-        pods = [incident.leader]
-    elif whom is Whom.REPLICAS:
-        pods = store.followers()
-    else:
-        pods = store.ready_pods()
+    pods = [incident.leader] if whom is Whom.PRIMARY else store.followers()
     if not pods:
         raise Unknown(f"the {noun} has no replica: {incident.before}")
     fault = store.frozen(pods, seconds)
@@ -443,8 +438,9 @@ def hand_over(world: World, avoided: set[str]) -> None:
     world.eventually(lambda _: world.installation.unserved(), all_respond, FULL_STRENGTH_S, reason)
 
 
-# Compatibility: release 16cc32e4 took these strings in place of a `Whom`.
-_WHOM_BY_OLD_STRING = {"primary": Whom.PRIMARY, "replicas": Whom.REPLICAS, "all": Whom.ALL}
+# Compatibility: release 16cc32e4 took strings in place of a `Whom`. Its "primary" and "all" are rejected, because
+# 92e8eda2 froze the replicas for both. Either meaning would give the steps of one release a fault that they never had.
+_WHOM_BY_OLD_STRING = {"replicas": Whom.REPLICAS}
 
 
 def _parse_whom(value: Whom | str, supported: Sequence[Whom]) -> Whom:

@@ -108,16 +108,22 @@ def test_a_teams_step_receives_the_words_as_they_are_written() -> None:
 
 
 @pytest.mark.parametrize(
-    ("whom", "old_string", "expected"),
-    [(Whom.PRIMARY, "primary", [POD]), (Whom.REPLICAS, "replicas", ["db-1"]), (Whom.ALL, "all", [POD, "db-1"])],
+    ("whom", "expected"), [(Whom.PRIMARY, [POD]), (Whom.REPLICAS, ["db-1"]), ("replicas", ["db-1"])]
 )
-def test_a_role_and_its_old_string_freeze_the_same_pods(
-    incident: MagicMock, whom: Whom, old_string: Any, expected: list[object]
-) -> None:
+def test_a_role_selects_the_pods_to_freeze(incident: MagicMock, whom: Any, expected: list[object]) -> None:
     incident.store = MagicMock(followers=lambda: ["db-1"], ready_pods=lambda: [POD, "db-1"])
-    for role in (whom, old_string):
-        failures.freeze(NO_WORLD, "database", role, 9)
-        incident.store.frozen.assert_called_with(expected, 9)
+    failures.freeze(NO_WORLD, "database", whom, 9)
+    incident.store.frozen.assert_called_once_with(expected, 9)
+
+
+@pytest.mark.parametrize(
+    ("function", "whom"), [("freeze", "primary"), ("freeze", "all"), ("freeze", Whom.ALL), ("freeze_members", "all")]
+)
+def test_no_member_is_frozen_that_an_earlier_release_spared(incident: MagicMock, function: str, whom: Any) -> None:
+    incident.store = MagicMock()
+    with pytest.raises(Unknown):
+        getattr(failures, function)(NO_WORLD, "database", whom, 9)
+    incident.strike.assert_not_called()
 
 
 @pytest.mark.parametrize(
