@@ -51,9 +51,7 @@ def explanation_in_details(details: StatusDetails | None) -> Explanation:
 def explanation_in(stored: Mapping[str, Any]) -> Explanation:
     """Return the explanation of a stored result or step. An earlier release has stored only the message."""
     details = stored.get("statusDetails") or {}
-    if details.get("explanation"):
-        return from_json(details["explanation"])
-    return parse_message(str(details.get("message") or ""))
+    return _stored_fields(details) or parse_message(str(details.get("message") or ""))
 
 
 def explanations_by_message(stored: Mapping[str, Any]) -> dict[str, Explanation]:
@@ -61,9 +59,23 @@ def explanations_by_message(stored: Mapping[str, Any]) -> dict[str, Explanation]
     explanations = {}
     for part in (*stored.get("steps", ()), stored):
         details = part.get("statusDetails") or {}
-        if details.get("explanation"):
-            explanations[details.get("message", "")] = from_json(details["explanation"])
+        if explanation := _stored_fields(details):
+            explanations[details["message"]] = explanation
     return explanations
+
+
+def _stored_fields(details: Mapping[str, Any]) -> Explanation | None:
+    """Return the explanation in a result's status details, or None if there is none that belongs to its message.
+
+    Other tools also write and edit result files. The message alone is enough for a report.
+    """
+    try:
+        document = details["explanation"]
+        if details["message"].startswith(document["headline"]):
+            return from_json(document)
+    except (AttributeError, KeyError, TypeError, ValueError):
+        pass
+    return None
 
 
 def to_json(explanation: Explanation) -> dict[str, Any]:
@@ -78,10 +90,13 @@ def from_json(document: Mapping[str, Any]) -> Explanation:
     stop = document.get("stop")
 
     def details(key: str) -> list[Detail]:
-        return [Detail(item["label"], item["text"]) for item in document.get(key, ())]
+        return [Detail(_text(item["label"]), item["text"]) for item in document.get(key, ())]
 
     def suggestions(key: str) -> tuple[Suggestion, ...]:
-        return tuple(Suggestion(item["text"], item["copy"], item["codes"]) for item in advice.get(key, ()))
+        return tuple(
+            Suggestion(item["text"], _text(item["copy"]), [_text(code) for code in item["codes"]])
+            for item in advice.get(key, ())
+        )
 
     return Explanation(
         document.get("headline", ""),
@@ -89,12 +104,14 @@ def from_json(document: Mapping[str, Any]) -> Explanation:
         context=details("context"),
         observations=document.get("observations", ()),
         details=details("details"),
-        timeline=[Sight(item["at"], item["text"], item["after_gap"]) for item in document.get("timeline", ())],
+        timeline=[
+            Sight(float(item["at"]), _text(item["text"]), item["after_gap"]) for item in document.get("timeline", ())
+        ],
         remedies=document.get("remedies", ()),
         notes=details("notes"),
-        advice=Advice(suggestions("changes"), advice.get("prove", ""), suggestions("look_at")),
-        findings=[StoredFinding(item["code"], item["text"]) for item in document.get("findings", ())],
-        stop=RunStop(stop["summary"], stop["faults_ended"]) if stop else None,
+        advice=Advice(suggestions("changes"), _text(advice.get("prove", "")), suggestions("look_at")),
+        findings=[StoredFinding(_text(item["code"]), _text(item["text"])) for item in document.get("findings", ())],
+        stop=RunStop(_text(stop["summary"]), stop["faults_ended"]) if stop else None,
         known_defects=document.get("known_defects", ()),
         meanwhile=document.get("meanwhile", ()),
     )
@@ -114,6 +131,11 @@ def redact_explanation(explanation: Explanation, redact_text: Callable[[str], st
         return by_field
     # A secret spans several fields, such as a private key in a plugin's text, or only its label gives it away.
     return replace(parse_message(as_a_whole), findings=by_field.findings, stop=by_field.stop)
+
+
+def _text(value: object) -> str:
+    """Return a stored value as text, so that one of another type cannot fail later, in the middle of a report."""
+    return "" if value is None else str(value)
 
 
 def _as_document(explanation: Explanation) -> dict[str, Any]:

@@ -16,12 +16,14 @@ from holdfast.report.model import read_run
 from holdfast.report.outcome import FAILED, Outcome
 from holdfast.report.stored_explanation import (
     StoredFinding,
+    explanation_in,
     explanation_in_details,
     from_json,
     map_texts,
     status_details,
     to_json,
 )
+from holdfast.report.verdict import result_of
 from holdfast.runner import transfer
 from holdfast.runner.conclusion import verdict_of
 from holdfast.runner.console.events import Event, EventFile
@@ -145,3 +147,34 @@ def test_an_outcome_still_takes_a_message():
     outcome = Outcome(FAILED, message="Down.\nCause:     no disk")
     assert outcome.explanation.causes == ("no disk",)
     assert replace(outcome, message="Other.").message == "Other."
+
+
+@pytest.mark.parametrize(
+    "document",
+    [
+        "another tool's text",
+        ["Down."],
+        {"reason": "another tool's key"},
+        {"headline": "The text before a script rewrote the message."},
+        {"headline": "Down.", "advice": None},
+        {"headline": "Down.", "details": ["text"]},
+        {"headline": "Down.", "stop": "yes"},
+        {"headline": "Down.", "findings": [{"code": "a"}]},
+        {"headline": "Down.", "timeline": [{"at": "soon", "text": "a", "after_gap": False}]},
+    ],
+)
+def test_the_message_counts_if_the_stored_fields_do_not_fit(document):
+    explanation = Explanation("Down.", causes=["no disk"])
+    details = {"message": str(explanation), "explanation": document}
+    stored = {"name": "A", "status": FAILED, "statusDetails": details, "steps": [{"statusDetails": details}]}
+    assert explanation_in(stored) == explanation
+    assert result_of(stored).explanations == {}
+
+
+def test_a_page_is_built_from_values_of_other_types():
+    document = {
+        "headline": "Down.",
+        "timeline": [{"at": "1", "text": 503, "after_gap": False}],
+        "advice": {"prove": 1, "changes": [{"text": "Add a disk.", "copy": None, "codes": [7]}]},
+    }
+    assert "Add a disk." in words_of(page(result_with(from_json(document))))
