@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 from enum import IntEnum
+from types import DynamicClassAttribute
 from typing import Any, cast
 
 from holdfast.base.explanation import Explanation
@@ -45,20 +46,18 @@ class ExplainedError(Exception):
     _explanation: Explanation | None = None
     _explained_message = ""
 
-    def __init__(self, *args: object) -> None:
-        super().__init__(*args)
+    def __init__(self, *args: object, **keywords: object) -> None:
+        super().__init__(*args, **keywords)  # a subclass may have a second base class that takes keywords
         if len(args) == 1 and isinstance(args[0], Explanation):
             self.explanation = args[0]
 
-    @property
+    # A property that only instances have. A derived dataclass would take a plain one for its own field's default.
+    @DynamicClassAttribute
     def explanation(self) -> Explanation:
         """The error's fields, in full. Assigning to it also changes the error's message."""
         if "explanation" in vars(self):
             return cast(Explanation, vars(self)["explanation"])
-        # A plugin may have changed `args`, or overridden `__str__`. Then its text counts.
-        if self._explanation is not None and str(self) == self._explained_message:
-            return self._explanation
-        return parse_message(str(self))
+        return self._fields_of(super().__str__())  # not `str(self)`: a subclass may build that from this property
 
     @explanation.setter
     def explanation(self, explanation: Any) -> None:
@@ -67,10 +66,16 @@ class ExplainedError(Exception):
         else:  # a plugin's subclass from before this property may have an attribute of the same name
             vars(self)["explanation"] = explanation
 
-    def _explain(self, explanation: Explanation) -> None:
-        self.set_message(str(explanation), explanation)
+    def _fields_of(self, message: str) -> Explanation:
+        # A plugin may have changed `args`, or overridden `__str__`. Then its text counts.
+        if isinstance(self._explanation, Explanation) and message == self._explained_message:
+            return self._explanation
+        return parse_message(message)
 
-    def set_message(self, message: str, explanation: Explanation) -> None:
+    def _explain(self, explanation: Explanation) -> None:
+        self.set_explained_message(str(explanation), explanation)
+
+    def set_explained_message(self, message: str, explanation: Explanation) -> None:
         """Set the error's text, together with the fields that it stands for."""
         self.args = (message,)
         self._explanation = explanation
@@ -78,7 +83,11 @@ class ExplainedError(Exception):
 
     def __reduce__(self) -> tuple[Any, ...]:
         # By default, pickle and copy call the constructor with `args`, which most subclasses do not accept.
-        return _restore_error, (type(self), self.args), vars(self)
+        state = self.__getstate__()
+        if isinstance(state, tuple):  # a subclass has slots
+            attributes, slots = state
+            state = {**(attributes or {}), **slots}
+        return _restore_error, (type(self), self.args), state
 
 
 def _restore_error(error_class: type[ExplainedError], args: tuple[object, ...]) -> ExplainedError:
@@ -97,13 +106,13 @@ class Broken(ExplainedError, AssertionError):
         self.timeline = timeline or Timeline()
         if not isinstance(message, Explanation):
             short, was_cut = shorten_message(message)
-            self.set_message(short, parse_message(message))
+            self.set_explained_message(short, parse_message(message))
             self.whole = message if was_cut else ""
 
     def _explain(self, explanation: Explanation) -> None:
         whole = str(explanation)
         short = str(shorten(explanation))
-        self.set_message(short, explanation)
+        self.set_explained_message(short, explanation)
         self.whole = whole if is_cut(short, whole) else ""
 
 
@@ -124,6 +133,7 @@ class Refusal(ExplainedError):
     """Stops a command before it does harm. It is never printed as a stack trace.
 
     Its headline is the sentence followed by the remedy. For more lines, pass an `Explanation` as the sentence.
+    The attributes `sentence` and `remedy` together hold the whole message, because plugins print and rewrap them.
     """
 
     def __init__(self, sentence: str | Explanation, remedy: str, exit_code: ExitCode) -> None:
@@ -132,6 +142,11 @@ class Refusal(ExplainedError):
         if isinstance(sentence, Explanation):
             self.sentence = sentence.headline
             super().__init__(replace(sentence, headline=f"{sentence.headline} {remedy}".strip()))
+            lines_below = "".join(f"\n{entry}" for entry in sentence.entries())
+            if remedy:
+                self.remedy += lines_below
+            else:
+                self.sentence += lines_below
         else:
             self.sentence = sentence
             super().__init__(f"{sentence} {remedy}".strip())
@@ -146,15 +161,21 @@ class Skipped(ExplainedError):
     """A step has found that its scenario cannot be run here, before it has done harm. The text is the reason."""
 
 
+def full_explanation_of(error: BaseException) -> Explanation:
+    """Return the unshortened fields of any exception.
+
+    Use this instead of `error.explanation` for an error from a plugin, whose class may give that name another meaning.
+    """
+    if isinstance(error, ExplainedError):
+        return error._fields_of(str(error))
+    if len(error.args) == 1 and isinstance(error.args[0], Explanation):
+        return error.args[0]  # as in `assert condition, Explanation(...)`
+    return parse_message(str(error))
+
+
 def explanation_of(error: BaseException) -> Explanation:
     """Return `str(error)` as fields, for any exception. For a `Broken` that is the shortened form."""
-    explanation: object = None
-    if isinstance(error, ExplainedError):
-        explanation = error.explanation
-    elif len(error.args) == 1:
-        explanation = error.args[0]  # as in `assert condition, Explanation(...)`
-    if not isinstance(explanation, Explanation):
-        return parse_message(str(error))
+    explanation = full_explanation_of(error)
     if "\n" in explanation.headline:  # it embeds somebody's plain text
         explanation = replace(parse_message(str(explanation)), findings=explanation.findings, stop=explanation.stop)
     return shorten(explanation) if isinstance(error, Broken) else explanation

@@ -269,4 +269,5 @@ def complaint_text(complaint: object) -> str:
 
 
 def _is_finding(complaint: object) -> TypeGuard[CitedFinding]:
-    return type(complaint) is not str and isinstance(complaint, CitedFinding)  # checking a protocol is slow
+    # The protocol alone would also accept a plugin's HTTP response with a `code` and a `text`.
+    return hasattr(complaint, "rule") and isinstance(complaint, CitedFinding)

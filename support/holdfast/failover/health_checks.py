@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 from holdfast.base.english import the
-from holdfast.base.errors import Broken, Skipped, Unknown
+from holdfast.base.errors import Broken, Skipped, Unknown, full_explanation_of
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
@@ -136,7 +136,8 @@ def demand_safe_settings(world: World, store: BaseStore, whom: str = "the leader
         world.eventually(poll, keeps_everything(), world.suite.limits.at_rest, reason)
     except Broken as broken:
         risks = [finding for finding in _attach_findings(store) if finding.rule.stops is Stops.PRIMARY]
-        broken.explanation = replace(broken.explanation, advice=broken.explanation.advice + Advice(changes_of(risks)))
+        explanation = full_explanation_of(broken)
+        broken.explanation = replace(explanation, advice=explanation.advice + Advice(changes_of(risks)))
         raise
     findings = _attach_findings(store)
     for restriction in stopped_by(findings, data_loss=bool(world.installation.profile.allow.data_loss)):

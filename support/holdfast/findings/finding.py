@@ -62,7 +62,7 @@ class Rule:
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "promises", _as_tuple(self.promises))
-        if self.explains is not None:
+        if not isinstance(self.explains, str | None):  # a released plugin may read its string back
             object.__setattr__(self, "explains", _as_tuple(self.explains))
 
     def found(self, seen: str, promises: PromiseIds | None = None, *, passing: bool = False) -> Finding:
@@ -111,7 +111,7 @@ class Finding(str):
     @property
     def explains(self) -> PromiseIds:
         """The promises whose red results offer this finding's fix."""
-        return self.promises if self.rule.explains is None else self.rule.explains
+        return self.promises if self.rule.explains is None else _as_tuple(self.rule.explains)
 
     @property
     def line(self) -> str:

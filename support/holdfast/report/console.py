@@ -6,7 +6,7 @@ import io
 import sys
 from typing import Any, TextIO
 
-from holdfast.base.errors import ExplainedError
+from holdfast.base.errors import ExplainedError, full_explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.report.redaction import readable, redact
 from holdfast.report.stored_explanation import redact_explanation
@@ -63,8 +63,8 @@ def redact_statement(statement: Any) -> None:
 
 def redact_error(error: BaseException) -> None:
     """Redact an error's arguments and explanation in place. A message built from other attributes is not affected."""
-    if isinstance(error, ExplainedError) and error.args == (str(error),) and isinstance(error.explanation, Explanation):
-        error.set_message(_printable(str(error)), redact_explanation(error.explanation, _printable))
+    if isinstance(error, ExplainedError) and error.args == (str(error),):
+        error.set_explained_message(_printable(str(error)), redact_explanation(full_explanation_of(error), _printable))
     else:
         error.args = tuple(_redact_argument(argument) for argument in error.args)
 

@@ -82,4 +82,4 @@ def _restore(statement: Any, packed: Json) -> None:
         # JUnit shows the name of the class; the runner asks for the exit code of a refusal.
         attributes = {} if error["exit_code"] is None else {"exit_code": error["exit_code"]}
         statement.exception = type(error["class"], (ExplainedError,), attributes)()
-        statement.exception.set_message(error["text"], from_json(error["explanation"]))
+        statement.exception.set_explained_message(error["text"], from_json(error["explanation"]))

@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from math import inf
 
-from holdfast.base.errors import Broken, Refusal, Skipped, Unknown
+from holdfast.base.errors import Broken, Refusal, Skipped, Unknown, full_explanation_of
 from holdfast.base.expect import expect
 from holdfast.base.explanation import Detail, complaint_text
 from holdfast.base.waiting import SYSTEM_CLOCK, Deadline
@@ -256,7 +256,7 @@ def _mention_traces(error: Refusal | Skipped, fault: Fault) -> None:
     if not isinstance(fault, LeavesTraces):
         return
     for trace in fault.traces():
-        explanation = error.explanation
+        explanation = full_explanation_of(error)
         error.explanation = replace(explanation, notes=[*explanation.notes, Detail("Note", trace)])
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 
-from holdfast.base.errors import Broken, Unknown, explanation_of
+from holdfast.base.errors import Broken, Unknown, explanation_of, full_explanation_of
 from holdfast.base.explanation import Explanation
 from holdfast.report.attach import attach_text
 from holdfast.report.earlier_step import EarlierStep
@@ -105,13 +105,13 @@ def judge_again_after_a_loss(traffic: Traffic, demand: Callable[[], None]) -> No
             except (Broken, Unknown) as error:
                 step.take_back(explanation_of(error), broken=isinstance(error, Broken))
                 if first_failure is not None:
-                    step.replace_explanation(first_failure, error.explanation)
+                    step.replace_explanation(first_failure, full_explanation_of(error))
         return {}
 
     try:
         demand()
     except Broken as error:
-        first_failure = error.explanation
+        first_failure = full_explanation_of(error)
         traffic.step_results.conclusions.append(check_again)
         raise
     traffic.step_results.conclusions.append(check_again)

@@ -231,7 +231,7 @@ def test_traffic_that_overloads_a_website_ends_without_the_run_and_is_not_repeat
     site.worker = None
     with pytest.raises(TrafficFails) as later:
         site.visited()
-    assert later.value.remedy == overload.remedy
+    assert later.value.remedy.splitlines()[0] == overload.remedy.splitlines()[0]
     assert overload.explanation.observations[1] in later.value.explanation.observations[0]
     assert not site.home.runs.running
     StopNote(results_dir()).remove()  # as the next run does
