@@ -63,6 +63,12 @@ class CitedFinding(Protocol):
     def text(self) -> str: ...
 
 
+class SlowSettings(str):
+    """A complaint that the settings alone exceed the limit. Unlike a finding, it has no code and no fix."""
+
+    __slots__ = ()
+
+
 @dataclass(frozen=True)
 class Detail:
     """A fact with a label of its own, such as the output of a command."""
@@ -172,6 +178,7 @@ class Explanation:
     advice: Advice = Advice()
     # These are not rendered.
     findings: Sequence[CitedFinding] = ()  # their fixes become `advice`
+    blames_settings: bool = False  # the first observation is `SlowSettings`, so summaries show it before the causes
     stop: RunStop | None = None
     # The runner adds these after the scenario.
     known_defects: Sequence[str] = ()  # declared beforehand; they do not change the status
@@ -183,6 +190,9 @@ class Explanation:
         for finding in findings:
             if not isinstance(finding, CitedFinding):
                 raise TypeError(f"`findings` takes findings, not {type(finding).__name__}: use `causes` for text")
+        _set(self, "observations", _as_tuple(self.observations))
+        if starts_with_slow_settings(self.observations):
+            _set(self, "blames_settings", True)
         for name in ("causes", "observations", "remedies", "known_defects", "meanwhile"):
             items = _as_tuple(getattr(self, name))
             findings.extend(findings_among(items))
@@ -245,6 +255,7 @@ class Explanation:
             self,
             notes=[*self.notes, *replace(later, advice=Advice()).quoted(label)],
             findings=[*self.findings, *later.findings],
+            blames_settings=self.blames_settings if self.observations else later.blames_settings,
             advice=self.advice + later.advice,
         )
 
@@ -263,9 +274,24 @@ def findings_among(complaints: Iterable[object]) -> list[CitedFinding]:
     return [complaint for complaint in complaints if _is_finding(complaint)]
 
 
+def starts_with_slow_settings(complaints: Sequence[object]) -> bool:
+    """Return whether the most important complaint is that the settings alone exceed the limit."""
+    return bool(complaints) and isinstance(complaints[0], SlowSettings)
+
+
 def complaint_text(complaint: object) -> str:
-    """Return the plain text of a complaint, which may be a finding."""
+    """Return the plain text of a complaint, which may be a `Finding` or a `Final`."""
+    if isinstance(complaint, str):
+        return str(getattr(complaint, "text", complaint))
     return complaint.text if _is_finding(complaint) else str(complaint)
+
+
+def distinct_complaints(complaints: Iterable[str]) -> list[str]:
+    """Return the first complaint with each text. Findings stay findings."""
+    by_text: dict[str, str] = {}
+    for complaint in complaints:
+        by_text.setdefault(complaint_text(complaint), complaint)
+    return list(by_text.values())
 
 
 def _is_finding(complaint: object) -> TypeGuard[CitedFinding]:

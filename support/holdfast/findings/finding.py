@@ -9,6 +9,7 @@ from enum import Enum
 from types import MappingProxyType
 from typing import Any
 
+from holdfast.base.explanation import complaint_text
 from holdfast.base.matchers import Final
 from holdfast.findings.change import Change
 
@@ -150,7 +151,7 @@ def as_findings(told: Iterable[str], rule: Rule, promises: PromiseIds = ()) -> l
         if isinstance(risk, Finding):
             findings.append(risk)
         else:
-            findings.append(rule.found(risk, promises, passing=not isinstance(risk, Final)))
+            findings.append(rule.found(complaint_text(risk), promises, passing=not isinstance(risk, Final)))
     return findings
 
 

@@ -111,6 +111,7 @@ def from_json(document: Mapping[str, Any]) -> Explanation:
         notes=details("notes"),
         advice=Advice(suggestions("changes"), _text(advice.get("prove", "")), suggestions("look_at")),
         findings=[StoredFinding(_text(item["code"]), _text(item["text"])) for item in document.get("findings", ())],
+        blames_settings=document.get("blames_settings", False),
         stop=RunStop(_text(stop["summary"]), stop["faults_ended"]) if stop else None,
         known_defects=document.get("known_defects", ()),
         meanwhile=document.get("meanwhile", ()),
@@ -130,7 +131,12 @@ def redact_explanation(explanation: Explanation, redact_text: Callable[[str], st
     if as_a_whole == str(by_field):
         return by_field
     # A secret spans several fields, such as a private key in a plugin's text, or only its label gives it away.
-    return replace(parse_message(as_a_whole), findings=by_field.findings, stop=by_field.stop)
+    return replace(
+        parse_message(as_a_whole),
+        findings=by_field.findings,
+        blames_settings=by_field.blames_settings,
+        stop=by_field.stop,
+    )
 
 
 def _text(value: object) -> str:

@@ -32,7 +32,12 @@ from support.tests.base.test_explanation import FINDING, FULL
 from support.tests.report.test_first_page import LOST, page, verdict, words_of
 from support.tests.runner.test_parallel import PARALLEL, behave
 
-EVERY_FIELD = replace(FULL, findings=[StoredFinding("a", "one replica")], stop=RunStop("Halted.", faults_ended=False))
+EVERY_FIELD = replace(
+    FULL,
+    blames_settings=True,
+    findings=[StoredFinding("a", "one replica")],
+    stop=RunStop("Halted.", faults_ended=False),
+)
 SECRET = "open-sesame"
 COMPLAINTS = [
     ["the node pool-482130 is not ready"],
