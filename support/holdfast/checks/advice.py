@@ -100,9 +100,8 @@ class Assessment:
 
     def _scaled_down(self) -> Iterator[Finding]:
         for state in self._system.parts.states():
-            if state.exists and state.desired < state.wanted:
-                finding = rules.INCOMPLETE.found(f"{state.title} is set to {state.desired} replicas")
-                yield self._with_fix(finding.of(state.word, replicas=str(state.wanted)))
+            for finding in rules.detect_scaled_down(state):
+                yield self._with_fix(finding)
 
     def _with_fix(self, finding: Finding) -> Finding:
         """Add this installation's fix to a finding whose `about` names an entry of the profile."""

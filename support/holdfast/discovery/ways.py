@@ -11,8 +11,7 @@ from holdfast.discovery.proxies import pooler_ports
 from holdfast.discovery.upstreams import is_for_reads
 from holdfast.discovery.uses import named_by
 from holdfast.discovery.workload import DeclaredWorkload, Found
-from holdfast.findings import rules
-from holdfast.findings.finding import Finding
+from holdfast.findings.finding import Finding, Rule
 from holdfast.kube import Json
 from holdfast.kube.workloads import is_finished
 from holdfast.profiles.ways import MOST_WAYS, WaysSection
@@ -83,21 +82,28 @@ def with_ways(found: Found, ways: Iterable[str], usual: str, mentions: Mentions,
     return replace(found, entry=entry, ways=words, comments={**found.comments, "writes_to": _WHY if words[1:] else ""})
 
 
+WAY_NOT_MEASURED = Rule(
+    "way-not-measured",
+    summary="a store has an endpoint that `writes_to` does not name",
+    fix="If applications take that way, add it to `writes_to` in the profile.",
+    explains=(),
+)
+
+
 def missed(found: Found, entry: object) -> list[Finding]:
-    """The ways in that the profile's entry for this store does not name."""
+    """Return a finding for each endpoint of a store that its entry in the profile does not name."""
     if not isinstance(entry, WaysSection):
         return []
-    others = (way for way in map(entry.way, found.ways) if way not in entry.ways)
-    # A Service before the pod tells more than the pod's own name, which is a way only for want of one.
-    return [
-        rules.WAY_NOT_MEASURED.found(f"applications can also write {_by(way.title)}, which is not measured")
-        for way in others
-        if "." not in way.name or not entry.ways
-    ]
-
-
-def _by(title: str) -> str:
-    return title if title.startswith("through") else f"by {title}"
+    findings = []
+    for endpoint in map(entry.way, found.ways):
+        if endpoint in entry.ways:
+            continue
+        # A pod's own DNS name counts only for want of a Service, which shows more.
+        if "." in endpoint.name and entry.ways:
+            continue
+        how = endpoint.title if endpoint.port else f"by {endpoint.title}"
+        findings.append(WAY_NOT_MEASURED.found(f"applications can also write {how}, which is not measured"))
+    return findings
 
 
 def _word(service: Json, port: Json, one: DeclaredWorkload, usual: int) -> str:

@@ -13,16 +13,18 @@ from typing import ClassVar, cast
 
 from holdfast.base.english import the
 from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.explanation import complaint_text
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.clients.sql import SqlError
 from holdfast.discovery import namespace
 from holdfast.discovery.changes import mended
 from holdfast.discovery.declared import declared_of, discovered
+from holdfast.discovery.ways import WAY_NOT_MEASURED
 from holdfast.failover import disk_space
 from holdfast.failover.connections import FEW_CONNECTIONS, connection_findings, connections_for_writers
 from holdfast.findings import rules
-from holdfast.findings.finding import Finding, Rule, Stops, as_findings
+from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops, as_findings
 from holdfast.findings.guesses import is_guess
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
@@ -176,7 +178,7 @@ class BaseStore(StoreWorkload, ABC):
             rules.PAUSED: lambda: _failover_blockers(self),
             rules.UNSAFE_SETTING: lambda: self.risks(deadline),
             rules.SPLIT_BRAIN: lambda: _partition_risks(self),
-            rules.NO_VOLUME: lambda: [Final(risk) for risk in self.outage_risks()],
+            rules.NO_VOLUME: lambda: [Final(complaint_text(risk)) for risk in self.outage_risks()],
             rules.DISK_LOW: self._room_before_writing,
             FEW_CONNECTIONS: lambda: connection_findings(self),
             rules.OTHER: lambda: _other_risks(self),
@@ -184,7 +186,7 @@ class BaseStore(StoreWorkload, ABC):
         findings: list[Finding] = []
         for rule, query in queries.items():
             if only in (None, rule.stops):
-                findings += as_findings(query(), rule, self.at_risk.get(rule.stops, ""))
+                findings += as_findings(query(), rule, self.at_risk.get(rule.stops, ()))
         return findings
 
     def _manifest_findings(self, live: Sequence[Finding], only: Stops | None) -> list[Finding]:
@@ -223,11 +225,11 @@ class BaseStore(StoreWorkload, ABC):
         return declared_of(self.around, self.system.profile.kind_of(self.name), self.entry)
 
     @property
-    def at_risk(self) -> Mapping[Stops, str]:
+    def at_risk(self) -> Mapping[Stops, PromiseIds]:
         """The ids of the general promises that a finding endangers if it names none itself."""
         entry = self.entry
         if entry.noun == QUEUE and entry.all_promises:
-            return {Stops.PRIMARY: "QU-101, QU-103", Stops.OUTAGE: "QU-103", Stops.PARTITION: "QU-105"}
+            return {Stops.PRIMARY: ("QU-101", "QU-103"), Stops.OUTAGE: ("QU-103",), Stops.PARTITION: ("QU-105",)}
         if entry.noun != DATABASE:
             return {}
         if not entry.all_promises or entry.failover:
@@ -236,7 +238,7 @@ class BaseStore(StoreWorkload, ABC):
             durability = "DB-110"
         else:
             durability = "DB-112"
-        return {Stops.PRIMARY: durability, Stops.OUTAGE: durability, Stops.PARTITION: "DB-108"}
+        return {Stops.PRIMARY: (durability,), Stops.OUTAGE: (durability,), Stops.PARTITION: ("DB-108",)}
 
     def confirms_alone(self, pod: Pod, /) -> Sequence[str]:
         """Return the settings that let this member keep confirming writes while it is cut off."""
@@ -362,7 +364,7 @@ def read_member(store: BaseStore, pod: Pod, traffic: Traffic) -> Iterable[Stored
 def unmeasured_endpoints(store: BaseStore) -> list[Finding]:
     """Return a finding for each endpoint that the manifests show and the profile omits."""
     try:
-        return [finding for finding in store.declared if finding.rule is rules.WAY_NOT_MEASURED]
+        return [finding for finding in store.declared if finding.rule is WAY_NOT_MEASURED]
     except ApiError:  # unreadable manifests must not stop the scenario
         return []
 

@@ -26,7 +26,7 @@ from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
 from holdfast.findings.fixer import Fixer, in_profile
 from holdfast.findings.scope import PromisesAtRisk, Scope, Subject
 from holdfast.findings.values import as_yaml
-from holdfast.findings.workload import WorkloadView, new_claim_warning
+from holdfast.findings.workload import LiveWorkload, WorkloadView, new_claim_warning
 from holdfast.kube import Json
 from holdfast.kube.ingresses import without_controller
 from holdfast.kube.rollouts import gap_in_rollout
@@ -641,7 +641,7 @@ def add_volume(fixer: Fixer) -> Change:
     return fixer.in_words(ON_VOLUME + new_claim_warning(fixer.workload))
 
 
-# --- A workload that is not ready for a fault. scenario/platform/workloads.py reports these of the live pods. ---
+# --- A workload that is not ready for a fault ---
 
 INCOMPLETE = Rule(
     "incomplete",
@@ -657,6 +657,38 @@ OUTDATED_PODS = Rule(
     fix="Finish the rollout: under `OnDelete` or a `partition`, replace the old pods one by one, a primary last.",
     stops=Stops.FAULTS,
 )
+
+
+def check_live_pods(state: LiveWorkload) -> Iterator[Finding]:
+    """Compare a workload's pods with the profile. These findings may pass, so guards wait for them."""
+    if not state.exists:
+        yield INCOMPLETE.found(f"{state.title} is missing", passing=True)
+        return
+    yield from _detect_wrong_replica_count(state)
+    outdated = [pod.name for pod in state.living if state.revision and pod.revision != state.revision]
+    if outdated:
+        yield OUTDATED_PODS.found(f"{state.title}: {', '.join(outdated)} of an older revision", passing=True)
+    for pod in state.living:
+        if pod.trouble:
+            yield INCOMPLETE.found(f"{pod.name} {pod.trouble}", passing=True)
+
+
+def _detect_wrong_replica_count(state: LiveWorkload) -> Iterator[Finding]:
+    ready = sum(pod.ready for pod in state.living)  # outdated pods count, because they have their own finding
+    if ready < state.wanted:
+        yield INCOMPLETE.found(f"{state.title} has {ready} of {state.wanted} replicas", passing=True)
+    elif state.exact and len(state.living) > state.wanted:
+        text = f"{state.title} has {len(state.living)} replicas instead of {state.wanted}"
+        yield INCOMPLETE.found(text, passing=True).changed_by(_raise_replicas_in_profile(state))
+    elif ready < state.desired:
+        yield INCOMPLETE.found(f"{state.title} has {ready} of the {state.desired} replicas it is set to", passing=True)
+
+
+def detect_scaled_down(state: LiveWorkload) -> Iterator[Finding]:
+    """Check whether a workload is set to fewer replicas than the profile names."""
+    if state.exists and state.desired < state.wanted:
+        finding = INCOMPLETE.found(f"{state.title} is set to {state.desired} replicas")
+        yield finding.of(state.word, replicas=str(state.wanted))
 
 
 @ANY_WORKLOAD.detects
@@ -680,6 +712,16 @@ def _scale_to_profile(fixer: Fixer) -> Change:
         return Change(INCOMPLETE.fix)
     text = f"Scale {fixer.title} to the {replicas} replicas that the profile names, or correct the profile."
     return fixer.scale(text, int(replicas), recipe="scale-up")
+
+
+def _raise_replicas_in_profile(state: LiveWorkload) -> list[Change]:
+    if state.desired <= state.wanted:
+        return []
+    text = (
+        f"Put this into the profile's entry `{state.word}`: an entry without it means 1. "
+        f"If {state.desired} replicas are not meant, scale {state.name} back to {state.wanted}."
+    )
+    return [Change(text, f"replicas: {state.desired}", recipe="profile-entry")]
 
 
 # --- A website's Ingress, Service and autoscaler ---
@@ -725,7 +767,7 @@ def detect_blind_autoscaler(autoscaler: Json) -> Iterator[Finding]:
             yield BLIND_AUTOSCALER.found(f"the HPA {autoscaler['metadata']['name']} has no metrics")
 
 
-# --- The endpoints of a store ---
+# --- A proxy in front of a store ---
 
 SLOW_PROXY = Rule(
     "slow-proxy-check",
@@ -736,17 +778,6 @@ SLOW_PROXY = Rule(
     chart_values={
         "redis-ha": {"haproxy": {"checkInterval": "1s", "checkFall": 2}},
     },
-)
-WAY_NOT_MEASURED = Rule(
-    "way-not-measured",
-    summary="a store has an endpoint that `writes_to` does not name",
-    fix="If applications take that way, add it to `writes_to` in the profile.",
-    explains=(),
-)
-ADDRESS_ASTRAY = Rule(
-    "address-not-primary",
-    summary="the address of a store outside the cluster leads to a replica, or to several servers",
-    fix="Point the name at the primary alone; or, if it is a reader endpoint, put the writer's into `external.host`.",
 )
 _PROXY_FOLLOWS_WITHIN_S = 10.0  # a third of the time that is promised for a failover
 

@@ -94,6 +94,59 @@ class WorkloadView(Protocol):
         """Return the container's image, files, variables and command as one text."""
 
 
+class LivePod(Protocol):
+    """What a detection can read of a running pod."""
+
+    @property
+    def name(self) -> str: ...
+
+    @property
+    def ready(self) -> bool: ...
+
+    @property
+    def revision(self) -> str: ...
+
+    @property
+    def trouble(self) -> str:
+        """Why the pod does not keep running, or an empty string."""
+
+
+class LiveWorkload(Protocol):
+    """A workload's pods at one moment, and what the profile expects. `PartState` implements this."""
+
+    @property
+    def name(self) -> str: ...
+
+    @property
+    def word(self) -> str:
+        """The name of the workload's entry in the profile."""
+
+    @property
+    def title(self) -> str: ...
+
+    @property
+    def exists(self) -> bool: ...
+
+    @property
+    def wanted(self) -> int:
+        """The number of replicas in the profile."""
+
+    @property
+    def exact(self) -> bool:
+        """Whether more replicas than `wanted` are wrong, too."""
+
+    @property
+    def desired(self) -> int:
+        """The number of replicas that the workload is set to."""
+
+    @property
+    def revision(self) -> str:
+        """The revision that every pod should have, or an empty string."""
+
+    @property
+    def living(self) -> Sequence[LivePod]: ...
+
+
 def kubectl_target(workload: WorkloadView) -> str:
     """Name the workload as kubectl takes it, such as "deployment/web"."""
     return f"{workload.kind.lower()}/{workload.name}"

@@ -210,7 +210,7 @@ def test_a_failed_backup_is_told_from_a_hindering_cluster(
 
 
 def test_a_cause_quotes_nothing_of_the_log() -> None:
-    (cause,) = pods.causes_in("DETAIL: Key (card)=(4111)\nFATAL:  could not locate required checkpoint record")
+    (cause,) = rules.causes_in("DETAIL: Key (card)=(4111)\nFATAL:  could not locate required checkpoint record")
     assert (cause.rule, "4111" in cause) == (rules.WAL_GAP, False)
 
 

@@ -15,8 +15,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.failover.access import access_denied
 from holdfast.failover.base_store import any_store_of
 from holdfast.failover.led_store import Leadership, LedStore
-from holdfast.findings import rules
-from holdfast.findings.finding import Finding, Stops
+from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles.external import External
 from holdfast.profiles.stores import NO_PODS
@@ -30,6 +29,12 @@ from holdfast.verdicts.ledger import StoredRow
 
 ASK_S = 5.0  # for one query on a new connection, including DNS and TLS
 _SAMPLED_CONNECTIONS = 12  # a server that gets a third of all connections is missed by under 1 % of such samples
+
+ADDRESS_ASTRAY = Rule(
+    "address-not-primary",
+    summary="the address of a store outside the cluster leads to a replica, or to several servers",
+    fix="Point the name at the primary alone; or, if it is a reader endpoint, put the writer's into `external.host`.",
+)
 
 
 class NoAnswer(Unknown):
@@ -171,8 +176,8 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         routing_problems = [] if only else self.astray()
         if not routing_problems:
             return super().findings(deadline, only)
-        promises = self.at_risk.get(Stops.PRIMARY, "")
-        return [rules.ADDRESS_ASTRAY.found(problem, promises) for problem in routing_problems]
+        promises = self.at_risk.get(Stops.PRIMARY, ())
+        return [ADDRESS_ASTRAY.found(problem, promises) for problem in routing_problems]
 
     def _routing_problems(self, identities: Sequence[Identity]) -> list[str]:
         read_only = [identity.server for identity in identities if not identity.primary]

@@ -28,8 +28,7 @@ from holdfast.faults.processes import Place, ProcessesFrozen, unstoppable
 from holdfast.faults.scripts import Processes
 from holdfast.faults.sizes import ScaledDown
 from holdfast.findings import rules
-from holdfast.findings.change import Change
-from holdfast.findings.finding import Finding, Stops, as_findings
+from holdfast.findings.finding import Finding, Stops
 from holdfast.kube import Cluster, Json, NotFound
 from holdfast.kube.workloads import crash_looping, desired_of, instances, not_started, objects_of, replica_sets
 from holdfast.observer.observer import Observer
@@ -350,40 +349,10 @@ class PartState:
 
     def findings(self) -> list[Finding]:
         """Return what is wrong with the workload, or an empty list if it is healthy."""
-        if not self.exists:
-            return [rules.INCOMPLETE.found(f"{self.title} is missing", passing=True)]
-        findings = self._replica_findings()
-        outdated = ", ".join(pod.name for pod in self.living if self._is_outdated(pod))
-        if outdated:
-            findings += as_findings([f"{self.title}: {outdated} of an older revision"], rules.OUTDATED_PODS)
-        failing = [f"{pod.name} {pod.trouble}" for pod in self.living if pod.trouble]
-        return findings + as_findings(failing, rules.INCOMPLETE)
+        return list(rules.check_live_pods(self))
 
     def _is_outdated(self, pod: Pod) -> bool:
         return bool(self.revision) and pod.revision != self.revision
-
-    def _replica_findings(self) -> list[Finding]:
-        ready = sum(pod.ready for pod in self.living)  # outdated pods count, because they have their own finding
-        if ready < self.wanted:
-            text = f"{self.title} has {ready} of {self.wanted} replicas"
-        elif self.exact and len(self.living) > self.wanted:
-            return [self._too_many_replicas()]
-        elif ready < self.desired:
-            text = f"{self.title} has {ready} of the {self.desired} replicas it is set to"
-        else:
-            return []
-        return as_findings([text], rules.INCOMPLETE)
-
-    def _too_many_replicas(self) -> Finding:
-        text = f"{self.title} has {len(self.living)} replicas instead of {self.wanted}"
-        changes = []
-        if self.desired > self.wanted:
-            advice = (
-                f"Put this into the profile's entry `{self.word}`: an entry without it means 1. "
-                f"If {self.desired} replicas are not meant, scale {self.name} back to {self.wanted}."
-            )
-            changes.append(Change(advice, f"replicas: {self.desired}", recipe="profile-entry"))
-        return rules.INCOMPLETE.found(text, passing=True).changed_by(changes)
 
     def __str__(self) -> str:
         return f"{self.name} {len(self.ready)}/{self.wanted}"

@@ -112,7 +112,7 @@ class InPods(BaseStore, ExplainsLostWrites, ReadsMembers, RemovesTestData, Repor
             *self.not_persistent([view.pods[one.name] for one in members]),
         ]
 
-    def _restart_risks(self, member: Member, promises: str) -> Iterable[str]:
+    def _restart_risks(self, member: Member, promises: Sequence[str]) -> Iterable[str]:
         """Report settings that are safe now, but that a restart of this member would undo."""
         for pod in self.system.parts.bodies(self.name):
             if pod["metadata"]["name"] == member.name:

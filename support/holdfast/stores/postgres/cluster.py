@@ -72,7 +72,7 @@ class Postgres(
 
     entry: PostgresSection
     labelled = True
-    at_risk = MappingProxyType({Stops.PRIMARY: "PG-104", Stops.OUTAGE: "PG-109"})
+    at_risk = MappingProxyType({Stops.PRIMARY: ("PG-104",), Stops.OUTAGE: ("PG-109",)})
     answers = (*Store.answers, rules.ASYNCHRONOUS, rules.EARLY_COMMIT, rules.UNSAFE_AT_START)
     disk_needed = 40 * 2**20  # two more segments of the write-ahead log, and the rows
 
@@ -156,8 +156,8 @@ class Postgres(
                 raise Unknown(f"no member of {self.name} is ready to tell its settings")
             primary = self.leading_pod() if pods[1:] else pods[0]
             counts = not self.entry.failover and (self.is_watched or self._on_no_volume(primary))
-            lost = self.not_persistent([primary]) if counts else []
-            return self._losses(primary, [], [rules.NO_VOLUME.found(one) for one in lost], replicated=False)
+            lost = rules.detect_missing_volume(self, primary) if counts else []
+            return self._losses(primary, [], lost, replicated=False)
         view = self.view(deadline)
         while not view.knows_replication and len(view.behind) < 2 and not deadline.over:  # a failover may be ending
             SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_S))

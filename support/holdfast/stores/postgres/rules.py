@@ -1,8 +1,8 @@
 """The findings of a PostgreSQL: each rule, the functions that detect it, and its fix.
 
 discovery.py and the managers pass in the manifests; cluster.py, durability.py and slots.py pass in what they read from
-the servers. A fix that only one failover manager has is in managers/<name>/changes.py. The findings of a restore drill
-are in restore/rules.py.
+the servers. What only one failover manager detects or fixes is in managers/<name>/rules.py. The findings of a restore
+drill are in restore/rules.py.
 """
 
 from __future__ import annotations
@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any
 
 from holdfast.discovery.workload import DeclaredWorkload
+from holdfast.failover.base_store import BaseStore
 from holdfast.findings import rules as general
 from holdfast.findings.change import Change
 from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops
@@ -21,6 +22,7 @@ from holdfast.findings.rules import COPY_FIRST
 from holdfast.findings.scope import PromisesAtRisk
 from holdfast.kube import Json
 from holdfast.kube.quantities import amount
+from holdfast.scenario.platform.workloads import Pod
 from holdfast.stores.postgres.changes import Changes, Setter, alter_system, psql
 
 # --- The general findings, with PostgreSQL's promises ---
@@ -166,6 +168,11 @@ UNLOGGED = Rule(
     stops=Stops.PRIMARY,
 )
 _LISTED_TABLES = 3
+
+
+def detect_missing_volume(store: BaseStore, primary: Pod) -> list[Finding]:
+    """Check whether a primary that nothing replaces keeps its data on a PersistentVolumeClaim."""
+    return [NO_VOLUME.found(problem) for problem in store.not_persistent([primary])]
 
 
 def detect_unlogged_tables(database: str, tables: Sequence[str], promises: PromiseIds) -> Iterator[Finding]:

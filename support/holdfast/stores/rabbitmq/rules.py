@@ -211,6 +211,11 @@ def detect_near_alarm(node: str, resource: str, bytes_left: int, bytes_needed: i
         yield NEAR_ALARM.found(f"{margin}, and {bytes_needed // _MIB} are needed")
 
 
+def failed_alarm_check(error: Exception) -> Finding:
+    """Return the finding for a server whose health check for alarms has failed."""
+    return NEAR_ALARM.found(f"an alarm is not ruled out: {error}", passing=True)
+
+
 # --- Forming the cluster ---
 
 CHANGING_NAME = Rule(

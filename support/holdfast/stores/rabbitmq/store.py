@@ -208,7 +208,7 @@ class RabbitMq(
             try:
                 self._servers.get(pod, "health/checks/alarms")  # needs no statistics
             except Silent as error:
-                found.append(rules.NEAR_ALARM.found(f"an alarm is not ruled out: {error}", passing=True))
+                found.append(rules.failed_alarm_check(error))
         return found
 
     def data_folders(self, pod: Pod) -> list[str]:
@@ -232,7 +232,7 @@ class RabbitMq(
             return
         for finding in self.findings(Deadline(LOOK_S), Stops.OUTAGE):
             if finding.rule is IN_ORDER:
-                raise Skipped(f"{finding}; set `podManagementPolicy: Parallel`, or `recovered_by` in the profile")
+                raise Skipped(f"{finding.text}; set `podManagementPolicy: Parallel`, or `recovered_by` in the profile")
 
     def demand_evictable(self, pods: Sequence[Pod]) -> None:
         """The operator's preStop hook waits for a week while a replicated queue needs the server."""

@@ -19,6 +19,7 @@ from holdfast.faults.base import Fault
 from holdfast.faults.node_agent.fault import why_no_agent
 from holdfast.faults.processes import unstoppable
 from holdfast.faults.scripts import Processes
+from holdfast.findings.finding import PromiseIds
 from holdfast.observer.agent.names import short_name
 from holdfast.observer.leftovers import Share
 from holdfast.observer.observer import ObserverError, RespError
@@ -252,9 +253,9 @@ class Redis(Answering, Store, EstimatesTakeover, RemovesTestData):
         return found
 
     @property
-    def lost_promises(self) -> str:
-        """Those that a restart breaks if it costs data."""
-        return "RD-104, RD-105" if self.entry.failover else "RD-108"
+    def lost_promises(self) -> PromiseIds:
+        """The ids of the promises that a restart breaks if it loses data."""
+        return ("RD-104", "RD-105") if self.entry.failover else ("RD-108",)
 
     def frozen(self, pods: Sequence[Pod], seconds: float) -> Fault:
         """Falls back to CLIENT PAUSE where nothing else can stop the servers; but that leaves the cluster bus alive."""

@@ -99,11 +99,10 @@ class Arrival:
 
     def too_slow(self, took: Bounds, limit: float) -> Broken:
         seen = f"it took {took}" if took.most < inf else f"after {span(took.least)} {self._last.waits}"
-        slow = rules.SLOW.found("the restore is slower than promised")
         causes = self._causes() if took.most == inf else []
         if took.most == inf and not causes:
             seen += f"; {self._isolation}"
-        return broken(f"The restored copy does not answer within {span(limit)}", seen, causes or [slow])
+        return broken(f"The restored copy does not answer within {span(limit)}", seen, causes or [rules.SLOW_FINDING])
 
     def _failed(self) -> Broken:
         if _NO_DATABASE.search(self._last.failed):
@@ -138,7 +137,7 @@ class Arrival:
                     ],
                 )
             )
-        return causes or pods.causes_in(log)
+        return causes or rules.causes_in(log)
 
     def _new(self, kind: str) -> list[Json]:
         fields = "type=Warning" if kind == "events" else ""

@@ -143,8 +143,7 @@ class Drill:
     def _add(self, lag: float) -> None:
         """The writing ends just after a late segment has arrived, at the best moment. The worst is a cycle later."""
         if lag and self.cycle.seconds <= self.restore.rpo_s:
-            seen = f"WAL takes at least {span(lag)} to reach the archive, and {self.cycle.setting}"
-            self.cycle = Cycle(self.cycle.seconds + lag, rules.LATE.found(seen))
+            self.cycle = rules.delayed_cycle(self.cycle, lag)
 
     def _sample(self) -> None:
         self.samples.append(writing.sample(self.database, self.world.traffic.ledger, of_wal=bool(self.segment_size)))

@@ -99,15 +99,13 @@ class Restored:
         for sentence, cause in self._defects():
             return broken(sentence, seen, [cause])
         for shortfall in self.shortfalls:
-            if shortfall.proven_age > rpo:
+            for cause in rules.detect_old_data(shortfall, rpo):
                 sentence = f"The backup lacks data that is more than {span(shortfall.proven_age)} old"
-                cause = rules.OLD_DATA.found(shortfall.evidence)
                 return broken(f"{sentence}. The limit is {span(rpo)}", seen, [cause])
         too_rare = [self.cycle.setting] if self.cycle.seconds > rpo else []
         if self.age.against(rpo) == "broken":
             sentence = f"The backup lacks what was confirmed {span(self.age.least)} before; promised is {span(rpo)}"
-            late = rules.LATE.found(f"the archive is behind, although {self.cycle.setting}")
-            return broken(sentence, seen, [*self.pin.behind, *too_rare] or [late])
+            return broken(sentence, seen, [*self.pin.behind, *too_rare] or [rules.unexplained_lag(self.cycle)])
         if too_rare:
             worst = "without limit" if self.cycle.seconds == inf else f"for {span(self.cycle.seconds)}"
             sentence = f"Confirmed data can stay out of the backup {worst}; promised is {span(rpo)}"
@@ -138,7 +136,7 @@ class Restored:
         """
         stalled = not self._has_ours and self.loss.age.least > self.cycle.seconds
         if stalled or self.age.against(rpo) != "kept":
-            stall = f"The backup got nothing for {span(self.loss.age.least)}, although {self.cycle.setting}"
+            stall = f"The backup got nothing for {span(self.loss.age.least)}, although {self.cycle.setting.text}"
             sentence = stall if stalled else f"The loss is {self.age}"
             headline = f"{sentence}, so it is not known whether {span(rpo)} is kept."
             evidence = _as_evidence(finding.text for finding in self.pin.behind)
@@ -166,22 +164,13 @@ class Restored:
         return self.loss.lost - self.loss.late < self.loss.confirmed
 
     def _defects(self) -> Iterator[tuple[str, Finding]]:
-        """What no limit excuses, the gravest first."""
-        loss, incomplete = self.loss, "The restored copy is incomplete"
-        if not self.copy.filled and (self.live.filled or (loss.withheld and not self._has_ours)):
-            live = f", and the live database has {len(self.live.filled)}" if self.live.filled else ""
-            yield (
-                EMPTY,
-                rules.EMPTY.found(f"the restored copy is empty: it has no table with rows{live}"),
-            )
-        if absent := sorted(name for name in self.tables if name not in self.copy.named):
-            yield incomplete, rules.EMPTY.found(f"the copy has no table {', '.join(absent)}")
-        if empty := sorted(name for name, has in self.copy.named.items() if not has and self.live.named.get(name)):
-            yield incomplete, rules.EMPTY.found(f"the copy has no rows in {', '.join(empty)}")
-        if loss.holes or self.damaged:
-            seen = f"{loss.holes} writes are missing between others, and {self.damaged} are changed or there twice"
-            yield "The restored copy is damaged", rules.INCOMPLETE.found(seen)
-        if loss.withheld:
-            rule = rules.WAL_GAP if self.pin.wal else rules.STALE
-            seen = f"the copy lacks {loss.withheld} writes that {self.pin.told} should have"
-            yield "The restored copy ends earlier than its backup should", rule.found(seen)
+        """Yield the headline and the finding of each defect that no limit excuses, the gravest first."""
+        lacks_all_test_writes = bool(self.loss.withheld) and not self._has_ours
+        for finding in rules.detect_empty_copy(self.copy, self.live, lacks_all_test_writes=lacks_all_test_writes):
+            yield EMPTY, finding
+        for finding in rules.detect_missing_tables(self.copy, self.live, self.tables):
+            yield "The restored copy is incomplete", finding
+        for finding in rules.detect_damage(self.loss, self.damaged):
+            yield "The restored copy is damaged", finding
+        for finding in rules.detect_early_end(self.loss, self.pin):
+            yield "The restored copy ends earlier than its backup should", finding

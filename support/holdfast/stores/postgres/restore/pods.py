@@ -3,34 +3,18 @@
 from __future__ import annotations
 
 import contextlib
-import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from holdfast.findings.finding import Finding
 from holdfast.kube import ApiError, Cluster, Json
 from holdfast.kube.workloads import is_ready
-from holdfast.stores.postgres.restore import rules
 
 _ATTEMPTS = 3  # crashes of a container, or failed pods of a Job, after which it will not get better
 _LINES, _LOGS = 200, 8  # of each log; logs
 _USUAL = ("ContainerCreating", "PodInitializing", "CrashLoopBackOff")  # reasons for which a container waits
 _BAD_EVENTS = ("FailedCreate", "FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox", "ProvisioningFailed")
 _SAID = 2000  # characters of what the cluster says
-# PostgreSQL's messages, and what they mean. Nothing of a log is quoted: it may hold rows.
-_KNOWN = (
-    (
-        "could not locate (a valid|required) checkpoint record",
-        rules.WAL_GAP,
-        "the archive lacks the backup's first WAL",
-    ),
-    ("WAL ends before (end of online backup|consistent recovery)", rules.WAL_GAP, "the WAL ends within the backup"),
-    ("database files are incompatible with server", rules.NOT_RESTORED, "the backup is of another major version"),
-    ("unsupported version .* in file header", rules.NOT_RESTORED, "the dump is of a newer pg_dump"),
-    ("insufficient parameter settings", rules.NOT_RESTORED, "the copy has lower limits than the live server"),
-    ("input file is too short|unexpected end of file", rules.INCOMPLETE, "the backup is cut off"),
-)
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +57,7 @@ def progress(pods: Sequence[Json], jobs: Sequence[Json], events: Sequence[Json],
 
 
 def logs_of(cluster: Cluster, pods: Sequence[Json]) -> str:
-    """Termination messages and the ends of logs, for `causes_in` and for a way. Never attach them."""
+    """Termination messages and the ends of logs, for `rules.causes_in` and for a way. Never attach them."""
     states = [(pod, one) for pod in pods for one in _containers(pod)]
     found = [_ended(one).get("message", "") for _, one in states]
     for pod, one in sorted(states, key=lambda pair: not _ended(pair[1]).get("exitCode"))[:_LOGS]:
@@ -82,11 +66,6 @@ def logs_of(cluster: Cluster, pods: Sequence[Json]) -> str:
                 place = (pod["metadata"]["namespace"], _name(pod), one["name"])
                 found.append(cluster.logs(*place, previous=previous, tail=_LINES))
     return "\n".join(filter(None, found))
-
-
-def causes_in(log: str) -> list[Finding]:
-    """Those that PostgreSQL itself names."""
-    return [rule.found(seen) for pattern, rule, seen in _KNOWN if re.search(pattern, log)]
 
 
 def _hindrances(pod: Json, events: Sequence[Json]) -> Iterator[str]:

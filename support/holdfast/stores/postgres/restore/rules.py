@@ -1,10 +1,25 @@
-"""The findings of a restore drill. Each restore method reports them from its own evidence."""
+"""The findings of a restore drill: each rule, and the functions that detect it. Their fixes are in words only.
+
+The drill passes in what it has read from the live server, the CronJob and the copy. A restore method in ways/ may also
+report these rules from the output of its own tool.
+"""
 
 from __future__ import annotations
 
-from holdfast.findings.finding import Rule
+import math
+import re
+from collections.abc import Collection, Iterator, Sequence
+
+from holdfast.findings.finding import Finding, Rule
+from holdfast.stores.postgres.restore.freshness import Shortfall
+from holdfast.stores.postgres.restore.server import Contents
+from holdfast.stores.postgres.restore.way import Cycle, Pin
+from holdfast.verdicts.restore import Loss, span
 
 PROMISE = "PG-116"
+
+
+# --- The WAL archive ---
 
 RARE_WAL = Rule(
     "postgres-wal-archived-rarely",
@@ -18,6 +33,42 @@ NOT_ARCHIVED = Rule(
     fix="Set `archive_mode = on`, and mend `archive_command`: the server's log has its error.",
     promises=(PROMISE,),
 )
+LATE = Rule(
+    "postgres-archive-late",
+    summary="the archive is further behind than its settings allow",
+    fix="Find out what delays the backups or the archiving of WAL: their logs tell.",
+    promises=(PROMISE,),
+)
+ARCHIVING_OFF_FINDING = NOT_ARCHIVED.found("archive_mode is off")
+
+
+def archiving_cycle(archive_mode: str, archive_timeout_s: float) -> Cycle:
+    """Return how long these settings can keep a write out of the archive."""
+    if archive_mode == "off":
+        return Cycle(math.inf, ARCHIVING_OFF_FINDING)
+    if not archive_timeout_s:
+        return Cycle(math.inf, RARE_WAL.found("archive_timeout is off, so WAL waits for a full segment"))
+    return Cycle(archive_timeout_s, RARE_WAL.found(f"archive_timeout is {archive_timeout_s:g} s"))
+
+
+def detect_failing_archiver(failing_segment: str | None) -> list[Finding]:
+    """Check the segment that pg_stat_archiver reports as failed since its last success."""
+    return [NOT_ARCHIVED.found(f"archive_command fails for {failing_segment}")] if failing_segment else []
+
+
+def delayed_cycle(cycle: Cycle, lag_s: float) -> Cycle:
+    """Return the cycle, extended by the measured time that WAL takes to reach the archive."""
+    text = f"WAL takes at least {span(lag_s)} to reach the archive, and {cycle.setting.text}"
+    return Cycle(cycle.seconds + lag_s, LATE.found(text))
+
+
+def unexplained_lag(cycle: Cycle) -> Finding:
+    """Return the finding for a loss that neither the settings nor a failed backup explain."""
+    return LATE.found(f"the archive is behind, although {cycle.setting.text}")
+
+
+# --- Backups by a CronJob ---
+
 RARE_BACKUP = Rule(
     "postgres-backup-rare",
     summary="backups are suspended, or too rare for the promised loss",
@@ -30,6 +81,38 @@ NO_BACKUP = Rule(
     fix="Make the backup succeed: the log of its Job has the error.",
     promises=(PROMISE,),
 )
+
+
+def suspended_cycle(cronjob: str) -> Cycle:
+    """Return the endless cycle of a suspended CronJob."""
+    return Cycle(math.inf, RARE_BACKUP.found(f"the CronJob {cronjob} is suspended"))
+
+
+def scheduled_cycle(cronjob: str, schedule: str, gap_s: float, backup_s: float | None, *, one_at_a_time: bool) -> Cycle:
+    """Return the cycle of a schedule whose longest gap is `gap_s`.
+
+    A backup has the data of its start, so its duration counts, too. `backup_s` is None if that is not known.
+    """
+    pause = "never runs" if gap_s == math.inf else f"pauses for up to {span(gap_s)}"
+    text = f'the CronJob {cronjob} ("{schedule}") {pause}'
+    if backup_s is None:
+        return Cycle(gap_s, RARE_BACKUP.found(text))
+    between_starts_s = max(gap_s, backup_s) if one_at_a_time else gap_s
+    return Cycle(between_starts_s + backup_s, RARE_BACKUP.found(f"{text}, and a backup takes {span(backup_s)}"))
+
+
+def never_succeeded(cronjob: str) -> Finding:
+    """Return the finding for a CronJob that has made no backup."""
+    return NO_BACKUP.found(f"the CronJob {cronjob} has never succeeded")
+
+
+def detect_failed_backup(failed_jobs: Sequence[str]) -> list[Finding]:
+    """Report the last of the Jobs that have failed since the newest backup."""
+    return [NO_BACKUP.found(f"the Job {failed_jobs[-1]} has failed")] if failed_jobs else []
+
+
+# --- The contents of the copy ---
+
 EMPTY = Rule(
     "postgres-backup-empty",
     summary="the backup is empty, or its copy lacks tables or rows",
@@ -48,6 +131,60 @@ WAL_GAP = Rule(
     fix="Take a new full backup, and find out what removes WAL from the archive or skips it.",
     promises=(PROMISE,),
 )
+STALE = Rule(
+    "postgres-backup-stale",
+    summary="the restored copy ends earlier than its backup should",
+    fix="See that the restore takes the newest backup, and that this has the whole database of the profile's "
+    "`account`.",
+    promises=(PROMISE,),
+)
+OLD_DATA = Rule(
+    "postgres-backup-old-data",
+    summary="a recent backup holds old data",
+    fix="Make the backup read the live database, not an old one or a replica that has stopped.",
+    promises=(PROMISE,),
+)
+
+
+def detect_empty_copy(copy: Contents, live: Contents, *, lacks_all_test_writes: bool) -> Iterator[Finding]:
+    """Check whether the copy has no rows at all, although it should have some."""
+    if not copy.filled and (live.filled or lacks_all_test_writes):
+        comparison = f", and the live database has {len(live.filled)}" if live.filled else ""
+        yield EMPTY.found(f"the restored copy is empty: it has no table with rows{comparison}")
+
+
+def detect_missing_tables(copy: Contents, live: Contents, tables: Collection[str]) -> Iterator[Finding]:
+    """Check the tables that the profile names."""
+    absent = sorted(name for name in tables if name not in copy.named)
+    if absent:
+        yield EMPTY.found(f"the copy has no table {', '.join(absent)}")
+    empty = sorted(name for name, has_rows in copy.named.items() if not has_rows and live.named.get(name))
+    if empty:
+        yield EMPTY.found(f"the copy has no rows in {', '.join(empty)}")
+
+
+def detect_damage(loss: Loss, damaged_writes: int) -> Iterator[Finding]:
+    """Check the copy's test writes for gaps, changes and duplicates."""
+    if loss.holes or damaged_writes:
+        text = f"{loss.holes} writes are missing between others, and {damaged_writes} are changed or there twice"
+        yield INCOMPLETE.found(text)
+
+
+def detect_early_end(loss: Loss, pin: Pin) -> Iterator[Finding]:
+    """Check whether the copy lacks test writes that its backup should have."""
+    if loss.withheld:
+        rule = WAL_GAP if pin.wal else STALE
+        yield rule.found(f"the copy lacks {loss.withheld} writes that {pin.told} should have")
+
+
+def detect_old_data(shortfall: Shortfall, rpo_s: float) -> Iterator[Finding]:
+    """Check whether a table of the copy lacks rows that are older than the promised loss."""
+    if shortfall.proven_age > rpo_s:
+        yield OLD_DATA.found(shortfall.evidence)
+
+
+# --- A restore that fails or is slow ---
+
 NOT_RESTORED = Rule(
     "postgres-restore-fails",
     summary="the restore fails",
@@ -60,22 +197,22 @@ SLOW = Rule(
     fix="Take full backups more often, so that less WAL is replayed, or restore in parallel.",
     promises=(PROMISE,),
 )
-LATE = Rule(
-    "postgres-archive-late",
-    summary="the archive is further behind than its settings allow",
-    fix="Find out what delays the backups or the archiving of WAL: their logs tell.",
-    promises=(PROMISE,),
+SLOW_FINDING = SLOW.found("the restore is slower than promised")
+# PostgreSQL's messages, and what they mean. Nothing of a log is quoted: it may hold rows.
+_LOG_MESSAGES = (
+    (
+        "could not locate (a valid|required) checkpoint record",
+        WAL_GAP,
+        "the archive lacks the backup's first WAL",
+    ),
+    ("WAL ends before (end of online backup|consistent recovery)", WAL_GAP, "the WAL ends within the backup"),
+    ("database files are incompatible with server", NOT_RESTORED, "the backup is of another major version"),
+    ("unsupported version .* in file header", NOT_RESTORED, "the dump is of a newer pg_dump"),
+    ("insufficient parameter settings", NOT_RESTORED, "the copy has lower limits than the live server"),
+    ("input file is too short|unexpected end of file", INCOMPLETE, "the backup is cut off"),
 )
-OLD_DATA = Rule(
-    "postgres-backup-old-data",
-    summary="a recent backup holds old data",
-    fix="Make the backup read the live database, not an old one or a replica that has stopped.",
-    promises=(PROMISE,),
-)
-STALE = Rule(
-    "postgres-backup-stale",
-    summary="the restored copy ends earlier than its backup should",
-    fix="See that the restore takes the newest backup, and that this has the whole database of the profile's "
-    "`account`.",
-    promises=(PROMISE,),
-)
+
+
+def causes_in(log: str) -> list[Finding]:
+    """Return the causes that PostgreSQL itself names in the copy's log."""
+    return [rule.found(text) for pattern, rule, text in _LOG_MESSAGES if re.search(pattern, log)]

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from datetime import datetime
 
@@ -12,22 +11,19 @@ from holdfast.kube.lookups import find
 from holdfast.scenario.platform.installation import Installation
 from holdfast.stores.postgres.restore import cron, rules
 from holdfast.stores.postgres.restore.way import Cycle, Pin
-from holdfast.verdicts.restore import span
 
 
 def cycle_of(system: Installation, name: str) -> Cycle:
-    """The longest gap in the schedule, and the time that the latest backup took: it has the data of its start."""
+    """Return how long a CronJob's schedule can keep a write out of the backups."""
     cronjob = _cronjob(system, name)
     if cronjob["spec"].get("suspend"):
-        return Cycle(math.inf, rules.RARE_BACKUP.found(f"the CronJob {name} is suspended"))
+        return rules.suspended_cycle(name)
     schedule, zone = _schedule(cronjob)
     gap = cron.longest_gap(schedule, zone, system.cluster.now())
     job = _latest(_jobs(system, name))
-    took = (_moment(job, "completionTime") - _moment(job, "startTime")).total_seconds() if job else 0.0
-    pause = "never runs" if gap == math.inf else f"pauses for up to {span(gap)}"
-    seen = f'the CronJob {name} ("{schedule}") {pause}' + (f", and a backup takes {span(took)}" if job else "")
+    backup_s = (_moment(job, "completionTime") - _moment(job, "startTime")).total_seconds() if job else None
     one_at_a_time = cronjob["spec"].get("concurrencyPolicy") == "Forbid"
-    return Cycle((max(gap, took) if one_at_a_time else gap) + took, rules.RARE_BACKUP.found(seen))
+    return rules.scheduled_cycle(name, schedule, gap, backup_s, one_at_a_time=one_at_a_time)
 
 
 def pin_of(system: Installation, name: str, *, exact: bool = True) -> Pin:
@@ -36,15 +32,14 @@ def pin_of(system: Installation, name: str, *, exact: bool = True) -> Pin:
     job, status = _latest(jobs), cronjob.get("status", {})
     finished = job["status"]["completionTime"] if job else status.get("lastSuccessfulTime")
     if not finished:
-        seen = f"the CronJob {name} has never succeeded"
-        return Pin("no backup", missing=[rules.NO_BACKUP.found(seen)])
+        return Pin("no backup", missing=[rules.never_succeeded(name)])
     # Its Job may have been removed: then it began when it was last due.
     ended = datetime.fromisoformat(finished)
     taken = _moment(job, "startTime") if job else cron.due_before(*_schedule(cronjob), ended)
-    later = (one for one in jobs if _has(one, "Failed") and _moment(one, "startTime") > taken)
-    behind = [rules.NO_BACKUP.found(f"the Job {one['metadata']['name']} has failed") for one in later]
-    told = f"the backup that {name} began at {taken:%Y-%m-%d %H:%M:%S} UTC"
-    return Pin(told, taken=taken, exact=exact, facts={"finished": finished}, behind=behind[-1:])
+    failed_since = [later for later in jobs if _has(later, "Failed") and _moment(later, "startTime") > taken]
+    behind = rules.detect_failed_backup([failed["metadata"]["name"] for failed in failed_since])
+    description = f"the backup that {name} began at {taken:%Y-%m-%d %H:%M:%S} UTC"
+    return Pin(description, taken=taken, exact=exact, facts={"finished": finished}, behind=behind)
 
 
 def _cronjob(system: Installation, name: str) -> Json:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import re
 
 from holdfast.stores.postgres.accounts import AnyPostgres
@@ -22,13 +21,9 @@ _SEGMENT = re.compile(r"[0-9A-F]{24}(?!\.partial)")
 
 
 def cycle_of(database: AnyPostgres) -> Cycle:
-    """By `archive_timeout`. Raises SqlError."""
+    """Return how long the live settings can keep a write out of the archive. Raises SqlError."""
     state = database.own_sql.ask(database.leader_address, _TIMEOUT)[0]
-    if state["mode"] == "off":
-        return Cycle(math.inf, rules.NOT_ARCHIVED.found("archive_mode is off"))
-    seconds = float(state["seconds"])
-    seen = f"archive_timeout is {seconds:g} s" if seconds else "archive_timeout is off, so WAL waits for a full segment"
-    return Cycle(seconds or math.inf, rules.RARE_WAL.found(seen))
+    return rules.archiving_cycle(state["mode"], float(state["seconds"]))
 
 
 def pin_of(database: AnyPostgres, *, exact: bool = True) -> Pin:
@@ -38,12 +33,12 @@ def pin_of(database: AnyPostgres, *, exact: bool = True) -> Pin:
     """
     state = database.own_sql.ask(database.leader_address, _ARCHIVER)[0]
     if state["mode"] == "off":
-        return Pin("no WAL archive", missing=[rules.NOT_ARCHIVED.found("archive_mode is off")])
-    failing = f"archive_command fails for {state['failing']}"
-    behind = [rules.NOT_ARCHIVED.found(failing)] if state["failing"] else []
-    found = _SEGMENT.match(str(state["wal"]))
-    told = f"the WAL up to {found[0]}" if found else "no WAL that the server knows to be archived"
-    return Pin(told, found[0] if found else "", exact=exact, behind=behind)
+        return Pin("no WAL archive", missing=[rules.ARCHIVING_OFF_FINDING])
+    behind = rules.detect_failing_archiver(state["failing"])
+    segment = _SEGMENT.match(str(state["wal"]))
+    if segment is None:
+        return Pin("no WAL that the server knows to be archived", exact=exact, behind=behind)
+    return Pin(f"the WAL up to {segment[0]}", segment[0], exact=exact, behind=behind)
 
 
 def segment_size(database: AnyPostgres) -> int:

@@ -3,25 +3,20 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload, Found
-from holdfast.findings import rules as general
-from holdfast.findings.finding import Finding
 from holdfast.kube import Json
 from holdfast.profiles.stores import Rules
 from holdfast.profiles.values import Name
 from holdfast.profiles.workload import Operated
-from holdfast.scenario.platform.installation import Clients
 from holdfast.stores.postgres import discovery, rules
 from holdfast.stores.postgres.manager import ManagerKind
-from holdfast.stores.postgres.managers.cnpg.changes import of_cluster
-from holdfast.stores.postgres.managers.cnpg.manager import CloudNativePG, settings_of, timing_of
+from holdfast.stores.postgres.managers.cnpg.manager import CloudNativePG
+from holdfast.stores.postgres.managers.cnpg.rules import check_cluster, fixes_for
 from holdfast.stores.postgres.section import ManagerSection
-from holdfast.stores.postgres.settings import MODE
 
 PUBLICATIONS = "postgresql.cnpg.io/v1/publications"  # of logical replication
 _CLUSTER = "cnpg.io/cluster"  # the label of a cluster's pods
@@ -83,24 +78,9 @@ def _under_cnpg(around: Namespace, body: Json) -> Found:
         **discovery.read_service(one),
         "account": {"secret": f"{secret}/password", "user": user, "database": database},
     }
-    risks += _check_cluster(one, body)
+    risks += check_cluster(one, body)
     found = discovery.described(one, server, "which CloudNativePG fails over", entry, risks, account=account)
-    return replace(found, changes=of_cluster(one, server or {"name": "postgres"}, body))
-
-
-def _check_cluster(workload: DeclaredWorkload, cluster: Json) -> Iterator[Finding]:
-    """Yield the findings in the settings of a Cluster object."""
-    settings = settings_of(cluster, workload.pods)
-    if workload.size > 1:
-        postgresql = cluster["spec"].get("postgresql") or {}
-        yield from rules.detect_weak_replication(postgresql, synchronous=bool(settings[MODE]))
-    timing = timing_of(settings, Clients())
-    if timing.paused:
-        yield rules.PAUSED_FINDING
-    elif cause := timing.restart().cause(rules.TAKEOVER_S):
-        yield general.SLOW_FAILOVER.found(cause, ("PG-102", "PG-103"))
-    elif cause := timing.takeover().cause(rules.TAKEOVER_S):
-        yield general.SLOW_FAILOVER.found(cause, ("PG-103",))
+    return replace(found, changes=fixes_for(one, server or {"name": "postgres"}, body))
 
 
 def _is_published(around: Namespace, cluster: str, database: str, initdb: Json) -> bool:

@@ -12,16 +12,12 @@ from holdfast.discovery.hints import is_role, pattern
 from holdfast.discovery.namespace import Namespace
 from holdfast.discovery.workload import DeclaredWorkload, Found, merged
 from holdfast.faults.scripts import Processes
-from holdfast.findings import rules as general
-from holdfast.findings.finding import Finding
 from holdfast.kube import Json
-from holdfast.scenario.platform.installation import Clients
 from holdfast.stores.postgres import discovery, rules
 from holdfast.stores.postgres.manager import ManagerKind
-from holdfast.stores.postgres.managers.patroni.changes import of_patroni
 from holdfast.stores.postgres.managers.patroni.manager import Patroni
+from holdfast.stores.postgres.managers.patroni.rules import check_configuration, fixes_for
 from holdfast.stores.postgres.managers.patroni.section import PatroniSection
-from holdfast.stores.postgres.settings import failover_settings
 
 SUPERVISOR = Processes(
     "supervisor",
@@ -55,14 +51,17 @@ def _under_patroni(one: DeclaredWorkload, server: Json, scope: str, record: Json
     entry = discovery.entry_of(one, server, writes or one.balanced)
     entry |= discovery.read_service(one, port=entry.get("port", 5432))
     entry["patroni"] = {key: value for key, value in told.items() if value != usual[key].default}
-    risks = [*one.risks(server, rules.WITH_FAILOVER), *(_risks_of(one.size, _config(record)) if record else ())]
+    risks = [
+        *one.risks(server, rules.WITH_FAILOVER),
+        *(check_configuration(one.size, _config(record)) if record else ()),
+    ]
     if one.size > 1 and not writes:
         risks.append(rules.writes_reach_replicas(entry))
     unseen = [] if role else ["the label of its leader: there is no primary just now, so look again in a minute"]
     if record is None:
         unseen = ["its failover settings, which are not kept in Kubernetes: `holdfast profile check` asks Patroni"]
     found = discovery.described(one, server, "which Patroni fails over", entry, risks, unseen, ports=[port])
-    return replace(found, name=scope if one.others else found.name, changes=of_patroni(one, server, scope, role))
+    return replace(found, name=scope if one.others else found.name, changes=fixes_for(one, server, scope, role))
 
 
 def _port(one: DeclaredWorkload, server: Json) -> int:
@@ -89,21 +88,6 @@ def _record(one: DeclaredWorkload) -> Json | None:
 def _config(record: Json) -> Mapping[str, Any]:
     found: Mapping[str, Any] = json.loads(record["metadata"]["annotations"].get("config") or "{}")
     return found
-
-
-def _risks_of(size: int, config: Mapping[str, Any]) -> Iterator[Finding]:
-    """Yield the findings in Patroni's dynamic configuration."""
-    if config.get("pause"):
-        yield rules.PAUSED_FINDING
-    if size <= 1:
-        return
-    settings = failover_settings(config, Clients())
-    postgresql = config.get("postgresql") or {}
-    standby_names = (postgresql.get("parameters") or {}).get("synchronous_standby_names")
-    yield from rules.detect_weak_replication(postgresql, synchronous=bool(settings.synchronous_mode or standby_names))
-    if not settings.paused:
-        for cause in settings.blame(rules.TAKEOVER_S):
-            yield general.SLOW_FAILOVER.found(cause, ("PG-103", "PG-108"))
 
 
 def _role(one: DeclaredWorkload) -> dict[str, str]:

@@ -62,7 +62,7 @@ class PgBackRest:
                 raise
             held = str(error)
         if isinstance(held, str):
-            return Pin("no backup", missing=[_no_backup(held), *archiver.behind])
+            return Pin("no backup", missing=[NO_BACKUP.found(held), *archiver.behind])
         return self._pin_of(held, archiver.behind)
 
     def _pin_of(self, held: Held, behind: Sequence[Finding]) -> Pin:
@@ -161,10 +161,6 @@ class PgBackRest:
             )
         pods = namespace_named(place[1]) | {"podSelector": {"matchLabels": spec["selector"]}}
         return {"ports": ports if headless else [{"port": targets[0] or section.port}], "to": [pods]}
-
-
-def _no_backup(seen: str) -> Finding:
-    return NO_BACKUP.found(seen)
 
 
 KIND = WayKind(PgBackRestSection, PgBackRest)

@@ -1,0 +1,78 @@
+"""How the general and the PostgreSQL rules are detected and fixed in CloudNativePG's Cluster object."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+from holdfast.discovery.workload import DeclaredWorkload
+from holdfast.findings import rules as general
+from holdfast.findings.change import Change
+from holdfast.findings.commands import patch
+from holdfast.findings.finding import Finding, Rule
+from holdfast.findings.fixer import in_profile
+from holdfast.findings.keepers import change_at_source
+from holdfast.findings.values import setting_names
+from holdfast.kube import Json
+from holdfast.scenario.platform.installation import Clients
+from holdfast.stores.postgres import rules
+from holdfast.stores.postgres.changes import Changes
+from holdfast.stores.postgres.managers.cnpg.manager import settings_of, timing_of
+from holdfast.stores.postgres.settings import MODE
+
+_FAST_READINESS_PROBE = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold": 3}
+
+
+def check_cluster(workload: DeclaredWorkload, cluster: Json) -> Iterator[Finding]:
+    """Yield the findings in the settings of a Cluster object."""
+    settings = settings_of(cluster, workload.pods)
+    if workload.size > 1:
+        postgresql = cluster["spec"].get("postgresql") or {}
+        yield from rules.detect_weak_replication(postgresql, synchronous=bool(settings[MODE]))
+    timing = timing_of(settings, Clients())
+    if timing.paused:
+        yield rules.PAUSED_FINDING
+    elif cause := timing.restart().cause(rules.TAKEOVER_S):
+        yield general.SLOW_FAILOVER.found(cause, ("PG-102", "PG-103"))
+    elif cause := timing.takeover().cause(rules.TAKEOVER_S):
+        yield general.SLOW_FAILOVER.found(cause, ("PG-103",))
+
+
+def fixes_for(workload: DeclaredWorkload, server: Json, body: Json) -> Changes:
+    """Return the fixes of the database whose Cluster object is `body`."""
+
+    def patch_cluster(rule: Rule, text: str, spec: Json) -> Change:
+        command = patch(workload.around.name, f"clusters.postgresql.cnpg.io/{workload.name}", {"spec": spec}, "merge")
+        text += f" In the Cluster {workload.name}, that is {setting_names({'spec': spec})}."
+        at_source = change_at_source(workload, rule, text, {"spec": spec}, body, recipe=rule.code)
+        return at_source or Change(text, command, recipe=rule.code)
+
+    def make_synchronous(finding: Finding) -> list[Change]:
+        text = "Let a commit wait for one replica (CloudNativePG 1.24)."
+        spec: Json = {"postgresql": {"synchronous": {"method": "any", "number": 1}}}
+        if workload.size < 3:
+            text += " Run 3 instances, also in the profile: with 2, writes would stop with either."
+            spec["instances"] = 3
+        return [patch_cluster(finding.rule, text, spec)]
+
+    def shorten_failover(finding: Finding) -> list[Change]:
+        text = "Let the operator give up on a silent primary after 8 s (CloudNativePG 1.25). This replaces its pods."
+        return [patch_cluster(finding.rule, text, {"failoverDelay": 0, "probes": {"readiness": _FAST_READINESS_PROBE}})]
+
+    def run_three_instances(finding: Finding) -> list[Change]:
+        return [
+            patch_cluster(finding.rule, "Run 3 instances.", {"instances": 3}),
+            in_profile(workload.name, "replicas: 3"),
+        ]
+
+    def set_parameters(rule: Rule, text: str, parameters: Mapping[str, str]) -> Change:
+        # The operator rejects `fsync`, which it keeps on.
+        accepted = {name: value for name, value in parameters.items() if name != "fsync"}
+        return patch_cluster(rule, text, {"postgresql": {"parameters": accepted}})
+
+    volume = (body["spec"].get("walStorage") or body["spec"].get("storage") or {}).get("size", "")
+    return {
+        **rules.fixes_for(workload, server, set_parameters, volume),
+        rules.ASYNCHRONOUS: make_synchronous,
+        general.SLOW_FAILOVER: shorten_failover,
+        general.SINGLE_REPLICA: run_three_instances,
+    }

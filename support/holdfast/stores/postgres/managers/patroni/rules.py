@@ -1,0 +1,128 @@
+"""How the general and the PostgreSQL rules are detected and fixed in Patroni's dynamic configuration.
+
+None of these fixes needs a restart.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from holdfast.discovery.workload import DeclaredWorkload
+from holdfast.findings import rules as general
+from holdfast.findings.change import Change
+from holdfast.findings.commands import kubectl, patch
+from holdfast.findings.finding import Finding, Rule
+from holdfast.findings.keepers import change_at_source
+from holdfast.kube import Json
+from holdfast.scenario.platform.installation import Clients
+from holdfast.stores.postgres import rules
+from holdfast.stores.postgres.changes import Changes
+from holdfast.stores.postgres.settings import failover_settings
+
+_SYNCHRONOUS = "Set Patroni's `synchronous_mode`: a commit then waits for one replica, as long as there is one."
+_SHORTER_FAILOVER = (
+    "Set Patroni's `ttl` to 20 and `loop_wait` to 2. A primary then steps down when its DCS is silent for 8 s."
+)
+_TIMES = {"ttl": 20, "loop_wait": 2, "retry_timeout": 8}  # the smallest ttl; loop_wait + 2 x retry_timeout fits into it
+
+
+def check_configuration(size: int, config: Mapping[str, Any]) -> Iterator[Finding]:
+    """Yield the findings in Patroni's dynamic configuration."""
+    if config.get("pause"):
+        yield rules.PAUSED_FINDING
+    if size <= 1:
+        return
+    settings = failover_settings(config, Clients())
+    postgresql = config.get("postgresql") or {}
+    standby_names = (postgresql.get("parameters") or {}).get("synchronous_standby_names")
+    yield from rules.detect_weak_replication(postgresql, synchronous=bool(settings.synchronous_mode or standby_names))
+    if not settings.paused:
+        for cause in settings.blame(rules.TAKEOVER_S):
+            yield general.SLOW_FAILOVER.found(cause, ("PG-103", "PG-108"))
+
+
+def fixes_for(workload: DeclaredWorkload, server: Json, scope: str, role: Mapping[str, str]) -> Changes:
+    """Return the fixes of one database. `role` is the label of its primary, as a profile names it."""
+    fixes = _Fixes(workload, server, scope, role)
+    parameter_fixes = rules.fixes_for(workload, server, fixes.set_parameters)
+
+    def drop_replica_sooner(finding: Finding) -> list[Change]:
+        # Patroni names another synchronous replica only in its next loop, so the loop must be short, too.
+        return [*parameter_fixes[finding.rule](finding), *fixes.shorten_failover(finding)]
+
+    return {
+        **parameter_fixes,
+        rules.SLOW_REPLICA_DROP: drop_replica_sooner,
+        rules.ASYNCHRONOUS: fixes.make_synchronous,
+        rules.WRITES_REACH_REPLICAS: fixes.select_only_primary,
+        general.SLOW_FAILOVER: fixes.shorten_failover,
+        general.PAUSED: fixes.resume,
+    }
+
+
+@dataclass(frozen=True)
+class _Fixes:
+    """Builds the changes for one database."""
+
+    workload: DeclaredWorkload
+    server: Json
+    scope: str
+    role: Mapping[str, str]
+
+    def make_synchronous(self, _: Finding) -> list[Change]:
+        return [self._set_options(rules.ASYNCHRONOUS, _SYNCHRONOUS, {"synchronous_mode": True})]
+
+    def shorten_failover(self, _: Finding) -> list[Change]:
+        return [self._set_options(general.SLOW_FAILOVER, _SHORTER_FAILOVER, _TIMES)]
+
+    def resume(self, _: Finding) -> list[Change]:
+        command = self._patronictl("resume", "--wait")
+        return [Change("Resume Patroni, once its maintenance is over.", command, recipe="resume")]
+
+    def select_only_primary(self, finding: Finding) -> list[Change]:
+        namespace = self.workload.around
+        service = namespace.index("services").by_name.get(finding.facts["service"])
+        if not service or not self.role:
+            return []
+        if service["spec"].get("clusterIP") == "None":  # the members find each other through a headless Service
+            return []
+        name = service["metadata"]["name"]
+        manifest = {"spec": {"selector": {self.role["role_label"]: self.role["leader"]}}}
+        text = f"Let the Service {name} select only the primary. Reads through it then go there, too."
+        command = patch(namespace.name, f"service/{name}", manifest)
+        at_source = change_at_source(self.workload, finding.rule, text, manifest, service, recipe=finding.rule.code)
+        return [at_source or Change(text, command, recipe=finding.rule.code)]
+
+    def set_parameters(self, rule: Rule, text: str, values: Mapping[str, str]) -> Change:
+        quoted = {name: f'"{value}"' if value == "on" else value for name, value in values.items()}
+        return self._edit_config(rule, text, "-p", quoted, {"postgresql": {"parameters": values}})
+
+    def _set_options(self, rule: Rule, text: str, values: Mapping[str, object]) -> Change:
+        return self._edit_config(rule, text, "-s", values, {"patroni": values})
+
+    def _edit_config(self, rule: Rule, text: str, flag: str, values: Mapping[str, object], spec: Json) -> Change:
+        """Set `values` with patronictl, or else `spec` in the object of Zalando's operator."""
+        labels = self.workload.labels
+        has_operator_labels = labels.get("application") == "spilo" and "team" in labels
+        # Zalando's operator writes the settings of its own object back to Patroni.
+        if self.workload.owner.startswith("postgresql/") or has_operator_labels:
+            text += f" Put it into the source of the postgresql object {self.scope}, too: the operator goes by that."
+            command = patch(self.workload.around.name, f"postgresql/{self.scope}", {"spec": spec}, "merge")
+            return Change(text, command, recipe=rule.code, installation="Zalando postgres-operator")
+        arguments = []
+        for name, value in values.items():
+            arguments += [flag, f"{name}={'true' if value is True else value}"]
+        return Change(text, self._patronictl("edit-config", "--force", *arguments), recipe=rule.code)
+
+    def _patronictl(self, *arguments: str) -> str:
+        """Return the command that runs patronictl in the first pod, or an empty string if there is no pod."""
+        pod = min((member["metadata"]["name"] for member in self.workload.pods), default="")
+        if not pod:
+            return ""
+        client = ["patronictl"]
+        if config_file := re.search(r"\bpatroni (/[\w/.-]+\.ya?ml)", self.workload.sources(self.server).command):
+            client += ["-c", config_file[1]]
+        return kubectl(self.workload.around.name, "exec", pod, "-c", self.server["name"], "--", *client, *arguments)
