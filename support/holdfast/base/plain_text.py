@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from dataclasses import replace
 from typing import Any
 
 from holdfast.base import explanation as labels
@@ -74,6 +75,7 @@ def parse_message(message: str) -> Explanation:
         details=details,
         remedies=remedies,
         advice=advice,
+        blames_settings=_blames_settings(headline, fields.get("observations", ())),
         stop=_parse_stop(headline),
         **fields,
     )
@@ -136,9 +138,12 @@ def bare_remedy(remedy: str) -> str:
     return _AROUND_REMEDY.sub("", remedy)
 
 
-def blames_slow_settings(observation: str) -> bool:
-    """Return whether an observation that is no finding says that the settings alone exceed the limit."""
-    return observation.startswith("the settings allow ")
+def _blames_settings(headline: str, observations: Iterable[str]) -> bool:
+    """Return whether the first observation that a summary shows says that the settings alone exceed the limit."""
+    for observation in without_ledger_entries(observations):
+        if observation not in headline:
+            return observation.startswith("the settings allow ")
+    return False
 
 
 def _parse_line(line: str) -> Detail:

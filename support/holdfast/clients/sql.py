@@ -15,6 +15,7 @@ class SqlError(Exception):
 
     def __init__(self, host: str, error: str, sqlstate: str) -> None:
         super().__init__(f"{host}: {error}" + (f" ({sqlstate})" if sqlstate else ""))
+        self.host = host
         self.error = error
         self.sqlstate = sqlstate
 

@@ -51,13 +51,18 @@ class Choice:
         }
 
     def __str__(self) -> str:
-        there = (
-            f"context {self.context or 'in-cluster'} at {self.server}"
-            if self.server
-            else f"{self.platform.name}, still to be made"
-        )
-        named = [f"profile {name}, namespace {one.cluster.namespace}" for name, one in self.profiles.items()]
-        return f"Cluster: {there}, because {self.why}; {'; '.join(named) or 'the systems that are delivered there'}"
+        return self.summary() if self.profiles else f"{self.summary()}; the systems that are delivered there"
+
+    def summary(self) -> str:
+        """Name the cluster, the reason for choosing it, and the profiles if there are any."""
+        if self.server:
+            cluster = f"context {self.context or 'in-cluster'} at {self.server}"
+        else:
+            cluster = f"{self.platform.name}, still to be made"
+        parts = [f"Cluster: {cluster}, because {self.why}"]
+        for name, profile in self.profiles.items():
+            parts.append(f"profile {name}, namespace {profile.cluster.namespace}")
+        return "; ".join(parts)
 
 
 def settle(say: Callable[[str], object]) -> Choice:

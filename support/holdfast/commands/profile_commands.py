@@ -147,7 +147,7 @@ def _halt_in(context: str, say: Say, remark: Say) -> None:
     if context:
         os.environ[_CONTEXT] = context
     where = replace(choice.chosen(), why="the profile says so") if context else choice.chosen()
-    remark(str(where).removesuffix("; the systems that are delivered there"))
+    remark(where.summary())
     cluster = where.connect()
     there = f"context {cluster.context} at {cluster.server}"
     try:

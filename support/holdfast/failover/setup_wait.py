@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from holdfast.base.errors import Broken, Unknown
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Explanation, complaint_text
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, eventually
 
@@ -23,5 +23,5 @@ def await_none(complaints: Callable[[Deadline], list[str]], within: float, reaso
     try:
         eventually(poll, is_ready, within, reason)
     except Broken as timeout:
-        headline = f"{reason}: {'; '.join(last_complaints)}"
+        headline = f"{reason}: {'; '.join(map(complaint_text, last_complaints))}"
         raise Unknown(Explanation(headline, remedies=[remedy] if remedy else [])) from timeout

@@ -135,8 +135,8 @@ class ProcessesFrozen:
         return look
 
 
-def out_of_reach(cluster: Cluster, place: Place, which: Sequence[Processes]) -> str:
-    """Why a shell in the container cannot signal these processes; empty when it can."""
+def out_of_reach(cluster: Cluster, place: Place, which: Sequence[Processes], *, remedy_for_process_1: str = "") -> str:
+    """Return why a shell in the container cannot signal these processes, or an empty string if it can."""
     try:
         answer = execute(cluster, place, scripts.find(which, place.port))
     except ApiError as error:
@@ -148,7 +148,8 @@ def out_of_reach(cluster: Cluster, place: Place, which: Sequence[Processes]) -> 
             else f"no command runs in {place}: {_briefly(error)}"
         )
     if answer.code == scripts.PROCESS_1:
-        return f"process 1 of {place} does the work itself, and nothing in its container can stop it"
+        reason = f"process 1 of {place} does the work itself, and nothing in its container can stop it"
+        return f"{reason} ({remedy_for_process_1})" if remedy_for_process_1 else reason
     if answer.code in (scripts.NO_PROCESS, scripts.FORBIDDEN):
         return f"its processes are out of reach in {place} ({answer.stderr.strip()})"
     if not answer.code:
@@ -161,12 +162,11 @@ def out_of_reach(cluster: Cluster, place: Place, which: Sequence[Processes]) -> 
 
 def unstoppable(cluster: Cluster, place: Place, which: Sequence[Processes]) -> str:
     """Why these processes of a container cannot be frozen, with the remedy if there is one; empty when they can."""
+    remedy = "an init process before it, or shareProcessNamespace in its pod, allows it"
     try:
-        why = out_of_reach(cluster, place, which)
+        return out_of_reach(cluster, place, which, remedy_for_process_1=remedy)
     except ApiError as error:
         return f"no command can be run in {place}: {_briefly(error)}"
-    remedy = " (an init process before it, or shareProcessNamespace in its pod, allows it)"
-    return why + remedy if why.startswith("process 1") else why
 
 
 def _briefly(error: ApiError) -> str:

@@ -35,7 +35,7 @@ from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 from holdfast.profiles.stores import KINDS
 
-__all__ = ["HttpAnswer", "Observer", "ObserverError", "RespError", "SqlAnswer"]
+__all__ = ["HttpAnswer", "Observer", "ObserverError", "RespError", "ServerUnreachable", "SqlAnswer"]
 
 _PORT = 8088
 _TRAVEL_S = 10.0  # seconds beside the question's own time: API server, proxy, and a node busy with a failover
@@ -44,6 +44,14 @@ _PROXY_S = 3.0  # seconds for a first answer through the pod proxy; a firewall d
 _BUNDLE_S = 120.0  # seconds for a piece of the bundle; with the last one a node that may be starved imports it all
 _SENT_AT_ONCE = 8  # agents that get the bundle at the same time
 _QUOTED = 800  # characters of an agent's refusal, which may end in a remedy
+
+
+class ServerUnreachable(ObserverError):
+    """The observer works, but the server that it has queried did not respond."""
+
+    def __init__(self, host: str, reason: str) -> None:
+        super().__init__(f"{host}: {reason}")
+        self.reason = reason
 
 
 class RespError(Exception):
@@ -65,6 +73,7 @@ class HttpAnswer:
     duration: float  # seconds
     error: str
     failure: str = ""  # a `NetworkFailure`
+    timed_out: bool = False  # whether the request's own deadline has passed
 
     def json(self) -> Any:
         """The JSON of the answer, None when it holds none."""
@@ -217,12 +226,12 @@ class Observer:
     ) -> list[Any]:
         """The answers to commands on one new connection, in order. `login`: see stores/redis/queries.py.
 
-        Raises RespError for a refusal, ObserverError when the server cannot be reached or does not answer.
+        Raises RespError for a refusal, ServerUnreachable when the server cannot be reached or does not answer.
         """
         question = {"kind": "redis", "host": host, "port": port, "password": password, **(login or {})}
         told = self._ask({**question, "commands": [list(words) for words in commands]}, within, node)
         if told["error"]:
-            raise RespError(told["error"]) if told.get("refused") else ObserverError(f"{host}: {told['error']}")
+            raise RespError(told["error"]) if told.get("refused") else ServerUnreachable(host, told["error"])
         for answer in told["answers"]:
             if isinstance(answer, dict):
                 raise RespError(answer["refused"])
@@ -403,7 +412,8 @@ def http_answer(told: Mapping[str, Any]) -> HttpAnswer:
     """Convert an agent's response to an HTTP query."""
     failure = told.get("failure", "")  # `uninstall` may ask the agent of an earlier release
     text = unreadable(told["error"]) if failure == NetworkFailure.UNREADABLE else told["text"]
-    return HttpAnswer(told["status"], told["headers"], text, told["seconds"], told["error"], failure)
+    timed_out = told.get("timed_out", False)
+    return HttpAnswer(told["status"], told["headers"], text, told["seconds"], told["error"], failure, timed_out)
 
 
 def received(told: Mapping[str, Any]) -> HttpAnswer:

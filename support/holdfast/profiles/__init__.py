@@ -29,6 +29,14 @@ USUAL = default_example()
 _LONGEST = 2000  # letters of one mistake, which may quote a key of any length
 
 
+class InvalidProfile(Refusal):
+    """A profile has mistakes. `mistakes` counts and lists them."""
+
+    def __init__(self, file: Path, mistakes: str) -> None:
+        super().__init__(f"The profile {file.name} has {mistakes}", "", ExitCode.USAGE)
+        self.mistakes = mistakes
+
+
 def load_profile(name: str) -> Profile:
     """The shipped profile of that name, or the one in the file of that path.
 
@@ -91,4 +99,4 @@ def _refusal(file: Path, mistakes: Iterable[str]) -> Refusal:
     found = [one[:_LONGEST] for one in islice(mistakes, MOST_TOLD + 1)]
     number = f"more than {MOST_TOLD}" if len(found) > MOST_TOLD else len(found)
     told = f"a mistake: {found[0]}" if number == 1 else "\n  ".join([f"{number} mistakes:", *found[:MOST_TOLD]])
-    return Refusal(f"The profile {file.name} has {told}", "", ExitCode.USAGE)
+    return InvalidProfile(file, told)

@@ -104,7 +104,7 @@ def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Deta
 
     if causes:
         # The diagnosis may only have found what the fault did, or what went wrong after it.
-        if explanation.texts(AFTERWARDS) or _blames_slow_settings(explanation, news):
+        if explanation.texts(AFTERWARDS) or _blames_slow_settings(explanation):
             return [*observed, *known, *causes]
         return [*known, *causes]
 
@@ -115,10 +115,8 @@ def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Deta
     return [*known, *observed, *meanwhile]
 
 
-def _blames_slow_settings(explanation: Explanation, observations: Sequence[str]) -> bool:
-    if any(finding.code == SLOW_FAILOVER.code for finding in explanation.findings):
-        return True
-    return bool(observations) and plain_text.blames_slow_settings(observations[0])
+def _blames_slow_settings(explanation: Explanation) -> bool:
+    return explanation.blames_settings or any(finding.code == SLOW_FAILOVER.code for finding in explanation.findings)
 
 
 def _on_one_line(reason: Detail) -> Detail:

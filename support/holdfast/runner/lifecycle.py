@@ -15,6 +15,7 @@ from typing import Any, NoReturn
 
 from holdfast.base.cleaning import raise_first
 from holdfast.base.errors import ExitCode, Refusal, Unknown
+from holdfast.base.explanation import complaint_text
 from holdfast.base.interrupts import is_stopping, put_off, raised
 from holdfast.base.limits import Limits
 from holdfast.base.progress import Steps
@@ -77,14 +78,20 @@ def for_whom(features: Sequence[Any], config: Any) -> list[Any]:
     undelivered = {name: hooks.why_undelivered(name) for name in {subject_of(one).profile for one in found}}
     for feature in found:
         if reason := undelivered[subject_of(feature).profile]:
-            feature.subject = replace(subject_of(feature), missing=reason)
-    asked = [subject_of(feature).missing for feature in found if order.chosen_tags([feature], config)]
-    reasons = list(filter(None, dict.fromkeys(asked)))
-    if len(unpromised := [one for one in reasons if ": no profile of this run " in one]) > 1:
-        folders = ", ".join(one.partition(" is not ")[0] for one in unpromised)
-        reasons = [f"what no profile of this run has ({folders})", *(one for one in reasons if one not in unpromised)]
-    sys.stdout.write("".join(f"Skipped: {reason}.\n" for reason in reasons))
+            feature.subject = replace(subject_of(feature), missing=reason, unpromised_folder="")
+    selected = [subject_of(feature) for feature in found if order.chosen_tags([feature], config)]
+    sys.stdout.write("".join(f"Skipped: {reason}.\n" for reason in _reasons_for_skipping(selected)))
     return found
+
+
+def _reasons_for_skipping(subjects: Sequence[Subject]) -> list[str]:
+    """Return each reason once. Several folders that no profile has share one line."""
+    folder_by_reason = {subject.missing: subject.unpromised_folder for subject in subjects if subject.missing}
+    folders = [folder for folder in folder_by_reason.values() if folder]
+    if len(folders) <= 1:
+        return list(folder_by_reason)
+    other_reasons = [reason for reason, folder in folder_by_reason.items() if not folder]
+    return [f"what no profile of this run has ({', '.join(folders)})", *other_reasons]
 
 
 def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
@@ -379,6 +386,6 @@ def _explain(world: World) -> None:
     explain(causes, meanwhile)
     attach_text(
         "Diagnosis of the platform",
-        "\n".join([*causes, *meanwhile])
+        "\n".join(map(complaint_text, [*causes, *meanwhile]))
         or "No cause was found in workloads, Services, autoscalers, failover or NetworkPolicies.",
     )

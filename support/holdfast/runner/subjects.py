@@ -39,6 +39,7 @@ class Subject:
     named: bool = False  # whether the names of features must tell it from others
     missing: str = ""  # why there is none
     store: str = ""  # the one that a website uses, in a feature that runs for each of them
+    unpromised_folder: str = ""  # the feature's folder, if there is no subject because no profile has one for it
 
     def __str__(self) -> str:
         return self.title
@@ -100,7 +101,9 @@ def subjects_of(file: str, profiles: Mapping[str, Profile], tags: Collection[str
     if _OF_EACH_STORE in tags:
         found = [one for subject in found for one in _with_each_store(subject, profiles)]
     who = "names an entry for it" if promising else "promises it"
-    return found or [Subject(missing=f"{folder} is not delivered: no profile of this run {who}")]
+    return found or [
+        Subject(missing=f"{folder} is not delivered: no profile of this run {who}", unpromised_folder=folder)
+    ]
 
 
 def _is_noun_of(profiles: Iterable[Profile], folder: str) -> bool:

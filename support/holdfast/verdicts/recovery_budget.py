@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from holdfast.base.explanation import SlowSettings
 from holdfast.base.inferred import mark_inferred
 
 _DELIVERED = "delivered"  # the title of a fixed allowance, for which no setting is to blame
@@ -39,7 +40,7 @@ class RecoveryBudget:
         if self.seconds <= limit or self.title == _DELIVERED:
             return ""
         largest = max(self.terms, key=lambda term: term.seconds)
-        return (
+        return SlowSettings(
             f"the settings allow {self.seconds:g} s, the promise is {limit:g} s; "
             f"the largest part is {largest.name} {largest.seconds:g} s ({self.formula})"
         )

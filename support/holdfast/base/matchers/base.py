@@ -12,7 +12,14 @@ from hamcrest.core.matcher import Matcher
 from hamcrest.core.string_description import StringDescription
 
 from holdfast.base.english import format_value
-from holdfast.base.explanation import PROMISED, Detail, Explanation, complaint_text, findings_among
+from holdfast.base.explanation import (
+    PROMISED,
+    Detail,
+    Explanation,
+    complaint_text,
+    findings_among,
+    starts_with_slow_settings,
+)
 
 T = TypeVar("T")
 
@@ -83,7 +90,11 @@ def explain_mismatch(headline: str, matcher: Matcher[T], value: T) -> Explanatio
     else:
         complaints = [mismatch(matcher, value)]
     return Explanation(
-        headline, observations=_counted(complaints), findings=findings_among(complaints), details=[promised_by(matcher)]
+        headline,
+        observations=_counted(complaints),
+        findings=findings_among(complaints),
+        blames_settings=starts_with_slow_settings(complaints),
+        details=[promised_by(matcher)],
     )
 
 

@@ -10,6 +10,7 @@ from functools import cache, partial
 from typing import Any, TypeVar
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.explanation import complaint_text
 from holdfast.base.feature_files import features_that_may_run
 from holdfast.clusters import lab
 from holdfast.clusters.asleep import is_asleep
@@ -232,7 +233,10 @@ def _listed(title: str, lines: Sequence[str]) -> Iterator[str]:
 
 
 def _told(what: str, answer: Sequence[str] | ApiError) -> list[str]:
-    return [f"{what} could not be looked at ({answer.reason})"] if isinstance(answer, ApiError) else list(answer)
+    """Return the texts of the differences in a response, or the reason why there was none."""
+    if isinstance(answer, ApiError):
+        return [f"{what} could not be looked at ({answer.reason})"]
+    return [complaint_text(complaint) for complaint in answer]
 
 
 def _complaints(state: PartState | ApiError, *, asleep: bool) -> Sequence[str] | ApiError:

@@ -9,6 +9,7 @@ from functools import partial
 from itertools import takewhile
 
 from holdfast.base.errors import AccessDenied, Refusal, Unknown, explanation_of
+from holdfast.base.explanation import complaint_text
 from holdfast.base.limits import Limits
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import Deadline
@@ -116,9 +117,11 @@ def _with_subjects(checked: Checked, cluster: Cluster, platform: ClusterProvider
         answers = pool.map(partial(_try, suite, Deadline(_BEGIN_S), asked), reachable)
         results = dict(zip(reachable, answers, strict=True))
     done = {name: result for name, result in results.items() if result is not None}
-    wrong = [
-        f"{name}: {text}" for name, (texts, _) in done.items() for text in texts if text not in checked.differences
-    ]
+    wrong = []
+    for name, (complaints, _) in done.items():
+        for text in map(complaint_text, complaints):
+            if text not in checked.differences:
+                wrong.append(f"{name}: {text}")
     lines = [f"Signed in and asked, from the namespace {NAMESPACE}:"]
     lines += [f"  {name}: {told}" for name, (texts, told) in done.items() if not texts]
     lines += [f"  {len(results) - len(done)} more were not tried, for want of time"] if results != done else []

@@ -13,9 +13,8 @@ from typing import Any
 
 import yaml
 
-from holdfast.base.errors import Refusal
 from holdfast.journeys.drafting.draft import Draft, Object, refusal
-from holdfast.profiles import load_profile
+from holdfast.profiles import InvalidProfile, load_profile
 from holdfast.profiles.actions import placeholders
 
 _BARE = re.compile(r"[A-Za-z_/$][\w/$.'-]*( [\w/$.'-]+)*", re.ASCII)
@@ -144,6 +143,6 @@ def _demand_loadable(profile: str, source: Source) -> None:
         (trial := Path(folder) / "draft.yaml").write_text(profile, encoding="utf-8")
         try:
             load_profile(str(trial))
-        except Refusal as error:
-            why = " ".join(str(error).split()).removeprefix("The profile").partition("draft.yaml")[2].rstrip(".")
-            raise refusal(source.file, f"the draft{why}", source.remedy) from error
+        except InvalidProfile as error:
+            mistakes = " ".join(error.mistakes.split()).rstrip(".")
+            raise refusal(source.file, f"the draft has {mistakes}", source.remedy) from error

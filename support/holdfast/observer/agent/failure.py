@@ -43,6 +43,11 @@ def failure_of(error: BaseException, *, connected: bool) -> NetworkFailure:
     )
 
 
+def is_own_timeout(error: BaseException) -> bool:
+    """Return whether the request's own deadline has passed. A timeout that the kernel reports has an errno."""
+    return isinstance(error, TimeoutError) and not error.args
+
+
 def words_of(error: BaseException) -> str:
     """The text of a network error, with what the errno of a failed connect means."""
     text = _CONNECT_CALL.sub(lambda at: f"[Errno {at[1]}] {os.strerror(int(at[1]))} at {at[2]}:{at[3]}", str(error))

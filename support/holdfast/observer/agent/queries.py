@@ -101,6 +101,7 @@ def _told(reply: Reply, text: str) -> Answer:
         "text": text,
         "error": reply.error,
         "failure": reply.failure,
+        "timed_out": reply.timed_out,
         "sent": reply.sent,
     }
 

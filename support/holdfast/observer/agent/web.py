@@ -21,7 +21,7 @@ import h11
 
 from . import reading
 from .bodies import CROWDED, Body, NoRoom
-from .failure import NetworkFailure, failure_of, words_of
+from .failure import NetworkFailure, failure_of, is_own_timeout, words_of
 from .incoming import BadHttp
 from .tls import Tls, calling
 
@@ -47,6 +47,7 @@ class Reply:
     error: str = ""
     failure: str = ""  # a `NetworkFailure`
     coding: str = ""  # the Content-Encoding that the body still has, such as br
+    timed_out: bool = False  # whether the request's own deadline has passed
 
     def json(self) -> Any:
         """The JSON of the body, None when it holds none."""
@@ -99,7 +100,11 @@ async def exchange(
             reader, writer = _idle(kept) or await asyncio.open_connection(address(host), port, **secure)
     except (OSError, TimeoutError) as error:
         return Reply(
-            0, sent=False, error=f"not connected: {words_of(error)}", failure=failure_of(error, connected=False)
+            0,
+            sent=False,
+            error=f"not connected: {words_of(error)}",
+            failure=failure_of(error, connected=False),
+            timed_out=is_own_timeout(error),
         )
     received, sent = Body(len(request)), False
     try:
@@ -120,7 +125,12 @@ async def exchange(
     except (OSError, TimeoutError, EOFError, BadHttp) as error:
         if received.waited:  # the server may have given up meanwhile, too
             return unread(CROWDED)
-        return Reply(0, error=f"no answer: {words_of(error)}", failure=failure_of(error, connected=True))
+        return Reply(
+            0,
+            error=f"no answer: {words_of(error)}",
+            failure=failure_of(error, connected=True),
+            timed_out=is_own_timeout(error),
+        )
     finally:
         if keeps and kept is not None:
             kept.append((reader, writer))

@@ -54,7 +54,8 @@ def _restore(run: Run, promised: Promised) -> str:
 
 def _outage(run: Run, promised: Promised) -> str:
     """The longest of its scenarios' outages. One that was judged otherwise belongs to another of their promises."""
-    results, verdict = {one.uuid for one in promised.judged.results}, promised.verdict.removesuffix(" in part")
+    results = {result.uuid for result in promised.judged.results}
+    verdict = "kept" if promised.verdict == "kept in part" else promised.verdict
     outages = [failure for failure in run.outages if failure.result.uuid in results]
     alike = [failure for failure in outages if (failure.verdict or "kept") == verdict]
     judged_for_it = [failure for failure in alike if failure.promise == promised.promise.id]

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from holdfast.base.english import the
+from holdfast.base.explanation import complaint_text
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline
 from holdfast.kube.workloads import failed_probes, last_timestamp
@@ -25,7 +26,7 @@ class SystemHealth:
     problems: Sequence[str]
 
     def __str__(self) -> str:
-        return "; ".join(self.problems) or "everything whole"
+        return "; ".join(map(complaint_text, self.problems)) or "everything whole"
 
 
 def read_system_health(

@@ -157,11 +157,17 @@ class StopConditions:
                     return result
                 else:
                     pending -= 1
-                    errors.append(result.error)
+                    errors.append(self._describe_failure(result))
             while backups:
                 threading.Thread(target=send_from, args=(backups.pop(),), daemon=True).start()
-        summary = "; ".join(dict.fromkeys(errors)) or "the observer itself did not answer"
-        raise Unknown(summary.replace("time is over", f"{self._timeout_s:g} s are over"))
+        raise Unknown("; ".join(dict.fromkeys(errors)) or "the observer itself did not answer")
+
+    def _describe_failure(self, response: HttpAnswer) -> str:
+        """Return why a request has failed. For a timeout, name its length."""
+        if not response.timed_out:
+            return response.error
+        stage = "no answer" if response.failure == NetworkFailure.UNANSWERED else "not connected"
+        return f"{stage}: {self._timeout_s:g} s are over"
 
     def _build_request(self, condition: StopCondition) -> dict[str, Any]:
         url = self._qualified_url(condition.url)

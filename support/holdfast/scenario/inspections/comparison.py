@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from holdfast.base.compat import keep_old_fields
+from holdfast.base.explanation import complaint_text
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.scenario.world import World
 
@@ -26,7 +27,7 @@ class Comparison:
         return f"{headline}: {self.figure}" if self.figure else headline
 
     def __str__(self) -> str:
-        return f"{self.name}: {'; '.join(self.differences) or 'as it should be'}"
+        return f"{self.name}: {'; '.join(map(complaint_text, self.differences)) or 'as it should be'}"
 
 
 class Confirmed(Protocol):

@@ -251,10 +251,10 @@ class RabbitMq(
 
     def write(self) -> Traffic:
         """Send to a new queue that copies the team's weakest one and is led by the same server."""
-        if near := self.room():  # no consent to a loss of data covers an alarm
-            raise unsafe_target(
-                f"{the(self.name, 'The')} has too little room: {'; '.join(near)}.", rules.NEAR_ALARM.fix
-            )
+        if shortages := self.room():  # `allow.data_loss` does not cover an alarm
+            # A subclass may report plain texts.
+            summary = "; ".join(shortage.text if isinstance(shortage, Finding) else shortage for shortage in shortages)
+            raise unsafe_target(f"{the(self.name, 'The')} has too little room: {summary}.", rules.NEAR_ALARM.fix)
         ledger, like = new_ledger(self.system), min(self._teams(), key=lambda queue: queue.strength)
         self._declare(PREFIX + ledger, like)
 

@@ -9,7 +9,7 @@ from typing import Any
 
 from holdfast.failover.access import Access, access_denied
 from holdfast.failover.credentials import password_of, tls_of
-from holdfast.observer.observer import ObserverError, RespError
+from holdfast.observer.observer import ObserverError, RespError, ServerUnreachable
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.stores.redis import authentication
@@ -59,7 +59,7 @@ class Answering(Workload):
         """A server's failure in words. AccessDenied: if it refuses the suite, and an error of the observer itself."""
         if isinstance(error, RespError):
             authentication.demand(self.name, who, self.keys, error, proven=self.access.proven, user=self.entry.user)
-        elif not str(error).startswith(f"{ip}: "):
+        elif not isinstance(error, ServerUnreachable):
             raise error
         elif self.entry.tls and not self.access.proven and self._speaks_plain(ip):
             raise access_denied(self.name, f"{who} speaks no TLS", f"Remove the key `{self.keys}tls` from the profile.")

@@ -11,7 +11,7 @@ from holdfast.base.hosts import with_port
 from holdfast.base.waiting import Deadline
 from holdfast.failover.access import access_denied, merge_denials
 from holdfast.failover.external.store import ASK_S, Identity, NoAnswer, OutsideStore
-from holdfast.observer.observer import ObserverError, RespError
+from holdfast.observer.observer import RespError, ServerUnreachable
 from holdfast.observer.plan import LONGEST_S, ProbePlan, StoreProbe
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import Installation
@@ -42,13 +42,11 @@ class OutsideRedis(OutsideStore, Answering, ReportsConnectionLimits):
         host = self.address.host
         try:
             return self.ask(host, *commands, port=self.address.port, within=within)
-        except ObserverError as error:
-            if not str(error).startswith(f"{host}: "):  # the observer's own
-                raise
-            if "CERTIFICATE_VERIFY_FAILED" in str(error):
+        except ServerUnreachable as error:
+            if "CERTIFICATE_VERIFY_FAILED" in error.reason:
                 remedy = "Name its CA (key `tls.authority`), and as `external.host` a name that its certificate has."
                 raise access_denied(self.name, str(error), remedy) from error
-            raise NoAnswer(str(error).removeprefix(f"{host}: ")) from error
+            raise NoAnswer(error.reason) from error
 
     def _info(self, within: float = ASK_S) -> dict[str, str]:
         """Raises as `identify` does."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from holdfast.base.explanation import distinct_complaints
 from holdfast.base.matchers import ComplaintMatcher, Final, without_complaints
 from holdfast.scenario.platform.workloads import Pod
 
@@ -153,7 +154,7 @@ def gaps_in(view: CacheView, followers: int, watchers: int) -> list[str]:
     if len(online := view.master.online) != followers:
         found.append(f"{view.master.pod.name} has {len(online)} online replicas instead of {followers}")
     found += [f"{one.pod.name} has lost its master" for one in view.servers if one.role == "slave" and one.link != "up"]
-    return list(dict.fromkeys(found))
+    return distinct_complaints(found)
 
 
 def alone(watchers: Sequence[SentinelView]) -> list[str]:

@@ -174,7 +174,7 @@ class Arrival:
             done = copy.write(self.live, made_s, mark, into_table=self.into_table)
         except SqlError as error:
             said = error.error.splitlines()[0]
-            if str(error).startswith(seen.address):
+            if error.host == seen.address:
                 if found := _NO_DATABASE.search(error.error):
                     return Progress(failed=f"the restored copy is empty: {found[0]}")
                 shut = seen.probed and "refused" in error.error  # a wrong port, or a CNI plugin that rejects
