@@ -127,7 +127,7 @@ class BaseStore(StoreWorkload, ABC):
     # Before and after a fault.
 
     def incident(self, world: World) -> Incident:
-        """Record the store's state just before a fault."""
+        """Create the incident for a fault that is about to be injected."""
         return MemberIncident(world, world.traffic, None, missing="missing after the failure")
 
     def await_rejoin(self, world: World, within: float) -> None:
@@ -190,7 +190,7 @@ class BaseStore(StoreWorkload, ABC):
         return findings
 
     def _manifest_findings(self, live: Sequence[Finding], only: Stops | None) -> list[Finding]:
-        """Return discovery's findings, except those that would repeat or contradict the servers."""
+        """Return discovery's findings, with its guesses verified. Omit what would repeat or contradict the servers."""
         already_reported = {(finding.rule, finding.about) for finding in live if finding.is_lasting}
         findings: list[Finding] = []
         for finding in self.declared:

@@ -52,7 +52,7 @@ _TAKEOVER_SPREADS_S = 2.0  # until a takeover is known everywhere: Sentinels inf
 
 def begin(world: World, noun: str) -> Failover:
     """Call `begin_any` for a fault that picks its target by role. Raise Skipped if the store has no leader."""
-    store_of(world.installation, noun)
+    store_of(world.installation, noun)  # called only because it raises Skipped for a store without a leader
     return cast(Failover, begin_any(world, noun))
 
 

@@ -188,7 +188,7 @@ def _set_readiness_probe(fixer: Fixer) -> Change:
     if probe and "tcpSocket" not in probe:
         times = {"readinessProbe": _READINESS_TIMES}
         return fixer.patch_container(text, times, recipe="readiness-times", helm_values=times)
-    page = _page_of_other_probes(fixer.container) or fixer.health_page
+    page = _reusable_http_get(fixer.container) or fixer.health_page
     if not page:
         return fixer.in_words(f"{text} Give it `httpGet` with a page that the container serves.")
     removed: Json = {"tcpSocket": None} if probe else {}
@@ -196,7 +196,7 @@ def _set_readiness_probe(fixer: Fixer) -> Change:
     return fixer.patch_container(text, fields, recipe="readiness-page", helm_values=fields)
 
 
-def _page_of_other_probes(container: Json) -> Json | None:
+def _reusable_http_get(container: Json) -> Json | None:
     """Return a request that the container is known to serve. One with headers or a query may hold a secret."""
     for kind in ("livenessProbe", "startupProbe"):
         request = container.get(kind, {}).get("httpGet")
@@ -538,6 +538,7 @@ def detect_crowded_node(workload: WorkloadView, spare_pods: int, promises: Promi
 
 @APPLICATION.fixes(ONE_NODE)
 def _spread_pods(fixer: Fixer) -> Change:
+    """Spread the pods over nodes or zones: by a patch if that is safe and would move them, and else in words."""
     workload = fixer.workload
     domain = fixer.finding.facts.get("over", "node")
     text = f"Spread the pods of {fixer.title} over the {domain}s; a cluster of one {domain} needs another first."

@@ -24,12 +24,15 @@ from holdfast.verdicts.downtime import Downtime
 from holdfast.verdicts.recovery_budget import RecoveryBudget
 from holdfast.verdicts.verdict import Measurement
 
-_DIRECT_NEEDED = 80  # confirmed direct writes: at five per second as long as 200 requests at ten take, less a fifth
+_MIN_DIRECT_WRITES = 80  # confirmed direct writes: 80 % of those in 20 s, at 5 a second
 
 
 @dataclass(slots=True)
 class PostgresFailover(Failover):
-    """Adds the manager's settings and history, and writers on new connections beside the application's."""
+    """A failover that also knows the settings and the history of PostgreSQL's failover manager.
+
+    "Direct" writes are those that holdfast sends to the database on new connections, beside the application's.
+    """
 
     before: ClusterView
     settings: FailoverSettings
@@ -40,7 +43,7 @@ class PostgresFailover(Failover):
         return self.before.timeline
 
     def budget(self, event: Event) -> RecoveryBudget:
-        """What the manager's settings allow; for a lost replica or a switchover also those of the server."""
+        """Return the recovery time that the settings of the manager and the server allow after this event."""
         database = postgres_of(self.system)
         if event == "lost replica":
             timeout = database.seconds_of("wal_sender_timeout") or math.inf  # 0 switches it off
@@ -48,17 +51,25 @@ class PostgresFailover(Failover):
                 self.causes = ["a silent replica is never dropped: wal_sender_timeout is 0"]
             return budgets.lost_follower(timeout, self.settings.loop_wait)
         if event == "switchover":
-            asks = database.sync_follower() and not database.manager.repoints_replicas
-            return budgets.planned_handover(database.seconds_of("wal_retrieve_retry_interval") if asks else 0.0)
-        of = {"restart": self.settings.restart, "lost node": self.settings.lost_node}
-        return of.get(event, self.settings.takeover)()
+            # Unless the manager repoints it, the synchronous replica finds the new primary only by retrying.
+            waits_for_retry = database.sync_follower() and not database.manager.repoints_replicas
+            retry_s = database.seconds_of("wal_retrieve_retry_interval") if waits_for_retry else 0.0
+            return budgets.planned_handover(retry_s)
+        if event == "restart":
+            return self.settings.restart()
+        if event == "lost node":
+            return self.settings.lost_node()
+        return self.settings.takeover()
 
     def lost_with(self, node: str) -> list[str]:
-        """Only a synchronous replica may take over."""
+        """Return why no replica may take over when this node is lost. Only a synchronous one may."""
         return self.before.lost_with(node)
 
     def demand_promotion(self, limit: float | None, reason: str) -> None:
-        """A switchover must also happen only once, and the manager must have recorded the change."""
+        """Raise Broken unless another member becomes the primary in time, and the manager records the change.
+
+        A switchover must also happen only once.
+        """
         if not self.traffic.writes_directly:  # no confirmation names a member
             Failover.demand_promotion(self, limit, reason)
             return
@@ -66,106 +77,125 @@ class PostgresFailover(Failover):
         self.world.eventually(partial(read_change, self), leadership.is_led_by_another(), within, reason)
 
     def blame(self, limit: float) -> list[str]:
-        """Where the leader lease decides the time, that is named."""
-        leased = self.bar.title in budgets.BY_LEASE
-        return [*self.causes, *self.too_slow(self.settings.blame(limit))] if leased else Failover.blame(self, limit)
+        """Return the settings that make the downtime exceed `limit`. Name the leader lease where it decides."""
+        if self.bar.title in budgets.BY_LEASE:
+            return [*self.causes, *self.too_slow(self.settings.blame(limit))]
+        return Failover.blame(self, limit)
 
     def too_slow(self, causes: Sequence[str]) -> list[str]:
-        """Other settings than those of a takeover decide on a switchover or a lost replica."""
-        other = self.settings.paused or self.bar.title in (budgets.LOST_REPLICA, budgets.planned_handover().title)
-        return [*causes] if other else Failover.too_slow(self, causes)
+        """Turn slow timeouts into findings, but only where their fix, a faster takeover, would help."""
+        depends_on_other_settings = self.bar.title in (budgets.LOST_REPLICA, budgets.planned_handover().title)
+        if self.settings.paused or depends_on_other_settings:
+            return list(causes)
+        return Failover.too_slow(self, causes)
 
     def synchrony(self) -> list[str]:
-        """Names asynchronous replication as a cause, if it is one."""
-        copied = self.settings.synchronous_mode or synchronous_in(self.before.replication)
-        if copied or not self.store.entry.failover:
+        """Blame and return a finding if the database fails over without a synchronous replica."""
+        is_synchronous = self.settings.synchronous_mode or synchronous_in(self.before.replication)
+        if is_synchronous or not self.store.entry.failover:
             return []
         return blamed(self.world, [ASYNCHRONOUS.found("no synchronous replica").of(self.store.name)])
 
     def why_missing(self) -> Sequence[str]:
-        """What was wrong before the fault, and asynchronous replication."""
+        """Return the possible causes of lost writes: problems before the fault, and asynchronous replication."""
         return [*self.causes, *self.synchrony()]
 
     def other_ways(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
-        """New connections to the primary must be served in time, too: an application may hide that they are not."""
-        if not self.traffic.writes_directly or not all(one.verdict.kept for one in ways):
+        """Return the direct writes if only they were late. An application can hide that new connections fail."""
+        if not self.traffic.writes_directly or not all(endpoint.verdict.kept for endpoint in ways):
             return ()
         direct = self.way(DIRECT, limit)
-        late = direct.seen.bounds.lower > limit
-        return [replace(direct, verdict=direct.seen.judge(limit, _DIRECT_NEEDED))] if late else ()
+        if direct.seen.bounds.lower > limit:
+            return [replace(direct, verdict=direct.seen.judge(limit, _MIN_DIRECT_WRITES))]
+        return ()
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """The settings, an application that is later than its database, or a database that did not come back."""
+        """Return the causes of the downtime: settings, a late application, or a database that stayed down."""
         if not self.traffic.writes_directly:
             return Failover.explain(self, seen, limit)
-        found, served, direct = self.blame(limit), seen.bounds, self.measure(DIRECT).bounds
-        if ways := self.quicker_ways(seen, limit):
-            return [*self.causes, *ways]
+        causes = self.blame(limit)
+        application = seen.bounds
+        direct = self.measure(DIRECT).bounds
+        if endpoint_delays := self.quicker_ways(seen, limit):
+            return [*self.causes, *endpoint_delays]
         if self.bar.seconds < self.injection.fault.seconds <= direct.lower:
-            found.append("no write was confirmed as long as the failure lasted")
-        if seen.probe not in self.ways and late_although_writable(served, direct, limit):
-            writable = direct.worst.back if direct.worst else self.fault
-            back = served.worst.back if served.worst else self.fault
-            attempts = self.traffic.attempts(self.traffic.leading)
-            between = [one for one in attempts if one.start >= writable and one.end < back]
-            found.append(why_late(between))
+            causes.append("no write was confirmed as long as the failure lasted")
+        if seen.probe not in self.ways and late_although_writable(application, direct, limit):
+            database_back = direct.worst.back if direct.worst else self.fault
+            application_back = application.worst.back if application.worst else self.fault
+            attempts_in_between = []
+            for attempt in self.traffic.attempts(self.traffic.leading):
+                if attempt.start >= database_back and attempt.end < application_back:
+                    attempts_in_between.append(attempt)
+            causes.append(why_late(attempts_in_between))
         if not direct.recovered:
-            found.append(f"no member confirmed writes again: {postgres_of(self.system).view(Deadline(LOOK_S))}")
-        return found
+            causes.append(f"no member confirmed writes again: {postgres_of(self.system).view(Deadline(LOOK_S))}")
+        return causes
 
     def figures(self, limit: float) -> Sequence[Figure]:
-        """The primary before and after, and the settings."""
+        """Return the report's rows about the primary before and after the fault, and about the settings."""
         del limit
+        led_before = ("led before", f"{self.leader.name} on timeline {self.before.timeline}")
         if not self.traffic.writes_directly:
-            return [("led before", f"{self.leader.name} on timeline {self.before.timeline}"), *self.settings.lines()]
-        direct, (leader, timeline) = self.measure(DIRECT).bounds, self.led_after()
+            return [led_before, *self.settings.lines()]
+        direct = self.measure(DIRECT).bounds
+        leader, timeline = self.led_after()
         return [
             ("direct writes interrupted", str(direct)),
-            ("led before", f"{self.leader.name} on timeline {self.before.timeline}"),
+            led_before,
             ("led after", f"{leader} on timeline {timeline}"),
             *self.settings.lines(),
         ]
 
 
 def late_although_writable(served: Downtime, direct: Downtime, limit: float) -> bool:
-    """Whether new connections reach a member that confirms, in time or for good, and the application does not."""
-    return direct.upper <= limit < served.lower or (direct.recovered and not served.recovered)
+    """Return whether the database took direct writes again while the application was still down."""
+    only_application_is_late = direct.upper <= limit < served.lower
+    only_application_stays_down = direct.recovered and not served.recovered
+    return only_application_is_late or only_application_stays_down
 
 
 def why_late(served: Sequence[Attempt]) -> str:
-    """What the application's pods did while the database took writes."""
-    connected = {one.instance for one in served if one.ok}
-    failing = sorted({one.instance for one in served if not one.ok and one.instance} - connected)
-    if connected and not failing:
-        failed = sum(not one.ok for one in served)
-        return f"pods confirm writes again, but {failed} of {len(served)} failed although the leader confirmed ours"
-    return f"pods confirm no write although the leader does{': ' * bool(failing)}{', '.join(failing)}"
+    """Describe what the application's pods did while the database already took writes."""
+    working_pods = {attempt.instance for attempt in served if attempt.ok}
+    failures = [attempt for attempt in served if not attempt.ok]
+    failing_pods = sorted({attempt.instance for attempt in failures if attempt.instance} - working_pods)
+    if failing_pods:
+        return f"pods confirm no write although the leader does: {', '.join(failing_pods)}"
+    if working_pods:
+        share = f"{len(failures)} of {len(served)}"
+        return f"pods confirm writes again, but {share} failed although the leader confirmed ours"
+    return "pods confirm no write although the leader does"
 
 
 def changes(incident: PostgresFailover) -> Callable[[Deadline], Change]:
-    """A reader of the change of primary, once writes are confirmed steadily after the fault."""
+    """Wait until writes are confirmed steadily again, and return a function that reads the change of primary."""
     incident.promotion_time(None)
     return lambda deadline: read_change(incident, deadline)
 
 
 def read_change(incident: PostgresFailover, deadline: Deadline) -> Change:
-    """From the confirmed writes, the members and the manager's history."""
-    before, others = incident.leader.name, {one.answered_by for one in incident.taken_over()}
-    took = int(SYSTEM_CLOCK.now() - incident.at)  # only what explains so long a time
-    causes = incident.too_slow(incident.settings.blame(took))
-    recorded = postgres_of(incident.system).keeps_record
-    seen = Change(before, sorted(others - {before}), history_entry(incident) if recorded else None, causes)
+    """Read the change of primary from the confirmed writes, the members and the manager's history."""
+    former_primary = incident.leader.name
+    successors = {write.answered_by for write in incident.taken_over()} - {former_primary}
+    elapsed_s = int(SYSTEM_CLOCK.now() - incident.at)
+    causes = incident.too_slow(incident.settings.blame(elapsed_s))  # only settings that explain so long a wait
+    database = postgres_of(incident.system)
+    history = history_entry(incident) if database.keeps_record else None
+    change = Change(former_primary, sorted(successors), history, causes)
     if not incident.planned:
-        return seen
-    view = postgres_of(incident.system).view(deadline)
-    leads = view.leader.name if view.leader else ""
-    steps = view.timeline - incident.before.timeline
-    return replace(seen, leads=leads or "nobody", steps=steps, proof=incident.injection.proof)
+        return change
+    view = database.view(deadline)
+    primary = view.leader.name if view.leader else "nobody"
+    promotions = view.timeline - incident.before.timeline
+    return replace(change, leads=primary, steps=promotions, proof=incident.injection.proof)
 
 
 def history_entry(incident: PostgresFailover) -> HistoryEntry:
+    """Return the manager's record of the first change of primary since the fault."""
     for entry in postgres_of(incident.system).history():
-        if int(entry[0]) >= incident.before.timeline:
-            words = [str(word) for word in entry]
-            return HistoryEntry(True, *(words[place] if len(words) > place else "" for place in (2, 3, 4)))
+        padded = [*map(str, entry), "", "", "", ""]  # a manager may leave out the last columns
+        ended_timeline, _position, reason, time, new_primary = padded[:5]
+        if int(ended_timeline) >= incident.before.timeline:
+            return HistoryEntry(True, reason, time, new_primary)
     return HistoryEntry(False)

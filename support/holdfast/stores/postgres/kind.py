@@ -1,4 +1,4 @@
-"""PostgreSQL as a kind of store."""
+"""The entry point of PostgreSQL: `PostgresStore` is what steps work with, and `KIND` registers it."""
 
 from __future__ import annotations
 
@@ -36,16 +36,18 @@ from holdfast.verdicts.ledger import StoredRow
 
 
 class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, WritesToMember):
-    """The cluster with its writers, its ledger and its failover."""
+    """A PostgreSQL in the cluster. It adds test writes and failovers to `Postgres`, which queries the members."""
 
     def write(self) -> Traffic:
-        """Rows into the suite's own table, each on a new connection on one of the ways in."""
+        """Start writing rows into holdfast's table through every endpoint, each row on a new connection."""
         return writer.write(self.system)
 
     def remove_own_data(self) -> str:
+        """Remove holdfast's test data, and describe what was removed."""
         return self.own_table.remove_all()
 
     def write_beside(self, traffic: Traffic, leader: Pod) -> str:
+        """Start a further writer that connects straight to this member, and return the name of its probe."""
         if traffic.leading != DIRECT and DIRECT not in traffic.run.read().rates:
             raise Unknown(
                 'it writes beside holdfast\'s own writers: say "data is being saved in the database ..." first'
@@ -54,28 +56,35 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         return MINORITY
 
     def try_out(self) -> list[str]:
-        """Also on every way of the writers, whose account must be able to make its table."""
+        """Return what would hinder a run, in the members, the endpoints, the account or the restore drill."""
         self.demand_access()
-        wrong = super().try_out() or all_obstacles(partial(ways.wrong_with, self), self._demand_table)
-        return wrong or drill.obstacles(self)
+        if problems := super().try_out():
+            return problems
+        if obstacles := all_obstacles(partial(ways.wrong_with, self), self._require_table_privileges):
+            return obstacles
+        return drill.obstacles(self)
 
-    def _demand_table(self) -> None:
+    def _require_table_privileges(self) -> None:
         self.own_table.demand_right(self.name, self.account)
 
     def other_risks(self) -> Sequence[str]:
+        """Return the findings about replication slots and backups."""
         return [*slots.risks(self), *drill.risks(self)]
 
     def stored(self, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-        """The rows of the system's clients and of holdfast's writers. Raises SqlError."""
+        """Return the rows that a member has from the application and from holdfast's writers. Raises SqlError."""
         return ledger.rows_at(self, pod.ip, traffic)
 
     def await_caught_up(self, world: World, leader: Pod, replicas: Sequence[Pod]) -> None:
-        position, timeline = str(self.sql.value(leader.ip, ledger.WRITTEN)), ledger.timeline_of(self, leader)
-        for pod in replicas:
-            ledger.catch_up(self, pod, position, comeback_of(world).patience(ledger.CATCH_UP_S), timeline)
+        """Wait until each replica has reached the primary's current position in the WAL."""
+        wal_position = str(self.sql.value(leader.ip, ledger.WRITTEN))
+        timeline = ledger.timeline_of(self, leader)
+        for replica in replicas:
+            timeout_s = comeback_of(world).patience(ledger.CATCH_UP_S)
+            ledger.catch_up(self, replica, wal_position, timeout_s, timeline)
 
     def incident(self, world: World) -> PostgresFailover:
-        """With the manager's live settings."""
+        """Create the incident for a fault, with the current primary and the manager's live settings."""
         view = self.view(Deadline(LOOK_S))
         if view.leader is None or not view.timeline:
             raise Unknown(f"the database has no primary before the fault: {view}")
@@ -83,19 +92,19 @@ class PostgresStore(Postgres, ReadsMembers, RemovesTestData, ReportsOtherRisks, 
         return PostgresFailover(world, world.traffic, view.leader.pod, view, settings)
 
     def await_rejoin(self, world: World, within: float) -> None:
-        """Every member streams from one primary."""
+        """Wait until every replica streams from one primary. Raise Broken after `within` seconds."""
         matcher = follow_one_leader(self.entry.least - 1)
         world.eventually(self.view, matcher, within, "The former leader does not follow again")
 
     def demand_complete(self, world: World, within: float) -> None:
-        """A former primary that has diverged must also have given up its own rows."""
+        """Raise Broken unless the database is healthy in time. A diverged former primary must discard its rows."""
         if world.things.find(rejoin.Divergence):
             rejoin.demand_return(world, within)
         else:
             super().demand_complete(world, within)
 
     def demand_no_second_leader(self, seconds: float) -> None:
-        """By SQL, labels and the leader record."""
+        """Raise Broken if SQL, the pods' labels or the leader record show a second primary during this time."""
         rejoin.demand_no_second_leader(self, seconds)
 
 
