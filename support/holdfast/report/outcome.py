@@ -122,7 +122,12 @@ def describe_error(error: BaseException) -> Explanation:
         return Explanation(_SILENT_CHECK if isinstance(error, AssertionError) else type(error).__name__)
     explanation = explanation_of(error)
     if text != str(error):  # such as hamcrest's messages, which begin and end with a line break
-        explanation = replace(parse_message(text), findings=explanation.findings, blames_settings=explanation.blames_settings, stop=explanation.stop)
+        explanation = replace(
+            parse_message(text),
+            findings=explanation.findings,
+            blames_settings=explanation.blames_settings,
+            stop=explanation.stop,
+        )
     if isinstance(error, AssertionError) or is_self_explanatory(error):
         return explanation
     return explanation.prefixed(f"{type(error).__name__}: ")

@@ -4,7 +4,7 @@ import pytest
 
 from holdfast.base.explanation import Explanation, SlowSettings
 from holdfast.base.matchers.base import explain_mismatch, without_complaints
-from holdfast.base.plain_text import parse_message, with_message
+from holdfast.base.plain_text import parse_message
 from holdfast.report.stored_explanation import from_json, to_json
 from holdfast.verdicts.recovery_budget import budget
 
