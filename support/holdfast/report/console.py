@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import io
 import sys
+from dataclasses import replace
 from typing import Any, TextIO
 
-from holdfast.base.errors import ExplainedError, full_explanation_of
+from holdfast.base.errors import Broken, ExplainedError, full_explanation_of
 from holdfast.base.explanation import Explanation
+from holdfast.base.plain_text import parse_message
 from holdfast.report.redaction import readable, redact
 from holdfast.report.stored_explanation import redact_explanation
 
@@ -64,9 +66,19 @@ def redact_statement(statement: Any) -> None:
 def redact_error(error: BaseException) -> None:
     """Redact an error's arguments and explanation in place. A message built from other attributes is not affected."""
     if isinstance(error, ExplainedError) and error.args == (str(error),):
-        error.set_explained_message(_printable(str(error)), redact_explanation(full_explanation_of(error), _printable))
+        error.set_explained_message(_printable(str(error)), _redacted_fields(error))
     else:
         error.args = tuple(_redact_argument(argument) for argument in error.args)
+
+
+def _redacted_fields(error: ExplainedError) -> Explanation:
+    explanation = redact_explanation(full_explanation_of(error), _printable)
+    message = error.whole if isinstance(error, Broken) and error.whole else str(error)
+    redacted_message = _printable(message)
+    if redacted_message in (message, str(explanation)):
+        return explanation
+    # Reading a plugin's text into fields can reorder its lines, after which a secret of several lines is not found.
+    return replace(parse_message(redacted_message), findings=explanation.findings, stop=explanation.stop)
 
 
 def _redact_argument(argument: object) -> object:

@@ -88,3 +88,10 @@ def test_a_rule_keeps_the_string_that_it_was_given():
     rule = Rule("weak", "Fix it.", Stops.PRIMARY, "DB-102, DB-104")
     assert rule.explains == "DB-102, DB-104"
     assert rule.found("text").explains == ("DB-102", "DB-104")
+
+
+@pytest.mark.parametrize("error_class", [Broken, Unknown])
+def test_a_key_that_begins_in_a_line_of_advice_is_redacted(error_class):
+    error = error_class("Denied.\nLook at:   -----BEGIN PRIVATE KEY-----\nopen-sesame\n-----END PRIVATE KEY-----")
+    redact_error(error)
+    assert "open-sesame" not in f"{error} {explanation_of(error)}"
