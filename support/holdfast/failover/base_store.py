@@ -251,12 +251,19 @@ class BaseStore(StoreWorkload, ABC):
         """Return the reasons why deleting every pod would lose the data."""
         return self.not_persistent()
 
+    def _known_data_folders(self, pod: Pod) -> list[str]:
+        """Return a member's data folders, or none if it hides them. PostgreSQL overrides this with a second source."""
+        try:
+            return self.data_folders(pod)
+        except (SqlError, Unknown):
+            return []
+
     def not_persistent(self, among: Sequence[Pod] = ()) -> list[str]:
         """Report the members whose data is not on a PersistentVolumeClaim. `among` limits the check to some pods."""
         pods = among or self.ready_pods()
         if not pods:
             raise Unknown(f"no member of {the(self.name)} is ready to tell where it keeps its data")
-        folders = _known_data_folders(self, pods[0])
+        folders = self._known_data_folders(pods[0])
         selected = {pod.name for pod in among}
         ephemeral = []
         for body in self.system.parts.bodies(self.name):
@@ -272,7 +279,7 @@ class BaseStore(StoreWorkload, ABC):
     def room(self) -> Sequence[str]:
         """Report where holdfast's writers would fill a disk or evict data."""
         pods = [] if self.system.profile.lacks.exec else self.ready_pods()
-        folders = _known_data_folders(self, pods[0]) if pods else []
+        folders = self._known_data_folders(pods[0]) if pods else []
         if not folders and self.entry.volume:
             folders = [self.entry.volume.path]
         places = [self.place(pod) for pod in pods]
@@ -372,15 +379,8 @@ def unmeasured_endpoints(store: BaseStore) -> list[Finding]:
 @former_method(BaseStore, "data_folder")
 def main_data_folder(store: BaseStore, pod: Pod) -> str:
     """Return where a member keeps its data, or an empty string if it hides that from holdfast's account."""
-    folders = _known_data_folders(store, pod)
+    folders = store._known_data_folders(pod)
     return folders[0] if folders else ""
-
-
-def _known_data_folders(store: BaseStore, pod: Pod) -> list[str]:
-    try:
-        return store.data_folders(pod)
-    except (SqlError, Unknown):
-        return []
 
 
 def _data_outlives_pod(body: Json, container: str, folders: Sequence[str]) -> bool:

@@ -274,7 +274,7 @@ class Postgres(
         folder = str(self.sql.value(pod.ip, "SELECT current_setting('data_directory') AS folder"))
         return [folder, f"{folder}/pg_wal"]
 
-    def _folders(self, pod: Pod) -> list[str]:
+    def _known_data_folders(self, pod: Pod) -> list[str]:
         """pg_settings hides it from an account without pg_monitor, and logs no error; PGDATA tells then."""
         body = self.system.cluster.get("pods", pod.name, self.system.namespace)
         own = (one for one in body["spec"]["containers"] if one["name"] == self.entry.container)
