@@ -98,7 +98,7 @@ def _issue_of(results: Sequence[Result]) -> Issue:
 def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Detail]:
     """Return the causes of a failure, or what was observed if no cause is known."""
     news = [observation for observation in dict.fromkeys(observations) if observation not in explanation.headline]
-    observed = [Detail(SEEN, "; ".join(news[:_MAX_OBSERVATIONS]))] if news else []
+    observed = [Detail(SEEN, "; ".join(_most_varied(news)))] if news else []
     known = [Detail(KNOWN, defect) for defect in explanation.texts(KNOWN)]
     causes = [Detail(WHY, cause) for cause in explanation.texts(CAUSE)]
 
@@ -113,6 +113,15 @@ def _reasons(explanation: Explanation, observations: Sequence[str]) -> list[Deta
         observed = [entry for entry in first_entry if entry.label not in (KNOWN, REMEDY)]
     meanwhile = [Detail(MEANWHILE, event) for event in explanation.meanwhile[:_MAX_MEANWHILE]]
     return [*known, *observed, *meanwhile]
+
+
+def _most_varied(observations: Sequence[str]) -> list[str]:
+    """Choose the observations to show, so that many about one subject do not crowd out one about another."""
+    first_by_subject: dict[str, str] = {}
+    for observation in observations:
+        first_by_subject.setdefault(observation.partition(": ")[0], observation)
+    by_priority = list(dict.fromkeys([*first_by_subject.values(), *observations]))
+    return sorted(by_priority[:_MAX_OBSERVATIONS], key=observations.index)
 
 
 def _blames_slow_settings(explanation: Explanation) -> bool:

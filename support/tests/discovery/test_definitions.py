@@ -99,7 +99,14 @@ def test_a_failure_cites_a_finding_even_if_its_text_was_cut():
     error = Broken(Explanation("It failed.", observations=[rules.OTHER.found(text)]))
     assert text not in str(error)
     assert is_cited(rules.OTHER.found(text), explanation_of(error))
-    assert not is_cited(rules.OTHER.found("very"), explanation_of(error))
+    assert not is_cited(rules.OTHER.found("the disk is full"), explanation_of(error))
+
+
+def test_a_plugin_may_cite_one_finding_as_an_object_and_another_as_text():
+    first, second = rules.OTHER.found("fsync is off"), rules.OTHER.found("the journal is off")
+    explanation = Explanation("It failed.", observations=[first, f"db-0: {second}"])
+    assert is_cited(first, explanation)
+    assert is_cited(second, explanation)
 
 
 @pytest.mark.parametrize("message", ["It failed: {}.", "It failed.\nSeen:      slow; {}"])

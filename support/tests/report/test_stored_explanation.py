@@ -11,7 +11,7 @@ from holdfast.base.explanation import SEEN, WHY, Detail, Explanation, RunStop
 from holdfast.base.plain_text import parse_message
 from holdfast.report.console import redact_error
 from holdfast.report.first_page import render
-from holdfast.report.issues import issues
+from holdfast.report.issues import _reasons, issues
 from holdfast.report.model import read_run
 from holdfast.report.outcome import FAILED, Outcome
 from holdfast.report.stored_explanation import (
@@ -183,3 +183,9 @@ def test_a_page_is_built_from_values_of_other_types():
         "advice": {"prove": 1, "changes": [{"text": "Add a disk.", "copy": None, "codes": [7]}]},
     }
     assert "Add a disk." in words_of(page(result_with(from_json(document))))
+
+
+def test_similar_observations_leave_room_for_a_different_one():
+    observations = ["status 500: a", "status 500: b", "status 500: c", "no preStop hook"]
+    (shown,) = _reasons(Explanation("It is down.", observations=observations), observations)
+    assert shown.text == "status 500: a; status 500: b; no preStop hook"

@@ -34,8 +34,8 @@ def about(workload: str, causes: Iterable[str]) -> list[str]:
 
 def is_cited(finding: Finding, explanation: Explanation) -> bool:
     """Return whether a failure cites this finding. It may hold another instance, from an earlier assessment."""
-    if explanation.findings:
-        return any(cited.code == finding.code and cited.text == finding.text for cited in explanation.findings)
+    if any(cited.code == finding.code and cited.text == finding.text for cited in explanation.findings):
+        return True
     # A plugin may format a finding into a plain message. Parsing that gives fields, but only the finding's text.
     texts = [explanation.headline, *(entry.text for entry in explanation.entries())]
     return any(finding.text in text for text in texts)
