@@ -35,6 +35,7 @@ from holdfast.base.explanation import (
 from holdfast.base.plain_text import as_explanation, parse_message
 from holdfast.base.shortening import merged
 from holdfast.report.advice import add_advice
+from holdfast.report.redaction import redact
 
 PASSED, FAILED, BROKEN, SKIPPED = "passed", "failed", "broken", "skipped"
 
@@ -117,7 +118,7 @@ def is_self_explanatory(error: BaseException | None) -> bool:
 
 def describe_error(error: BaseException) -> Explanation:
     """Return what the error says, preceded by its class unless it is an assertion or one of holdfast's own."""
-    text = str(error).strip()
+    text = redact(str(error)).strip()  # first, because parsing can separate the lines of a secret
     if not text:
         return Explanation(_SILENT_CHECK if isinstance(error, AssertionError) else type(error).__name__)
     explanation = explanation_of(error)
@@ -320,7 +321,7 @@ def _with_hook_error(outcome: Outcome, scenario: Any) -> Outcome:
     """Add what the scenario's hooks have raised after a red step, unless it is the same error."""
     if not scenario.hook_failed or not scenario.error_message or outcome.message in scenario.error_message:
         return outcome
-    text = _HOOK_ERROR.sub("", scenario.error_message)
+    text = _HOOK_ERROR.sub("", redact(scenario.error_message))
     error = scenario.exception
     if error is not None and str(error) and text.endswith(str(error)) and "\n" not in text.removesuffix(str(error)):
         later = explanation_of(error).prefixed(text.removesuffix(str(error)))
@@ -332,7 +333,7 @@ def _with_hook_error(outcome: Outcome, scenario: Any) -> Outcome:
 def _hook_outcome(entity: Any) -> Outcome:
     """Return the outcome after a hook has raised. behave stores the first error and, as text, which hook it was."""
     error = entity.exception
-    text = str(entity.error_message or "").strip()
+    text = redact(str(entity.error_message or "")).strip()
     if error is None:
         return Outcome(BROKEN, parse_message(text).under(NOT_JUDGED))
     trace = trace_of(error, _traceback(entity))

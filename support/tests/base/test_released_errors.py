@@ -11,6 +11,7 @@ from holdfast.base.errors import Broken, ExitCode, Refusal, Skipped, Unknown, ex
 from holdfast.base.explanation import Advice, Explanation
 from holdfast.findings.finding import Finding, Rule, Stops
 from holdfast.report.console import redact_error
+from holdfast.report.outcome import describe_error
 from holdfast.scenario.injection.injector import _mention_traces
 
 
@@ -93,5 +94,6 @@ def test_a_rule_keeps_the_string_that_it_was_given():
 @pytest.mark.parametrize("error_class", [Broken, Unknown])
 def test_a_key_that_begins_in_a_line_of_advice_is_redacted(error_class):
     error = error_class("Denied.\nLook at:   -----BEGIN PRIVATE KEY-----\nopen-sesame\n-----END PRIVATE KEY-----")
+    assert "open-sesame" not in str(describe_error(error))
     redact_error(error)
     assert "open-sesame" not in f"{error} {explanation_of(error)}"
