@@ -15,6 +15,7 @@ from holdfast.report.attach import attach_json, read_attached
 from holdfast.report.verdict import Result, last_told, promises_of_step, result_of
 from holdfast.verdicts.downtime import in_words
 
+OUTAGE = "Outage"  # the label of an outage's line on the console
 _NAME = "How long customers waited"
 _OBSERVED = "When nobody was served"
 _OBSERVED_ONCE = "When customers were not served"  # in results of 16cc32e4, where it repeats the judged outage
@@ -215,4 +216,4 @@ def line_of(failure: Failure) -> str:
     downtime = f"{outage.who}{_which(outage)}: {figure_of(outage, 'away for ')}"
     if outage.promised is not None:
         downtime += f", promised {outage.promised:g} s"
-    return labelled("Outage", "; ".join([downtime, *failure.remarks]))
+    return labelled(OUTAGE, "; ".join([downtime, *failure.remarks]))

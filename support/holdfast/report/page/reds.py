@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from holdfast.base.explanation import CHANGE, KNOWN, LOOK_AT, MEANWHILE, SEEN, WHY, Suggestion
+from holdfast.base.explanation import CHANGE, KNOWN, LOOK_AT, MEANWHILE, PROMISED, SEEN, WHY, Suggestion
 from holdfast.report.issues import Issue
 from holdfast.report.model import OF_STATUS, Run, lost_of
 from holdfast.report.page.markup import capital, code, ids, link, mark, name, prose, style_of, text
@@ -28,7 +28,7 @@ def _rows(issue: Issue, run: Run) -> Iterator[tuple[str, str]]:
     uuids, advice = {result.uuid for result in issue.results}, issue.advice
     checks = [check for check in run.checks if check.result.uuid in uuids]
     yield "When", "".join(f"<p>{capital(fault)}.</p>" for fault in run.faults_behind(issue.results))
-    yield "Promised", _promised(issue, run)
+    yield PROMISED, _promised(issue, run)
     yield "Writes", "".join(f"<p>{lost_of(one.writes)}</p>" for one in checks if one.writes and one.writes.lost)
     for reason in issue.reasons:
         if reason.label in (WHY, KNOWN, SEEN, MEANWHILE):
