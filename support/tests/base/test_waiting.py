@@ -7,9 +7,11 @@ from itertools import pairwise
 import pytest
 from hamcrest import equal_to, greater_than
 
-from holdfast.base.errors import Broken, Unknown
+from holdfast.base.errors import Broken, Unknown, explanation_of
+from holdfast.base.explanation import LAST_ERROR
 from holdfast.base.matchers import Final, without_complaints
 from holdfast.base.waiting import Deadline, OwnTrouble, api_call, eventually, not_counted, throughout
+from support.tests.explained import raises_explained
 
 
 class FakeClock:
@@ -55,10 +57,10 @@ def test_a_broken_promise_tells_what_was_seen_and_when() -> None:
     clock, sights = FakeClock(), iter(["red"] * 3 + ["amber"] * 100)
     with pytest.raises(Broken) as broken:
         eventually(lambda _: next(sights), equal_to("green"), 5, "The light is not green", clock=clock)
-    lines = str(broken.value).splitlines()
-    assert lines[0].startswith("The light is not green (waited 5.")
-    assert "amber" in lines[1]
-    assert "0.0 s red" in lines[-1]
+    explanation = explanation_of(broken.value)
+    assert explanation.headline.startswith("The light is not green (waited 5.")
+    assert "amber" in explanation.observations[0]
+    assert (explanation.timeline[0].at, explanation.timeline[0].text) == (0, "red")
     assert [sight.text for sight in broken.value.timeline.sights] == ["red", "amber"]
 
 
@@ -97,7 +99,7 @@ def test_what_goes_to_and_fro_is_not_right_although_it_is_so_at_some_looks() -> 
     calm = 110.0
     assert eventually(observe, equal_to("green"), 20, "steady", lasting=3, clock=clock) == "green"
     assert clock.time >= 113.0
-    with pytest.raises(Broken, match="as promised, but only for the last 0"):
+    with raises_explained(Broken, observation="only for the last 0"):
         eventually(observe, equal_to("green"), 0, "steady", lasting=3, clock=clock)
 
 
@@ -124,7 +126,7 @@ def test_who_sees_nothing_knows_nothing() -> None:
     def observe(_: Deadline) -> int:
         raise NotYet("no route")
 
-    with pytest.raises(Unknown, match="no route"):
+    with raises_explained(Unknown, context="no route"):
         eventually(observe, equal_to(1), 5, "x", retrying=(NotYet,), clock=clock)
 
 
@@ -140,7 +142,7 @@ def test_the_last_error_is_kept_beside_the_last_sight() -> None:
 
     with pytest.raises(Broken) as broken:
         eventually(observe, equal_to(5), 3, "x", retrying=(NotYet,), clock=clock)
-    assert "Last error: line cut" in str(broken.value)
+    assert broken.value.explanation.texts(LAST_ERROR) == ["line cut"]
 
 
 def test_the_deadline_is_passed_down_and_shrinks() -> None:
@@ -172,7 +174,7 @@ def test_throughout_looks_until_the_time_is_over() -> None:
 
 def test_throughout_ends_with_the_first_sight_that_does_not_match() -> None:
     clock, sights = FakeClock(), iter([True, True, False, True])
-    with pytest.raises(Broken, match=r"held for .* of 10 s"):
+    with raises_explained(Broken, headline=r"held for .* of 10 s"):
         throughout(lambda _: next(sights), equal_to(True), 10, "calm", every=1, clock=clock)
 
 
@@ -186,7 +188,7 @@ def test_what_could_not_be_seen_did_not_hold() -> None:
 
 def test_what_waiting_cannot_change_is_told_at_once() -> None:
     sights = iter([["a replica is missing"], ["a replica is missing", Final("fsync is off")], []])
-    with pytest.raises(Broken, match=r"^Data can be lost\.\n.*fsync is off"):
+    with raises_explained(Broken, headline=r"^Data can be lost\.$", observation="fsync is off"):
         eventually(lambda _: next(sights), without_complaints("no risk", list), 600, "Data can be lost")
 
 
@@ -216,7 +218,7 @@ def test_a_poll_that_was_held_up_far_beyond_the_deadline_keeps_no_promise() -> N
             clock.sleep(14 if clock.time > 108 else 0)
         return clock.time > 120
 
-    with pytest.raises(Unknown, match="let no poll end in time"):
+    with raises_explained(Unknown, headline="no poll end"):
         eventually(throttled, equal_to(True), 10, "back", clock=clock)
 
 

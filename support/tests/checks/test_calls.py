@@ -26,6 +26,7 @@ from holdfast.faults.intents import InContainer, read_all
 from holdfast.faults.proof import FaultFailed
 from holdfast.scenario import incident
 from holdfast.verdicts.attempts import Attempt
+from support.tests.explained import raises_explained
 from support.tests.fakes.proxy_fake import CUT, NOTHING, PRICE, STOCK, ProxyCluster, running_proxy
 from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
@@ -142,13 +143,13 @@ def test_a_second_trouble_of_a_service_takes_the_place_of_the_first(running: Pro
 
 def test_a_fault_that_met_no_call_proves_nothing(scene: Any) -> None:
     VICTIMS[f"the {PRICE}"].suffer(scene, "fails", 20)
-    with pytest.raises(Unknown, match=f"the {PRICE} was not called while its calls were disturbed"):
+    with raises_explained(Unknown, context=f"the {PRICE} was not called.*disturbed"):
         scene.clean_ups[0]()
 
 
 def test_a_proxy_that_knows_no_such_service_is_noticed(running: ProxyCluster, scene: Any) -> None:
     proxy = proxy_of(running.installation)
-    with pytest.raises(Unknown, match="the proxy has no route to the gateway, only to the stock service and the "):
+    with raises_explained(Unknown, headline="no route.*gateway.*stock service and"):
         proxy.route("gateway")
     fault = replace(proxy, routes={"gateway": "unknown"}).disturbance("gateway", "kind=cut", 20)
     with pytest.raises(FaultFailed, match="must be disturbed"):
@@ -194,10 +195,10 @@ def test_calls_are_counted_for_each_request(running: ProxyCluster) -> None:
     counted = eventually(lambda _: count(proxy, STOCK, requests), all_of_them, HUNG_S, "Calls must be in the log")
     assert called(1).complaints(counted) == [f"more than 1 calls to the {STOCK} for counted-2: 2"]
     assert called(0).matches(count(proxy, PRICE, requests))
-    with pytest.raises(Unknown, match="no request with an ID was answered"):
+    with raises_explained(Unknown, headline="no request.*ID.*answered"):
         count(proxy, STOCK, [])
     running.call(PRICE, request="")
-    with pytest.raises(Unknown, match="a call has no request ID"):
+    with raises_explained(Unknown, headline="call.*no request ID"):
         eventually(lambda _: count(proxy, PRICE, requests), called(1), HUNG_S, "The call must be in the log")
 
 

@@ -25,6 +25,7 @@ from holdfast.stores.postgres.settings import failover_settings
 from holdfast_examples.jewelry_shop.binding.settings import Own
 from holdfast_examples.jewelry_shop.binding.shop import JewelryShop
 from support.tests import diagnoses
+from support.tests.explained import raises_explained
 from support.tests.fakes.shop_profile import SHOP
 
 NS = "jewelry-shop"
@@ -232,7 +233,7 @@ def test_a_pod_without_a_policy_is_told_and_is_no_cause(selector: dict[str, Any]
 
 
 def test_settings_that_cannot_be_read_are_unknown_and_never_fine() -> None:
-    with pytest.raises(Unknown, match="cannot be read"):
+    with raises_explained(Unknown, headline="cannot be read"):
         diagnosis.diagnose(shop(settings={}), "failover")
 
 

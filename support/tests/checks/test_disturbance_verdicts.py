@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.checks import maintenance, silence
 from holdfast.checks.silence import Silent
 from holdfast.checks.web.visitors import Visitors
@@ -18,6 +18,7 @@ from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.customers import IN_EFFECT, attempts, failover
 from support.tests.controls.table_disturbances import BESIDE, cut_off, drain, waited
 from support.tests.controls.world import ControlWorld
+from support.tests.explained import raises_explained
 from support.tests.fakes.jobs_fake import BUDGET
 
 OWN = ("shop", "site-0")
@@ -48,9 +49,9 @@ def test_what_holds_a_drain_up(error: ApiError | None, verdict: type[Exception],
 
 def test_a_drain_is_judged_by_when_it_was_done_not_by_when_that_is_asked() -> None:
     maintenance.demand_empty(with_(drain({}, ago=400, took=59)), 60)
-    with pytest.raises(AssertionError, match="was empty after 61 s"):
+    with raises_explained(Broken, observation="was empty after 61 s"):
         maintenance.demand_empty(with_(drain({}, ago=400, took=61)), 60)
-    with pytest.raises(Unknown, match="a drain is given up after"):
+    with raises_explained(Unknown, headline="drain.*given up"):
         maintenance.demand_empty(with_(drain({})), 3600)
 
 
@@ -76,11 +77,12 @@ def test_writes_of_a_cut_off_primary_that_no_ledger_has_are_a_caveat(monkeypatch
 def test_a_cut_off_primary_is_kept_by_the_upper_bound_and_broken_by_the_lower() -> None:
     """The cut came at some moment within half a second."""
     stops(cut_off(44.4))
-    with pytest.raises(Unknown, match="too close to the limit"):
+    with raises_explained(Unknown, headline="too close.*limit"):
         stops(cut_off(44.8))
-    with pytest.raises(AssertionError, match="no synchronous replica; the cut-off leader goes on confirming"):
+    with raises_explained(Broken, observation="leader.*confirming") as broken:
         stops(cut_off(45.3))
-    with pytest.raises(AssertionError, match=r"^The .* confirmed data 5\d\.\d s later, promised 45 s\.\n"):
+    assert broken.value.explanation.observations[0] == "no synchronous replica"
+    with raises_explained(Broken, headline=r"confirmed.* 5\d\.\d s.* 45 s"):
         stops(cut_off(55.0))
 
 
@@ -93,7 +95,7 @@ def test_writes_that_are_confirmed_after_the_cut_has_healed_do_not_count() -> No
 
 def test_a_writer_that_raises_does_not_show_that_the_member_has_stopped() -> None:
     beside = attempts(MINORITY, 90.0, IN_EFFECT, outcome="info", error="defect of the observer: KeyError: 'x'")
-    with pytest.raises(Unknown, match="did not work: defect of the observer"):
+    with raises_explained(Unknown, headline="not work.*defect of the observer"):
         stops(failover(attempts(DIRECT), beside=beside))
 
 
@@ -111,13 +113,13 @@ def test_writes_that_still_hang_after_the_limit_are_waited_for() -> None:
 
 
 def test_a_cut_that_shows_nothing_is_never_green() -> None:
-    with pytest.raises(Unknown, match="only 0 of 10 writes were tried"):
+    with raises_explained(Unknown, headline=" 0 of 10 writes"):
         stops(failover(attempts(DIRECT), beside=attempts(MINORITY, 90.0, IN_EFFECT, lasts=40)))
-    with pytest.raises(Unknown, match="the cut must last longer than 61 s"):
+    with raises_explained(Unknown, headline="longer than 61 s"):
         stops(cut_off(1), 56)
-    with pytest.raises(Unknown, match="the connection leads to db-9"):
+    with raises_explained(Unknown, headline="the connection leads to db-9"):
         stops(cut_off(1), beside=replace(BESIDE, leader="db-9"))
-    with pytest.raises(Unknown, match="the fault has hit"):
+    with raises_explained(Unknown, headline="the fault has hit"):
         stops(cut_off(1), noun="cache")
 
 
@@ -131,11 +133,9 @@ def answered(incident: Any, noun: str = "database", address: str = "") -> list[s
 
 def test_an_error_in_time_is_an_answer_and_one_late_request_is_red() -> None:
     assert answered(waited(9.9)) == []
-    with pytest.raises(
-        AssertionError,
-        match=r"while the database was silent, and the longest wait ended with .*database_unavailable.*; 1 of",
-    ):
+    with raises_explained(Broken, observation="database was silent.*longest.*database_unavailable") as broken:
         answered(waited(20, attempts(SALES, 0.1, IN_EFFECT + 59)))
+    assert broken.value.explanation.observations[1].startswith("1 of ")
 
 
 @pytest.mark.parametrize("since", [0, 100])
@@ -144,16 +144,16 @@ def test_a_request_from_before_or_after_the_fault_does_not_count(since: float) -
 
 
 def test_customers_who_could_not_have_seen_it_give_no_verdict() -> None:
-    with pytest.raises(Unknown, match="customers are patiently using the website"):
+    with raises_explained(Unknown, headline="customers are patiently using the website"):
         answered(waited(5, patience=5))
-    with pytest.raises(Unknown, match="only 20 of 30 requests"):
+    with raises_explained(Unknown, headline="only 20 of 30 requests"):
         answered(waited(1, attempts(SALES, lasts=32)))
 
 
 def test_a_request_that_is_still_open_is_not_counted_as_answered() -> None:
     incident = waited(1, attempts(SALES, 0.1, IN_EFFECT, outcome="open"))
     incident.traffic.run.journal.end_reason = ""
-    with pytest.raises(AssertionError, match="The requests must end"):
+    with raises_explained(Broken, headline="The requests must end"):
         answered(incident)
 
 

@@ -29,6 +29,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.redis.kind import RedisStore
 from support.tests.checks.web.test_any_website import SPACE, VICTIMS, Home, watch, world_of
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import ready_pod
 from support.tests.fakes.jobs_fake import BUDGET, WithJobs
 from support.tests.profiles.test_settings import written
@@ -180,7 +181,7 @@ def test_a_client_loses_only_the_port_of_a_store_outside(tmp_path: Path, cloud: 
     assert lost == {(way, address, 6379) for way in ("in", "out") for address in ("203.0.113.7", "10.96.0.9")}
     assert (fault.pods, fault.witnesses[0]) == (["notes-0", "notes-1"], (resolved, 6379))
     addresses.clear()
-    with pytest.raises(Unknown, match="does not resolve"):
+    with raises_explained(Unknown, headline="does not resolve"):
         disturbances.cut_off("cache", 30)(client, client.ready_pods())
 
 
@@ -198,13 +199,13 @@ def test_a_percentage_becomes_a_share_of_the_incoming_packets(scenario: Any, clo
 
 
 def test_what_would_be_no_fault_is_a_mistake(scenario: Any, cloud: Cloud) -> None:
-    with pytest.raises(Unknown, match="0 % is no fault"):
+    with raises_explained(Unknown, headline="0 % is no fault"):
         disturbances.losing(0, 9)
-    with pytest.raises(Unknown, match="5 seconds late at most"):
+    with raises_explained(Unknown, headline="5 seconds late at most"):
         disturbances.delayed(6, 9)
-    with pytest.raises(Unknown, match="no other ready pod"):
+    with raises_explained(Unknown, headline="no other ready pod"):
         VICTIMS["every instance of the website"].suffer(scenario(), "is cut off from the others", 9)
-    with pytest.raises(Unknown, match="possible is that it is silent"):
+    with raises_explained(Unknown, headline="possible.*is silent"):
         VICTIMS["the name service"].disturb(scenario(), disturbances.losing(5, 9))
     assert cloud.jobs == {}
 
@@ -242,7 +243,7 @@ def test_the_only_claim_of_a_container_is_filled_and_none_is_guessed(
     fault: Any = disturbances.full(9)(server, server.ready_pods())
     assert (type(fault), fault.folder) == (kind, "/data")
     spec["volumes"][0] = {"name": "tmp", "persistentVolumeClaim": {"claimName": "b"}}
-    with pytest.raises(Unknown, match="key `volume`"):
+    with raises_explained(Unknown, headline="key `volume`"):
         disturbances.full(9)(server, server.ready_pods())
 
 
@@ -302,7 +303,7 @@ def test_a_place_with_a_primary_is_chosen_last() -> None:
     system = fake(serving=["site"], workloads=[cache], parts=fake(ready_pods=lambda _: pods))
     assert places.node_with_website(system) == ("three", [])
     assert places.choose(system, {"a": ["two", "three"], "b": ["one"]}) == ("a", ["site", "the primary of cache"])
-    with pytest.raises(Unknown, match="no ready pod of the website runs in b"):
+    with raises_explained(Unknown, headline="no ready pod.*website.* in b"):
         places.choose(system, {"b": ["one"]})
 
 

@@ -24,6 +24,7 @@ from holdfast.stores.postgres import tables
 from holdfast_examples.common.binding import overrides
 from support.tests.controls.control import fake
 from support.tests.controls.customers import FAULT, attempts, customers
+from support.tests.explained import raises_explained
 
 MEGABYTE = 2**20
 
@@ -49,7 +50,7 @@ def test_memory_may_grow_a_little_and_not_more() -> None:
     assert needs_no_more().matches(memory(200, 219))
     assert "a needs more memory with every request: 60 MB, then 90 MB" in mismatch(needs_no_more(), memory(60, 90))
     assert "a was restarted or replaced" in mismatch(needs_no_more(), Endurance({"a": {MEMORY: 1}}, {}))
-    with pytest.raises(Unknown, match="no pod exports"):
+    with raises_explained(Unknown, headline="no pod exports"):
         needs_no_more().matches(Endurance({}, {}))
 
 
@@ -66,7 +67,7 @@ def test_no_group_of_customers_hides_another() -> None:
     assert "old customers: 100 % of the requests took up to 0.05 s" in mismatch(
         served.were_served_within(100, 0.01, "old"), seen
     )
-    with pytest.raises(Unknown, match="there are no invited customers"):
+    with raises_explained(Unknown, headline="no invited customers"):
         served.were_served_within(100, 1, "invited").matches(seen)
 
 
@@ -84,7 +85,7 @@ def test_a_deadline_of_grpc_is_read_in_any_unit() -> None:
 def test_a_failure_is_told_to_callers_over_grpc_by_its_code() -> None:
     assert proxy().disturbance("stock", "kind=status,arg=503,count=2", 20).plan == "kind=status,arg=14,count=2"
     assert proxy().disturbance("stock", "kind=latency,arg=350", 20).plan == "kind=latency,arg=350"
-    with pytest.raises(Unknown, match="called over gRPC"):
+    with raises_explained(Unknown, headline="called over gRPC"):
         proxy().disturbance("stock", "kind=cut", 20)
 
 

@@ -35,6 +35,7 @@ from holdfast.programs import go_build
 from holdfast.scenario.platform.workloads import Workload, read_pod
 from support.tests.checks.test_autoscaler import BUSIER, GROWN, SAMPLE, attempt
 from support.tests.controls.table_growth import every_second, story
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, machine
 from support.tests.fakes.shop_profile import SHOP
 
@@ -221,7 +222,7 @@ def test_a_crowd_is_judged_by_the_moments_at_which_each_was_to_come() -> None:
         LoadResult((*served[:95], *(replace(one, outcome="fail") for one in served[95:])), 100), 10
     )
     assert (got.requests, got.failed, round(got.p95, 3)) == (100, 5, 0.6)
-    with pytest.raises(Unknown, match="did not keep its schedule"):
+    with raises_explained(Unknown, headline="schedule.* 100 of 200"):
         load_ramp.served_under(LoadResult(tuple(served), 200), 10)
 
 

@@ -20,6 +20,7 @@ from holdfast.kube import ApiError
 from holdfast_examples.common.binding import counter_checks, log_checks
 from holdfast_examples.jewelry_shop.binding import counters, health_pages, logged_day
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, ready_pod
 
 OK: dict[str, Any] = {"status": "ok"}
@@ -221,7 +222,7 @@ def test_only_the_logs_of_the_system_must_be_readable(monkeypatch: pytest.Monkey
     system, agreed = with_guests(cluster), fake(jobs={}, titles={}, own=["django"])
     assert [one.pod for one in log_checks.read_logs(system, agreed)] == ["a", "just-begun"]
     silent.add("a")
-    with pytest.raises(Unknown, match="the log of a cannot be read"):
+    with raises_explained(Unknown, headline="log of a .*500"):
         log_checks.read_logs(system, agreed)
 
 
@@ -286,7 +287,7 @@ def test_the_fronts_own_troubles_are_in_a_form_of_their_own() -> None:
 
 
 def test_a_service_without_lines_says_nothing() -> None:
-    with pytest.raises(Unknown, match="no line of application"):
+    with raises_explained(Unknown, headline="no line of application"):
         FIELDS.matches([journal(word="application")])
 
 

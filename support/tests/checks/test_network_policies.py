@@ -17,6 +17,7 @@ from holdfast.kube import Cluster
 from holdfast.kube.execution import ExecResult
 from support.tests.checks.test_views import POD
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.fakes.shop_profile import SHOP
 from support.tests.profiles.test_outside_entries import loaded
 
@@ -141,9 +142,9 @@ def test_ways_that_must_be_closed(attempts: Sequence[network_policies.Connection
 
 def test_what_could_not_be_tried_is_not_known() -> None:
     untried = attempt(UNTRIED, "no such program")
-    with pytest.raises(Unknown, match="nothing is known"):
+    with raises_explained(Unknown, headline="nothing is known"):
         network_policies.ConnectionAttempts([attempt(OK), untried]).late_or_failed(3.0)
-    with pytest.raises(Unknown, match="nothing is known"):
+    with raises_explained(Unknown, headline="nothing is known"):
         network_policies.are_closed().matches(network_policies.ConnectionAttempts([attempt(SILENT), untried]))
 
 

@@ -17,6 +17,7 @@ from holdfast.checks.quota import capacity, quota
 from holdfast.scenario.inspections.refusals import TOO_MUCH
 from holdfast.scenario.inspections.results import is_as_agreed
 from holdfast_examples.common.binding.rejections import is_refused_because
+from support.tests.explained import raises_explained
 from support.tests.fakes.api_fake import FakeApi
 from support.tests.fakes.shop_profile import SHOP
 
@@ -123,7 +124,7 @@ def test_something_without_sizes_is_given_the_agreed_ones() -> None:
 
 
 def test_a_profile_without_sizes_proves_nothing() -> None:
-    with pytest.raises(Unknown, match="sizes"):
+    with raises_explained(Unknown, headline="sizes"):
         quota.agreed_sizes(PROFILE.model_copy(update={"container_sizes": None}))
 
 
@@ -197,7 +198,7 @@ def test_the_agreed_claims_are_nine() -> None:
     names = [name for _, name, _ in volumes.agreed_claims(PROFILE)]
     assert len(names) == 9
     assert {"pgdata-jewelry-shop-db-0", "data-redis-2", "data-redis-sentinel-1"} <= set(names)
-    with pytest.raises(Unknown, match="names no volume"):
+    with raises_explained(Unknown, headline="names no volume"):
         volumes.agreed_claims(PROFILE.model_copy(update={"postgres": {}, "redis": {}}))
 
 

@@ -23,6 +23,7 @@ from holdfast.scenario.platform.installation import Versions, component_of
 from holdfast.scenario.platform.workloads import Parts
 from holdfast_examples.common.binding.rejections import is_refused_because
 from holdfast_examples.jewelry_shop.binding.settings import Own
+from support.tests.explained import raises_explained
 from support.tests.fakes.shop_profile import SHOP
 
 PROFILE = SHOP
@@ -144,10 +145,10 @@ def test_what_an_instance_works_with_is_asked_of_the_instance(memory: Memory) ->
 
 def test_an_instance_that_cannot_be_asked_is_unknown(memory: Memory) -> None:
     memory.told = ExecResult("", "no such file", 1)
-    with pytest.raises(Unknown, match="cannot be read"):
+    with raises_explained(Unknown, headline="cannot be read"):
         in_use.ask_instances(system_of(memory))
     memory.objects["pods"] = []
-    with pytest.raises(Unknown, match="no ready pod"):
+    with raises_explained(Unknown, headline="no ready pod"):
         in_use.ask_instances(system_of(memory))
 
 
@@ -197,7 +198,7 @@ def test_a_refused_newcomer_leaves_nothing(memory: Memory) -> None:
 @pytest.mark.parametrize("status", [429, 504])
 def test_a_busy_api_server_has_not_refused_a_newcomer(memory: Memory, status: int) -> None:
     memory.refusal = error_for(status, "busy", "try again later")
-    with pytest.raises(Unknown, match="try again later"):
+    with raises_explained(Unknown, headline="try again later"):
         quota.start_newcomer(world_of(memory), "does not say what it needs")
 
 
@@ -251,5 +252,5 @@ def test_the_lives_of_all_parts_are_read(memory: Memory) -> None:
     assert lives.desired["redis"] == 1
     assert restarts.go_on_undisturbed(lives).matches(lives)
     memory.objects["pods"] = [one for one in memory.objects["pods"] if one["metadata"]["name"] != "nginx-0"]
-    with pytest.raises(Unknown, match="nginx has no pod"):
+    with raises_explained(Unknown, headline="nginx has no pod"):
         restarts.read_lives(system_of(memory))

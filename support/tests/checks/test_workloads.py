@@ -16,6 +16,7 @@ from holdfast.scenario.platform.workloads import Pod
 from holdfast.verdicts.verdict import ServiceStatistics
 from holdfast_examples.jewelry_shop.binding.sales import exports
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.fakes.shop_profile import SHOP
 
 POD = Pod("django-1", "u1", "10.0.0.1", "n1", True, "r1", {"component": "django"}, 0, False, "")
@@ -35,9 +36,9 @@ def test_an_instance_that_was_out_in_time_is_accepted() -> None:
 
 
 def test_one_that_was_in_service_for_too_long_is_named() -> None:
-    with pytest.raises(Broken, match=r"at least 9\.0 s"):
+    with raises_explained(Broken, headline=r"at least 9\.0 s"):
         hung_instance._judge_out(hung(110.0, 110.2), 8, "late")
-    with pytest.raises(Unknown, match="too close to the promised 8 s"):
+    with raises_explained(Unknown, headline="too close.* 8 s"):
         hung_instance._judge_out(hung(107.0, 109.0), 8, "late")
 
 
@@ -77,7 +78,7 @@ def test_a_part_that_gives_too_much_or_too_little_is_named(change: dict[str, Any
 
 
 def test_a_part_that_was_not_asked_is_unknown() -> None:
-    with pytest.raises(Unknown, match="database"):
+    with raises_explained(Unknown, headline="database"):
         replacement.one_at_a_time().matches(replacement.Maintenance(ASKED[:-1], PARTS))
 
 

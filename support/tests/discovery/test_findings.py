@@ -20,6 +20,7 @@ from support.tests.controls.control import fake
 from support.tests.discovery.arrangements import NS, under_cnpg, under_patroni
 from support.tests.discovery.controllers import installed, manifests
 from support.tests.discovery.trial import Trial
+from support.tests.explained import raises_explained
 from support.tests.findings_reference import PAGE, all_rules, render_page
 from support.tests.stores.test_one_database import world  # noqa: F401
 
@@ -53,7 +54,9 @@ def test_pods_of_an_older_revision_are_refused_and_not_blamed_on_a_fault(world) 
     cluster = world.installation.cluster
     for body in (one for (kind, *_), one in cluster.objects.items() if kind == "statefulsets"):
         body["status"]["updateRevision"] = "new"
-    with pytest.raises(Refusal, match=r"(?s)nothing was broken.* of an older revision.*\[outdated-pods\]") as refused:
+    with raises_explained(
+        Refusal, headline="nothing was broken.*older revision", change=r"\[outdated-pods\]"
+    ) as refused:
         injector(world)
     assert (refused.value.exit_code, cluster.mutations) == (ExitCode.UNSAFE_TARGET, [])
     assert " of 3 replicas" not in str(refused.value)

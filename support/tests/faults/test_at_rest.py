@@ -24,6 +24,7 @@ from holdfast.scenario.platform.workloads import Parts
 from holdfast.scenario.world import Things, World
 from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import PARTS, FakeCluster, shop
 
 BLIND = "redis-sentinel-2 knows 1 replicas instead of 2"
@@ -226,12 +227,12 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
 
 def test_looks_do_not_keep_step_with_a_label_that_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
-    with pytest.raises(Broken, match="It is not certain who leads"):
+    with raises_explained(Broken, headline="certain who leads"):
         health_checks.demand_one_leader(world, world.installation.database)
 
 
 def test_no_database_is_failed_over_while_its_label_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
     monkeypatch.setattr("holdfast.failover.failover.LedStore", type(world.installation.database))
-    with pytest.raises(Broken, match="It is not certain who leads"):
+    with raises_explained(Broken, headline="certain who leads"):
         begin(world, "database")

@@ -20,6 +20,7 @@ from holdfast.faults.janitor_agent.polling import Janitor
 from holdfast.faults.janitor_agent.reverting import Reverter
 from holdfast.faults.proof import FaultFailed
 from holdfast.kube.errors import NotFound, error_for
+from support.tests.explained import raises_explained
 from support.tests.fakes.api_fake import FakeApi, Json
 
 HOME, PLACE = "shop", "shop-restore"
@@ -213,7 +214,7 @@ def test_a_volume_that_stays_is_told(api: Api) -> None:
     faults = runner(api)
     injection = made(api, faults)
     api.put("persistentvolumes", "pv-1")
-    with pytest.raises(FaultFailed, match=r"(?s)hold customers' data.*pv-1"):
+    with raises_explained(FaultFailed, headline="hold customers' data", observation="pv-1"):
         faults.end(injection, within=0.5)
 
 
@@ -221,7 +222,7 @@ def test_a_claim_that_an_operator_leaves_is_told_and_not_deleted(api: Api) -> No
     faults = runner(api)
     injection = made(api, faults)
     api.put("persistentvolumeclaims", "pgdata-copy-0", PLACE)
-    with pytest.raises(FaultFailed, match=r"(?s)customers' data.*pgdata-copy-0") as failed:
+    with raises_explained(FaultFailed, headline="customers' data", observation="pgdata-copy-0") as failed:
         faults.end(injection, within=0.5)
     assert "archive-db-0" not in str(failed.value)
     assert api.get("persistentvolumeclaims", "pgdata-copy-0", PLACE)

@@ -17,6 +17,7 @@ from holdfast.kube.authentication import SignIn
 from holdfast.kube.client import Cluster
 from holdfast.kube.kubeconfig import Access
 from holdfast.kube.transport import ApiTransport
+from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import served
 
 Json = dict[str, Any]
@@ -83,12 +84,12 @@ def kept(asked: Evictions) -> bool:
 def test_a_refusal_without_a_budget_is_never_green() -> None:
     asked = Evictions("site", "a", "b", "", VIOLATES, 1)
     assert kept(asked)
-    with pytest.raises(Unknown, match="no PodDisruptionBudget covers it"):
+    with raises_explained(Unknown, headline="no PodDisruptionBudget covers it"):
         kept(replace(asked, budgets=0))
 
 
 def test_a_second_eviction_that_was_granted_late_is_red_only_without_a_budget() -> None:
     asked = Evictions("site", "a", "b", "", "", 0, second_delayed=True)
     assert not kept(asked)
-    with pytest.raises(Unknown, match="a may have been replaced"):
+    with raises_explained(Unknown, headline="a may.*replaced"):
         kept(replace(asked, budgets=1))

@@ -15,6 +15,7 @@ from holdfast.profiles import Profile
 from holdfast.scenario.traffic import IN_RELEASE, LONGEST_S, Traffic
 from holdfast.verdicts.attempts import Attempt
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, ORDERS, changed
 from support.tests.journeys.test_proof import LISTED, stopped
 from support.tests.journeys.test_traffic import going, wrong
@@ -70,7 +71,7 @@ def test_the_observer_keeps_the_limit_and_the_ledger_is_then_not_green(lab):
     assert 8 < len(lab.shop.orders) <= 12
     traffic.specification = replace(traffic.specification, min_writes=0)
     scenario.world.incident = fake(traffic=traffic, stop_all=traffic.stop_all, fault=0.0)
-    with pytest.raises(Unknown, match="`most_journeys`"):
+    with raises_explained(Unknown, headline="`most_journeys`"):
         read_back.demand_all_there(scenario.world)
 
 

@@ -8,6 +8,7 @@ import pytest
 
 from holdfast.base.errors import Broken, Unknown
 from holdfast.journeys import records
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, changed
 from support.tests.journeys.shop import Asked, Told
 
@@ -120,7 +121,7 @@ def test_a_name_that_was_taken_already_is_not_removed(lab: Lab) -> None:
     creates = {"submit": "/orders/new", "form": {"reference": "{name}"}, "undone_by": "removes it"}
     scenario = signed_in(lab, {**FORMS, "creates {name}": creates, "removes it": {"delete": "/api/orders/{name}"}})
     scenario.does("Ann", "creates new")
-    with pytest.raises(Broken, match="That exists already"):
+    with raises_explained(Broken, observation="That exists already"):
         scenario.does("Ann", "creates old")
     assert (scenario.ends(), left(lab)) == ([], ["old"])
 
@@ -155,7 +156,7 @@ def test_traffic_whose_answers_were_lost_does_not_fail_the_clean_up(lab: Lab, ac
 
 def test_the_trial_of_a_journey_that_cannot_begin_is_removed(lab: Lab) -> None:
     scenario = signed_in(lab, {**API, "fails": {"get": "/api/nothing"}})
-    with pytest.raises(Unknown, match="fails before any fault"):
+    with raises_explained(Unknown, headline="fails before any fault"):
         scenario.repeats("Ann", "orders 1 ring and fails")
     assert (scenario.ends(), left(lab)) == ([], ["old"])
 

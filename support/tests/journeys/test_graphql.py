@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Broken
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import Lab
 from support.tests.journeys.shop import Told
 from support.tests.journeys.test_requests import once
@@ -20,7 +21,7 @@ from support.tests.journeys.test_requests import once
 def test_status_200_without_data_is_a_failure(lab: Lab, body: Any) -> None:
     lab.shop.pages["POST /graphql"] = Told(200, body)
     for document in ("{notes{id}}", "mutation { pay }"):
-        with pytest.raises(Broken, match="an answer of GraphQL, with `data`"):
+        with raises_explained(Broken, context="GraphQL.*`data`"):
             once(lab, post="/graphql", graphql=document)
 
 

@@ -9,6 +9,7 @@ from holdfast.base.errors import ExitCode, Refusal, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.scenario.cleanup import interrupted
 from holdfast.scenario.cleanup.recovery import SystemHealth
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API
 from support.tests.journeys.shop import Told
 from support.tests.journeys.test_clean_up import left, signed_in
@@ -38,7 +39,7 @@ def queries(scenario, monkeypatch):
 def test_a_few_requests_show_it_and_what_stays_is_named(lab, monkeypatch, silence):
     scenario = has_written(lab)
     asked, lab.shop.hook = queries(scenario, monkeypatch), lambda _: silence
-    with pytest.raises(Unknown, match="could not be read"):
+    with raises_explained(Unknown, headline="could not be read"):
         scenario.ledger()
     assert len(asked) == 2
     (told,) = scenario.ends()

@@ -12,6 +12,7 @@ from holdfast.base.errors import Unknown
 from holdfast.observer.agent import private
 from holdfast.observer.agent.private import PrivateFacts
 from holdfast.observer.run import ObserverError
+from support.tests.explained import raises_explained
 from support.tests.fakes.kubelet_fake import real_agent
 from support.tests.journeys.lab import API, FORMS, WITHIN_S, Lab, Scenario
 from support.tests.journeys.test_traffic import going, wrong
@@ -76,7 +77,7 @@ def test_after_a_restart_the_clean_up_says_what_is_left(lab: Lab) -> None:
     written, traffic = len(lab.shop.orders), scenario.world.traffic
     with real_agent(lab.folder) as lab.cluster._port:
         traffic.journal = traffic.run.read()
-        with pytest.raises(Unknown, match="written records cannot be looked for"):
+        with raises_explained(Unknown, headline="records cannot.*looked"):
             scenario.ledger()
         (error,) = scenario.ends()
     assert 0 < len(lab.shop.orders) < written

@@ -10,6 +10,7 @@ import pytest
 from holdfast.base.errors import Broken, Unknown
 from holdfast.checks.web import read_back
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, ORDERS, changed
 from support.tests.journeys.shop import Told
 from support.tests.journeys.test_traffic import BY_NUMBER, going, of, wrong
@@ -65,7 +66,7 @@ def test_a_key_that_all_writes_share_proves_nothing(lab):
 def test_the_record_that_has_the_key_of_a_lost_one_is_not_removed(lab):
     scenario = stopped(lab, BY_NUMBER)
     of(lab, 1)[0]["reference"] = "of a real customer"
-    with pytest.raises(Broken, match="1 is missing"):
+    with raises_explained(Broken, headline="1 is missing"):
         read_back.demand_all_there(scenario.world)
     assert (scenario.ends(), [one["reference"] for one in lab.shop.orders]) == ([], ["of a real customer"])
 
@@ -180,5 +181,5 @@ def test_nothing_is_known_when_they_are_still_appearing_at_the_end(lab, monkeypa
         raise Broken("The time is over")
 
     monkeypatch.setattr("holdfast.scenario.world.World.eventually", two_looks)
-    with pytest.raises(Unknown, match="still appearing"):
+    with raises_explained(Unknown, headline="still appearing"):
         appearing(lab, monkeypatch, stopped(lab, API), [6, 5])

@@ -14,6 +14,7 @@ from holdfast.journeys.customer import ACTION, EXPECTED, wrong_answer
 from holdfast.observer.agent.journeys.cookies import cookie_header, store_cookie
 from holdfast.observer.agent.journeys.performer import ActionResult
 from holdfast.observer.agent.masking import MASK
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, FORMS, Lab, changed
 from support.tests.journeys.shop import PASSWORDS, Told, moved, opened
 
@@ -53,7 +54,7 @@ def once(lab: Lab, **action: Any) -> None:
 @pytest.mark.parametrize("how", SIGN_INS)
 def test_a_customer_signs_in_orders_and_sees_the_order(lab: Lab, how: str) -> None:
     scenario = lab.scenario(SIGN_INS[how])
-    with pytest.raises(Broken, match="This did not work: a customer orders 2 rings"):
+    with raises_explained(Broken, headline="not work.*orders 2 rings"):
         scenario.does("a customer", "orders 2 rings")
     scenario.does("the customer", "signs in, orders 2 rings and sees the order")
     assert [(one["user"], str(one["quantity"])) for one in lab.shop.orders] == [("clerk", "2")]
@@ -63,13 +64,13 @@ def test_a_customer_signs_in_orders_and_sees_the_order(lab: Lab, how: str) -> No
 @pytest.mark.parametrize("how", SIGN_INS)
 def test_a_sign_in_that_is_refused_is_unknown(lab: Lab, how: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(PASSWORDS, "clerk", "another one")
-    with pytest.raises(Unknown, match="The tests could not sign in"):
+    with raises_explained(Unknown, headline="tests.*not sign in"):
         lab.scenario(SIGN_INS[how]).does("a customer", "signs in")
 
 
 def test_a_sign_in_that_the_website_fails_at_is_broken(lab: Lab) -> None:
     lab.shop.pages["POST /api/login"] = Told(500, "oops")
-    with pytest.raises(Broken, match="status 500: oops"):
+    with raises_explained(Broken, observation="status 500: oops"):
         lab.scenario(API).does("a customer", "signs in")
 
 
@@ -175,7 +176,7 @@ def test_a_page_without_that_form_is_told_with_the_forms_that_it_has(lab: Lab) -
 
 def test_no_form_of_another_page_is_sent_by_chance(lab: Lab) -> None:
     lab.shop.pages = {"GET /7/delete": moved("/list"), "GET /list": Told(200, PAGE)}
-    with pytest.raises(Broken, match="a page with a form"):
+    with raises_explained(Broken, context="with a form"):
         once(lab, submit="/7/delete")
     assert lab.shop.lines("POST") == []
 
@@ -195,7 +196,7 @@ def test_the_way_to_a_form_is_followed_whatever_status_its_answer_must_have(lab:
 )
 def test_a_form_that_is_refused_is_broken(lab: Lab, answer: Told, seen: str) -> None:
     lab.shop.public, lab.shop.pages["POST /orders/new"] = True, answer
-    with pytest.raises(Broken, match=seen):
+    with raises_explained(Broken, observation=seen):
         once(lab, submit="/orders/new", form={"reference": "a"})
 
 
@@ -247,7 +248,7 @@ def test_a_cookie_goes_to_other_hosts_only_within_its_own_domain(host: str, doma
 
 def test_a_redirect_is_followed_only_on_demand(lab: Lab) -> None:
     lab.shop.pages["GET /old"] = moved("/?code=12345")
-    with pytest.raises(Broken, match=r"status 302, a redirect to /$"):
+    with raises_explained(Broken, observation=r"status 302, a redirect to /$"):
         once(lab, get="/old")
     once(lab, get="/old", follow=True, expect={"contains": "Shop"})
 
@@ -278,7 +279,7 @@ def test_a_location_that_is_no_url_matters_only_to_who_follows_it(lab: Lab) -> N
 @pytest.mark.parametrize(("path", "seen"), [("/round", "a redirect to /round"), ("/orders", "a redirect to /login/")])
 def test_a_redirect_in_a_circle_or_to_the_sign_in_is_not_the_page(lab: Lab, path: str, seen: str) -> None:
     lab.shop.pages["GET /round"] = moved("/round")
-    with pytest.raises(Broken, match=seen):
+    with raises_explained(Broken, observation=seen):
         once(lab, get=path, follow=True)
 
 
@@ -287,7 +288,7 @@ def test_another_host_is_asked_only_if_an_action_names_it_and_gets_no_credential
         there = f"http://localhost:{other.port}"
         lab.shop.pages["GET /away"] = moved(f"{there}/", 302, "visit=only-for-the-shop")
         actions = {**API, "leaves": {"get": "/away", "follow": True, "headers": {"X-Own": "1"}}}
-        with pytest.raises(Broken, match=f"one of localhost:{other.port}"):
+        with raises_explained(Broken, observation=f"one of localhost:{other.port}"):
             lab.scenario(actions).does("Ann", "leaves")
         assert other.asked == []
         lab.scenario({**actions, "asks": {"get": f"{there}/"}}).does("Ann", "signs in, leaves and asks")
@@ -329,7 +330,7 @@ def test_a_name_that_does_not_resolve_is_unknown(lab: Lab, monkeypatch: pytest.M
 
 def test_a_website_that_hangs_up_is_broken(lab: Lab) -> None:
     lab.shop.pages["GET /x"] = Told(0)
-    with pytest.raises(Broken, match="no answer"):
+    with raises_explained(Broken, observation="no answer"):
         once(lab, get="/x", expect={"lacks": "error"})
 
 
@@ -339,7 +340,7 @@ def test_a_rate_limit_is_waited_for_unless_it_is_expected_or_too_long(lab: Lab) 
     once(lab, get="/x")
     assert len(lab.shop.lines("GET /x")) == 3
     lab.shop.hook = lambda asked: Told(429, "", [("Retry-After", "600")]) if asked.path == "/x" else None
-    with pytest.raises(Unknown, match="raise its rate limit"):
+    with raises_explained(Unknown, headline="raise its rate limit"):
         once(lab, get="/x")
 
 

@@ -12,6 +12,7 @@ import allure
 import pytest
 
 from holdfast.base.errors import Broken, Unknown
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, Lab, changed
 from support.tests.journeys.shop import PASSWORDS, Asked, Told
 from support.tests.journeys.test_requests import SIGN_INS
@@ -51,7 +52,7 @@ def test_a_page_that_echoes_them(lab: Lab, attached: list[str], way: str, paddin
         return echo(asked, padding) if len(sent) == failing else None
 
     lab.shop.hook = hook
-    with pytest.raises(Broken, match="status 500: oops") as broken:
+    with raises_explained(Broken, observation="status 500: oops") as broken:
         lab.scenario(WAYS[way]).does("Ann", "signs in and orders 1 ring")
     assert attached
     assert shown(lab, broken.value, *attached) == []
@@ -86,7 +87,7 @@ def test_the_errors_of_traffic_also_after_a_new_sign_in(lab: Lab, way: str) -> N
 @pytest.mark.parametrize("way", WAYS)
 def test_a_record_that_cannot_be_read_back_or_removed(lab: Lab, way: str) -> None:
     lab.shop.hook = lambda asked: echo(asked) if asked.query or asked.method == "DELETE" else None
-    with pytest.raises(Unknown, match="cannot be found again") as unknown:
+    with raises_explained(Unknown, headline="cannot be found again") as unknown:
         going(lab, WAYS[way], "signs in and orders 1 ring", "")
     (error,) = lab.begun[-1].ends()
     assert shown(lab, unknown.value, error) == []
@@ -95,16 +96,16 @@ def test_a_record_that_cannot_be_read_back_or_removed(lab: Lab, way: str) -> Non
 def test_a_variable_is_sent_and_not_shown(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
     actions = changed(API, "signs in", json={"user": "clerk", "password": "{env:SHOP_WORD}"})
     monkeypatch.delenv("SHOP_WORD", raising=False)
-    with pytest.raises(Unknown, match="the variable SHOP_WORD is not set"):
+    with raises_explained(Unknown, headline="SHOP_WORD.*not set"):
         lab.scenario(actions).does("Ann", "signs in")
     monkeypatch.setenv("SHOP_WORD", "from-the-machine")
-    with pytest.raises(Unknown, match=r"\[redacted\] is wrong"):
+    with raises_explained(Unknown, observation=r"\[redacted\] is wrong"):
         lab.scenario(actions).does("Ann", "signs in")
     assert lab.shop.asked[-1].json["password"] == "from-the-machine"
 
 
 def test_a_secret_that_is_not_there_is_told_with_the_keys_that_are(lab: Lab) -> None:
-    with pytest.raises(Unknown, match="The Secret clerk in x has the keys former, password"):
+    with raises_explained(Unknown, remedy="clerk in x .*former, password"):
         lab.scenario(changed(API, "signs in", json={"password": "{secret:clerk/pw}"})).does("Ann", "signs in")
 
 
@@ -120,5 +121,5 @@ def test_a_token_that_another_action_keeps(lab: Lab) -> None:
     lab.shop.pages["POST /keys"] = Told(201, {"value": "made-up-for-one-test"})
     lab.shop.hook = lambda asked: echo(asked) if asked.method == "GET" else None
     gets, uses = {"post": "/keys", "keep": {"mine": "$.value"}}, {"get": "/", "headers": {"X-Key": "{mine}"}}
-    with pytest.raises(Broken, match=r"oops \[redacted\]"):
+    with raises_explained(Broken, observation=r"oops \[redacted\]"):
         lab.scenario({"gets a key": gets, "uses it": uses}).does("Ann", "gets a key and uses it")

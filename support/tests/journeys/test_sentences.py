@@ -11,6 +11,7 @@ import pytest
 from holdfast.base.errors import Broken, Unknown
 from holdfast.journeys.customer import ACTION, EXPECTED
 from holdfast.profiles import Profile
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, changed
 from support.tests.journeys.shop import Told, opened
 
@@ -52,7 +53,7 @@ def test_a_table_is_done_row_by_row_and_wins_over_the_action_s_values(lab: Lab) 
 
 def test_one_wrong_row_is_enough(lab: Lab) -> None:
     scenario = lab.scenario({"reads": {"get": "/", "expect": {"contains": "{word}"}, "values": {"word": "x"}}})
-    with pytest.raises(Broken, match='with "Bakery"'):
+    with raises_explained(Broken, context='with "Bakery"'):
         scenario.does("Ann", "reads", ["word"], ["Shop"], ["Bakery"], ["Shop"])
 
 
@@ -98,7 +99,7 @@ def test_who_is_who(lab: Lab) -> None:
 def test_what_a_sign_in_keeps_is_never_shared(lab: Lab) -> None:
     scenario = lab.scenario({**API, "lists": {"get": "/api/orders", "headers": {"X-Key": "{token}"}}})
     scenario.does("Alice", "signs in and lists")
-    with pytest.raises(Unknown, match=r'needs \{token\}.*"signs in" must come before it'):
+    with raises_explained(Unknown, headline=r'needs \{token\}.*"signs in".*before'):
         scenario.does("Bob", "lists")
 
 
@@ -157,5 +158,5 @@ def test_a_cell_is_a_text_where_the_usual_value_is_one(lab: Lab) -> None:
 
 def test_a_field_that_the_form_lacks_is_named_when_the_form_is_refused(lab: Lab) -> None:
     actions = changed(FORMS, "signs in", form={"username": "clerk", "password": "{secret:clerk/password}"})
-    with pytest.raises(Unknown, match="the form has no field username, only csrf, password, user;"):
+    with raises_explained(Unknown, observation="no field username.*csrf, password, user;"):
         lab.scenario(actions).does("Ann", "signs in")

@@ -13,6 +13,7 @@ from holdfast.base.limits import Limits
 from holdfast.checks.web import sessions
 from holdfast.journeys import customer
 from holdfast.scenario.world import World
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, Lab
 from support.tests.journeys.shop import Asked, Told
 from support.tests.journeys.test_traffic import KINDS, going
@@ -57,7 +58,7 @@ def test_a_get_that_changes_something_is_not_sent(lab: Lab, leaves: dict[str, An
 def test_sessions_that_only_one_pod_knows_are_red_before_the_fault(lab: Lab) -> None:
     turn = itertools.cycle([None, Told(401)])
     lab.shop.hook = lambda asked: next(turn) if asked.query else None
-    with pytest.raises(Broken, match="although nothing was broken"):
+    with raises_explained(Broken, headline="although nothing was broken"):
         signed_in(lab)
 
 
@@ -75,7 +76,7 @@ def test_pages_that_anybody_sees_prove_nothing(lab: Lab) -> None:
 def test_a_website_that_is_down_is_neither_green_nor_red(lab: Lab) -> None:
     world = signed_in(lab, settle=0.01)
     lab.shop.hook = lambda _: Told(503)
-    with pytest.raises(Unknown, match="not known who is still signed in"):
+    with raises_explained(Unknown, headline="who.*still signed in"):
         sessions.demand_signed_in(world)
 
 
@@ -86,7 +87,7 @@ def test_a_token_that_has_ended_as_announced_is_no_broken_promise(lab: Lab) -> N
     lab.shop.hook = announces
     world = signed_in(lab)
     lab.shop.sessions.clear()
-    with pytest.raises(Unknown, match="ended as announced"):
+    with raises_explained(Unknown, headline="ended as announced"):
         sessions.demand_signed_in(world)
 
 
@@ -98,7 +99,7 @@ def test_traffic_that_has_signed_in_again_was_signed_out(lab: Lab, monkeypatch: 
     sessions.demand_signed_in(scenario.world)
     lab.shop.sessions.clear()
     scenario.served()
-    with pytest.raises(Broken, match="customers were signed out"):
+    with raises_explained(Broken, observation="customers were signed out"):
         sessions.demand_signed_in(scenario.world)
     assert scenario.ends() == []
     assert "were refused as signed out" in caveats[0]

@@ -20,6 +20,7 @@ from holdfast.observer.agent.journeys.expiry import lifetime
 from holdfast.observer.agent.journeys.performer import Performer
 from holdfast.observer.agent.web import Reply
 from holdfast.profiles.actions import Action
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import API, Lab
 from support.tests.journeys.shop import Asked, Told, moved
 from support.tests.journeys.test_traffic import BY_HEADER, going
@@ -105,7 +106,7 @@ def test_later_steps_go_on_with_the_new_token_of_the_traffic_and_their_own_heade
 
 def test_a_refused_payment_is_no_refused_sign_in(lab: Lab) -> None:
     lab.shop.pages["POST /pay"] = Told(402)
-    with pytest.raises(Broken, match="status 402"):
+    with raises_explained(Broken, observation="status 402"):
         lab.scenario(ACTIONS).does("Ann", "pays")
 
 
@@ -146,7 +147,7 @@ def test_a_single_step_renews_an_expired_token_unless_it_has_signed_out(lab: Lab
     scenario.does("Ann", "orders 1 ring")
     scenario.does("Ann", "orders 1 ring and signs out")
     clock.now += 2000
-    with pytest.raises(Broken, match="status 401"):
+    with raises_explained(Broken, observation="status 401"):
         scenario.does("Ann", "orders 1 ring")
     assert (len(lab.shop.lines("POST /api/login")), len(lab.shop.lines("POST /api/orders"))) == (2, 3)
 

@@ -17,6 +17,7 @@ from holdfast.checks.web import read_back
 from holdfast.scenario.injection.injector import Injector
 from holdfast.verdicts.ledger import LedgerVerdict
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.journeys.closed_loop import IN_FLIGHT
 from support.tests.journeys.lab import API, FORMS, ORDERS, Lab, Scenario, changed
 from support.tests.journeys.shop import Asked, Told, moved
@@ -131,13 +132,13 @@ def test_the_ledger_is_read_after_a_release_which_is_no_incident(lab: Lab) -> No
     world = scenario.world
     world.traffic.specification = replace(world.traffic.specification, min_writes=3)
     world.traffic.stop()
-    with pytest.raises(Unknown, match="nothing was broken yet"):
+    with raises_explained(Unknown, headline="nothing was broken yet"):
         read_back.demand_all_there(world)
     nothing: Any = None
     world.things.put(Injector(world, nothing, nothing, {}, {}, struck=True))
     read_back.demand_all_there(world)
     lab.shop.orders.remove(*of(lab, 1))
-    with pytest.raises(Broken, match="1 is missing"):
+    with raises_explained(Broken, headline="1 is missing"):
         read_back.demand_all_there(world)
 
 
@@ -208,14 +209,14 @@ def test_a_second_write_to_one_record_is_not_taken_for_the_first(lab: Lab) -> No
 
 
 def test_a_reading_action_that_cannot_see_the_second_write_is_refused(lab: Lab) -> None:
-    with pytest.raises(Unknown, match='"sees the payment" shows it as often as'):
+    with raises_explained(Unknown, observation='"sees the payment".*as often'):
         going(lab, paying(lab), "orders 2 rings and pays")
 
 
 @pytest.mark.parametrize("reading", [{"get": "/"}, {"get": "/echo?q={id}", "expect": {"contains": "{id}"}}])
 def test_a_reading_action_that_sees_anything_is_refused(lab: Lab, reading: dict[str, Any]) -> None:
     lab.shop.hook = lambda asked: Told(200, f"Nothing about {asked.query['q']}") if asked.path == "/echo" else None
-    with pytest.raises(Unknown, match="as often as a name that was never written"):
+    with raises_explained(Unknown, observation="as often.*never written"):
         going(lab, {**API, "sees the order": reading})
 
 
@@ -300,7 +301,7 @@ def test_records_that_cannot_be_read_for_want_of_a_sign_in_are_not_called_lost(l
     scenario.ledger()
     lab.shop.sessions.clear()
     lab.shop.pages = dict.fromkeys(("POST /api/login", "POST /login/"), Told(403))
-    with pytest.raises(Unknown, match=r"could not be read.*no new sign-in"):
+    with raises_explained(Unknown, headline=r"not be read.*no new sign-in"):
         scenario.ledger()
 
 
@@ -329,9 +330,9 @@ def test_a_rate_limit_is_no_outage_and_hides_no_write(lab: Lab, limited: str) ->
 
 def test_a_journey_that_only_reads_has_no_ledger_and_is_the_only_traffic(lab: Lab) -> None:
     scenario = going(lab, API, "sees the order", "signs in and orders 2 rings")
-    with pytest.raises(Unknown, match="has its traffic already"):
+    with raises_explained(Unknown, headline="has its traffic already"):
         scenario.repeats("the customer", "orders 1 ring")
-    with pytest.raises(Unknown, match="an action needs `confirmed_by`"):
+    with raises_explained(Unknown, headline="an action needs `confirmed_by`"):
         scenario.ledger()
     assert scenario.errors() == set()
 

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Broken, Unknown
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import Lab, laboratory
 from support.tests.journeys.shop import Told, moved
 
@@ -91,7 +92,7 @@ def does(lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]) -> None:
     ],
 )
 def test_a_customer_is_turned_away(lab: Lab, sentence: str, answer: Told, pages: dict[str, Any]) -> None:
-    with pytest.raises(Unknown if "signs in" in sentence else Broken, match="not to be asked to sign in"):
+    with raises_explained(Unknown if "signs in" in sentence else Broken, context="not.*asked to sign in"):
         does(lab, sentence, answer, pages)
 
 

@@ -21,6 +21,7 @@ from holdfast_examples.jewelry_shop.binding.customers import SALES
 from support.tests.controls.control import fake
 from support.tests.controls.customers import attempts, failover
 from support.tests.controls.world import ControlWorld
+from support.tests.explained import raises_explained
 
 LIMIT_S = 30.0
 
@@ -53,7 +54,7 @@ def test_another_member_must_have_taken_over() -> None:
     store.leadership.return_value = fake(leader=fake(name="another"))
     made.demand_promotion(LIMIT_S, "No other database took over")
     store.leadership.return_value = fake(leader=made.leader)
-    with pytest.raises(Broken, match="no other member took over"):
+    with raises_explained(Broken, observation="no other.*took over"):
         made.demand_promotion(LIMIT_S, "No other database took over")
 
 

@@ -16,6 +16,7 @@ from holdfast.base.waiting import eventually
 from holdfast.observer.agent import reading
 from holdfast.observer.agent.journeys import links
 from holdfast.observer.agent.journeys.pages import Page
+from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import issue, served
 from support.tests.journeys.lab import WITHIN_S, Lab
 from support.tests.journeys.shop import Asked, Told, moved
@@ -99,12 +100,12 @@ def test_files_are_uploaded_with_the_fields(lab: Lab, verb: str) -> None:
 
 def test_a_file_that_cannot_be_uploaded_is_told(lab: Lab, picture: Path) -> None:
     lab.shop.pages["GET /x"] = Told(200, "<form method=post><input type=file name=f></form>")
-    with pytest.raises(Broken, match="sends only the name of a file"):
+    with raises_explained(Broken, observation="only the name"):
         once(lab, submit="/x", files={"f": "ring.png"})
-    with pytest.raises(Unknown, match=r"gone\.png cannot be uploaded: No such file"):
+    with raises_explained(Unknown, headline=r"gone\.png.*No such file"):
         once(lab, post="/x", files={"f": "gone.png"})
     picture.write_bytes(bytes(600_000))
-    with pytest.raises(Unknown, match="more than 512 KiB"):
+    with raises_explained(Unknown, headline="more than 512 KiB"):
         once(lab, post="/x", files={"f": "ring.png"})
     assert lab.shop.lines("POST") == []
 
@@ -213,7 +214,7 @@ def test_a_certificate_is_verified_where_the_profile_asks_for_it(
         if trusted:
             scenario.does("Ann", "looks")
         else:
-            with pytest.raises(Broken, match="certificate verify failed"):
+            with raises_explained(Broken, observation="certificate verify failed"):
                 scenario.does("Ann", "looks")
 
 
@@ -230,7 +231,7 @@ def test_what_cannot_be_read_is_unknown_unless_its_status_is_enough(
     monkeypatch.setattr(reading, "_PARSED_JSON", 10_000)
     lab.shop.pages["GET /x"] = answer
     once(lab, get="/x")
-    with pytest.raises(Unknown, match=remedy):
+    with raises_explained(Unknown, observation=remedy):
         once(lab, get="/x", expect=expect)
 
 

@@ -12,10 +12,12 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import Refusal
+from holdfast.base.explanation import Explanation
 from holdfast.cli import main
 from holdfast.clusters import choice
 from holdfast.commands.test import run
 from holdfast.report import folders
+from holdfast.report.stored_explanation import status_details
 from holdfast_lab import bring_up, delivery, platforms, prove, reservation, systems
 from holdfast_lab.plugin import LAB
 from holdfast_lab.prove import PromiseOutcome, judge, judge_harmless, outcomes, runs, variants
@@ -62,7 +64,8 @@ def test_results_are_read_per_promise(tmp_path: Path) -> None:
 @pytest.mark.parametrize(("status", "caught"), [("failed", True), ("broken", False)])
 def test_a_second_red_step_may_name_the_cause(tmp_path: Path, status: str, caught: bool) -> None:
     first = {"name": "first", "status": "failed", "statusDetails": {"message": "Too late."}}
-    second = {"name": "second", "status": status, "statusDetails": {"message": f"Wrong.\nSeen: {BROKEN.named_cause}"}}
+    details = status_details(Explanation("Wrong.", observations=[BROKEN.named_cause]))
+    second = {"name": "second", "status": status, "statusDetails": vars(details)}
     result = {**first, "labels": [{"name": "requirement", "value": "JS-206"}], "steps": [first, second]}
     (tmp_path / "1-result.json").write_text(json.dumps(result))
     assert (judge(BROKEN, outcomes(tmp_path), ["JS-206"]) == []) == caught

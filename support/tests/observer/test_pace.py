@@ -27,6 +27,7 @@ from holdfast.scenario.traffic import traffic_guard
 from holdfast.verdicts.attempts import Attempt
 from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_release_watched import Watched
+from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import served
 from support.tests.journeys.closed_loop import closed_loop
 from support.tests.observer.test_settling import SALES, Run
@@ -189,7 +190,7 @@ def test_single_requests_wait_for_a_rate_limit(limited):
 
 def test_a_website_that_answers_only_429_is_not_judged(limited, monkeypatch):
     monkeypatch.setattr(rate_limits, "_PATIENCE_S", 0.6)
-    with pytest.raises(Unknown, match=r"with 429 .*exempt the observer"):
+    with raises_explained(Unknown, headline=r"with 429 .*exempt the observer"):
         limited(0).installation.customers("looking at pages")
 
 

@@ -14,6 +14,7 @@ from holdfast.observer.clock import ClockReading
 from holdfast.observer.observer import Observer, ObserverError, RespError
 from holdfast.observer.plan import HttpProbe, ProbePlan
 from holdfast.observer.run import ProbeRun
+from support.tests.explained import raises_explained
 
 
 class FakeClock:
@@ -83,7 +84,7 @@ def test_a_long_journal_is_read_in_pieces_and_a_short_rest_by_one_call() -> None
 
 def test_too_few_confirmed_writes_are_unknown_not_broken() -> None:
     probing, _, _ = run()
-    with pytest.raises(Unknown, match="100 confirmed sale attempts"):
+    with raises_explained(Unknown, headline="100 confirmed sale attempts"):
         probing.wait_confirmed(100, "sale", within=10)
 
 

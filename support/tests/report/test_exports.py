@@ -16,20 +16,24 @@ import yaml
 from prometheus_client.parser import text_string_to_metric_families
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.explanation import WHY, Advice, Explanation, Suggestion
 from holdfast.base.paths import shipped_dir
 from holdfast.commands.test import run
 from holdfast.report import folders
-from holdfast.report.advice import Advice, Item, advised
 from holdfast.report.exports.files import METRICS
 from holdfast.report.outages import PublishedOutage
 from holdfast.report.restores import RestoreFigure
+from holdfast.report.stored_explanation import to_json
 from holdfast.runner import conclusion
 from support.tests.report.test_one_outcome import result, test  # noqa: F401 (a fixture)
 from support.tests.report.test_summary import chat  # noqa: F401 (a fixture)
 
 PAGE = (shipped_dir() / "support/docs/cli.md").read_text().partition("## JSON and metrics")[2].partition("\n## ")[0]
 ODD = 'a "b" \\ #1\nü password=hunter22'
-FIX = Advice((Item("Run two.", "kubectl scale --replicas=2"),), "holdfast test", (Item("The log.", "kubectl logs"),))
+FIX = Advice(
+    (Suggestion("Run two.", "kubectl scale --replicas=2"),), "holdfast test", (Suggestion("The log.", "kubectl logs"),)
+)
+DOWN = Explanation("Away.", causes=["one"], advice=FIX)
 
 
 @pytest.fixture
@@ -71,7 +75,7 @@ def three_scenarios() -> None:
         for what in ("time", "loss") if status == "passed" else ():
             steps.append(step(status, "What the restore cost", asdict(RestoreFigure(what, 1.0, 2.0, 60.0, "kept"))))
         told = result(status) | {"name": ODD, "historyId": status, "uuid": status, "steps": steps}
-        told["statusDetails"] = {} if status == "passed" else {"message": advised("Away.\nCause:     one", FIX)}
+        told["statusDetails"] = {} if status == "passed" else {"message": str(DOWN), "explanation": to_json(DOWN)}
         (folders.results_dir() / f"{status}-result.json").write_text(json.dumps(told))
 
 
@@ -97,6 +101,15 @@ def test_they_agree_with_summary_and_exit_code(play, tmp_path, code, told, verdi
         (one["id"], one["verdict"]) for one in document["promises"]
     }
     assert sum(one.value for one in samples.get("promises", ())) == len(labels)
+
+
+def test_an_old_result_is_exported_with_its_cause_and_advice(play, tmp_path) -> None:
+    message = "Away.\nCause:     no disk\nChange:    Run two.\n           kubectl scale --replicas=2"
+    play(1, result("failed") | {"statusDetails": {"message": message}})
+    document, _ = exported(tmp_path / "latest")
+    (issue,) = document["issues"]
+    assert (issue["text"], issue["causes"]) == ("Away.", [f"{WHY}: no disk"])
+    assert issue["change"] == [{"text": "Run two.", "copy": "kubectl scale --replicas=2"}]
 
 
 def test_a_crashed_run_is_not_green_and_no_report_makes_it_so(play, tmp_path, monkeypatch) -> None:

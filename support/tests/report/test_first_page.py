@@ -11,7 +11,17 @@ from pathlib import Path
 import pytest
 
 from holdfast.base.catalogue import Promise
-from holdfast.report.advice import Advice, Item, advised
+from holdfast.base.explanation import (
+    AFTERWARDS,
+    CHANGE,
+    MEANWHILE,
+    PROMISED,
+    SEEN,
+    WHY,
+    Advice,
+    Explanation,
+    Suggestion,
+)
 from holdfast.report.environment import COMMAND
 from holdfast.report.first_page import render, without_results
 from holdfast.report.metrics import Answers, Use, Used
@@ -35,16 +45,23 @@ ANSWERS = [
 ]
 USED = Used([Use("database", 0.5, 1.25, 2**30, 2**31)], 12)
 KEPT = Result("Sales go on", "passed", ["JS-1"], folder="shop", subject="shop", stop=60_000, start=1_000)
+MISSING_RING = Explanation("A ring is missing.", causes=["nobody copies"], observations=["9 rings"])
 LOST = replace(
     KEPT,
     name="Rings stay",
     status="failed",
     promises=["JS-2"],
-    message="A ring is missing.\nCause:     nobody copies\nSeen:      9 rings",
+    message=str(MISSING_RING),
+    explanations={str(MISSING_RING): MISSING_RING},
     again="holdfast test --context staging --tags @JS-2",
 )
 PATCH = "kubectl apply -f - <<'END'\nspec:\n  copies: \"1\"  # ``` & <more>\nEND"
-FIX = Advice((Item("Turn copies on.", PATCH),), "holdfast test --tags '@JS-1 or @JS-2'")
+FIX = Advice((Suggestion("Turn copies on.", PATCH),), "holdfast test --tags '@JS-1 or @JS-2'")
+
+
+def result_with(explanation: Explanation, **changes) -> Result:
+    """Return a result like `LOST` that has stored this explanation."""
+    return replace(LOST, message=str(explanation), explanations={str(explanation): explanation}, **changes)
 
 
 def verdict(*results: Result) -> RunVerdict:
@@ -72,7 +89,7 @@ def test_what_is_broken_stands_first_with_its_cause_and_the_way_to_check_it_agai
     told = words_of(page(KEPT, LOST))
     for words in (
         "1 promise is broken shop ✕ 1 broken ✓ 1 kept",
-        "A ring is missing. Promised No <ring> is lost. JS-2 Why nobody copies",
+        f"A ring is missing. {PROMISED} No <ring> is lost. JS-2 {WHY} nobody copies",
         "Run again holdfast test --context staging --tags @JS-2 Evidence",
     ):
         assert words in told
@@ -89,16 +106,21 @@ def test_requests_of_which_none_was_answered_have_no_response_time() -> None:
 
 
 def test_the_fix_and_its_proof_can_be_copied_as_they_stand() -> None:
-    told = page(replace(LOST, message=advised(LOST.message, FIX)))
+    told = page(result_with(replace(MISSING_RING, advice=FIX)))
     assert [html.unescape(one) for one in re.findall("<pre>(.*?)</pre>", told, re.S)[:2]] == [PATCH, FIX.prove]
-    assert "Change Turn copies on." in words_of(told)
+    assert f"{CHANGE} Turn copies on." in words_of(told)
 
 
-def test_without_a_cause_it_tells_what_happened_meanwhile_but_no_word_of_the_ledger() -> None:
+def test_what_happened_meanwhile_is_shown_only_without_a_cause() -> None:
+    lost = Explanation("Lost.", observations=["no copy"], meanwhile=["the disk is full"])
+    assert f"{SEEN} no copy {MEANWHILE} the disk is full" in words_of(page(result_with(lost)))
+    assert "disk is full" not in page(result_with(replace(lost, causes=["nobody copies"])))
+
+
+def test_an_old_result_is_shown_without_the_entries_of_the_ledger() -> None:
     seen = "no copy; writes-000016 was answered; db-0: 9 confirmed, 0 phantom"
     told = words_of(page(replace(LOST, message=f"Lost.\nSeen:      {seen}\nMeanwhile: the disk is full")))
-    assert "Seen no copy Meanwhile the disk is full" in told
-    assert "disk is full" not in page(replace(LOST, message=f"{LOST.message}\nMeanwhile: the disk is full"))
+    assert f"{SEEN} no copy {MEANWHILE} the disk is full" in told
 
 
 @pytest.mark.parametrize(
@@ -150,8 +172,8 @@ def test_an_auditor_finds_writes_skips_and_versions_and_no_claim_of_compliance()
 
 def test_the_words_of_users_and_servers_are_escaped_and_redacted() -> None:
     bad = '"><img src=x> password=hunter2hunter2'
-    message = advised(f"{bad}\nCause:     {bad}", Advice((Item(bad, bad),), bad))
-    red = replace(LOST, name=bad, subject=bad, message=message)
+    explanation = Explanation(bad, causes=[bad], advice=Advice((Suggestion(bad, bad),), bad))
+    red = result_with(explanation, name=bad, subject=bad)
     checks = [Check(red, bad, [Failure(bad, red, replace(WAITED, who=bad, after=bad, risk=bad))])]
     run = replace(run_of(verdict(red), checks, {"Kubernetes": bad, "run": bad}, PROMISES), caveats=[bad])
     for told in (render(run), without_results(bad)):
@@ -171,7 +193,7 @@ def test_writes_count_as_they_were_last_read_by_a_step_that_judged_them(tmp_path
 
 def test_settings_that_are_too_slow_stand_before_what_the_fault_has_done() -> None:
     cause = budget("takeover", ("down-after", 60)).cause(30)
-    told = page(replace(LOST, message=f"It took too long.\nCause:     2 of 3 replicas\nSeen:      {cause}"))
+    told = page(result_with(Explanation("It took too long.", causes=["2 of 3 replicas"], observations=[cause])))
     assert told.index("down-after 60") < told.index("2 of 3 replicas")
 
 
@@ -254,9 +276,12 @@ def test_the_command_of_a_whole_run_is_this_installation_s_or_none(commands) -> 
 
 def test_equal_reds_are_one_card_a_change_is_given_once_and_the_header_counts_both() -> None:
     def red(name: str, status: str, words: str) -> Result:
-        steps = (Item("[no-copy] Save first."), Item("[no-copy] Turn copies on.", "copies: 1"))
-        message = advised(words, Advice(steps, f"prove {name}"))
-        return replace(LOST, name=name, status=status, message=message)
+        steps = (
+            Suggestion("[no-copy] Save first.", codes=["no-copy"]),
+            Suggestion("[no-copy] Turn copies on.", "copies: 1", codes=["no-copy"]),
+        )
+        explanation = Explanation(words, advice=Advice(steps, f"prove {name}"))
+        return result_with(explanation, name=name, status=status)
 
     told = page(red("a", "failed", "Lost."), red("b", "broken", "Refused."), red("c", "broken", "Refused."))
     assert re.findall("<pre>(.*?)</pre>", html.unescape(told), re.S) == ["copies: 1", "prove a", "prove b &&\nprove c"]
@@ -266,10 +291,11 @@ def test_equal_reds_are_one_card_a_change_is_given_once_and_the_header_counts_bo
 
 def test_what_broke_afterwards_is_said_once_and_does_not_hide_what_the_check_has_seen() -> None:
     restart = "web-1 has restarted once"
-    message = f"Turned away.\nSeen:      no preStop hook\nAfterwards: A restart.\nSeen:      {restart}"
-    message = explained(Outcome("failed", message), [restart]).message
-    assert message.count(restart) == 1
-    assert f"Seen no preStop hook Why {restart}" in words_of(page(replace(LOST, message=message)))
+    first = Explanation("Turned away.", observations=["no preStop hook"])
+    both = first.followed_by(Explanation("A restart.", observations=[restart]), AFTERWARDS)
+    diagnosed = explained(Outcome("failed", both), [restart]).explanation
+    assert str(diagnosed).count(restart) == 1
+    assert f"{SEEN} no preStop hook {WHY} {restart}" in words_of(page(result_with(diagnosed)))
 
 
 @pytest.mark.parametrize(

@@ -187,8 +187,10 @@ def test_descriptions_of_scenario_rule_and_capability_are_shown(mixture: Run) ->
 
 def test_a_failure_speaks_to_the_owner_first_and_keeps_the_trace_apart(mixture: Run) -> None:
     details = mixture.results["Fails inside a rule"]["statusDetails"]
-    assert details["message"].splitlines()[0] == "1 confirmed order is missing."
-    assert "Last seen:" in details["message"].splitlines()[1]
+    explanation = explanation_in(mixture.results["Fails inside a rule"])
+    assert details["message"] == str(explanation)
+    assert explanation.headline == "1 confirmed order is missing."
+    assert explanation.details[0].label == "Last seen", "the step's own label"
     assert "Traceback" not in details["message"]
     assert "order_is_missing" in details["trace"]
     assert "AssertionError: 1 confirmed" not in details["trace"], "it is said above"

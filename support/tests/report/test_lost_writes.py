@@ -4,7 +4,10 @@ from pathlib import Path
 
 import pytest
 
+from holdfast.base.explanation import labelled
 from holdfast.report.model import read_run
+from holdfast.report.outages import OUTAGE
+from holdfast.report.stored_explanation import explanation_in
 from holdfast.report.summary import summary
 from holdfast.report.verdict import RunVerdict
 from support.tests.marks import marks_tests
@@ -25,8 +28,8 @@ def ran(tmp_path_factory):
 
 def test_a_green_scenario_shows_each_way_and_its_streak(ran):
     streak = "the last 870 requests succeeded in a row, over 87 s"
-    assert f"Outage:    sales: away for 2.85 to 3.15 s, promised 30 s; {streak}" in ran.text
-    assert "Outage:    by proxy: away for 0.85 to 1.15 s, promised 30 s" in ran.text
+    assert labelled(OUTAGE, f"sales: away for 2.85 to 3.15 s, promised 30 s; {streak}") in ran.text
+    assert labelled(OUTAGE, "by proxy: away for 0.85 to 1.15 s, promised 30 s") in ran.text
     assert "| the database crashes: by proxy | 0.85 to 1.15 s | 30 s |" in ran.summary_md
 
 
@@ -46,6 +49,6 @@ def test_a_red_first_line_gets_the_figure_of_the_table(ran):
 
 
 def test_the_time_without_any_success_is_judged_by_the_published_figure(ran):
-    first = ran.by_name["Never away"]["statusDetails"]["message"].splitlines()[0]
+    first = explanation_in(ran.by_name["Never away"]).headline
     assert first.endswith("longer than 2: sales: no request succeeded for 2.85 to 3.15 s.")
     assert "| the database crashes: sales | 2.85 to 3.15 s | 2 s |" in ran.summary_md

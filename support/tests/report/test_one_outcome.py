@@ -15,6 +15,7 @@ import pytest
 from hamcrest import is_
 
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.explanation import WHY, Explanation
 from holdfast.base.settings import settings_from
 from holdfast.base.waiting import eventually
 from holdfast.commands.test import run
@@ -24,7 +25,7 @@ from holdfast.report.environment import LEFT, write_environment
 from holdfast.report.outages import Failure
 from holdfast.report.summary import summary
 from holdfast.runner import conclusion, lifecycle
-from support.tests.report.test_first_page import KEPT, LOST, WAITED, run_with, verdict
+from support.tests.report.test_first_page import KEPT, LOST, WAITED, result_with, run_with, verdict
 from support.tests.report.test_summary import Chat, chat  # noqa: F401 (a fixture)
 
 
@@ -164,7 +165,7 @@ def test_the_chat_gets_its_own_markup() -> None:
         "1 of 2 checks are green; 1 promise is kept, 1 is broken.",
         "",
         "• A ring is missing.",
-        "    Why: nobody copies",
+        f"    {WHY}: nobody copies",
         "",
         "*Customers waited*",
         "• the database | its machine crashes: 20.10 to 20.40 s (promised 30 s)",
@@ -181,7 +182,7 @@ def test_a_message_stays_short_however_much_is_red() -> None:
     "sign", ["<!channel>", "<b>", "@here", "@octocat", "#12", "[click](x)", "![i](x)", "**x**", "_x_", "~x~", "`x`"]
 )
 def test_names_and_messages_format_nothing_and_call_nobody(sign: str) -> None:
-    red = replace(LOST, subject=f"one {sign}", message=f"a {sign} b\nCause: c {sign}")
+    red = result_with(Explanation(f"a {sign} b", causes=[f"c {sign}"]), subject=f"one {sign}")
     judged, failures = verdict(KEPT, red), [Failure(f"d {sign}", red, WAITED)]
     for told in (
         summary(run_with(red, KEPT, failures=failures)),

@@ -14,25 +14,25 @@ import pytest
 
 from holdfast import cli
 from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.explanation import CHANGE, WHY, Explanation
 from holdfast.clusters import choice
 from holdfast.commands.test import run
 from holdfast.report import folders
-from holdfast.report.advice import advised
 from holdfast.report.outages import Failure
 from holdfast.report.summary import post, summary
 from holdfast.report.writes import Writes
-from support.tests.report.test_first_page import FIX, KEPT, LOST, PATCH, WAITED, run_with
+from support.tests.report.test_first_page import FIX, KEPT, LOST, MISSING_RING, PATCH, WAITED, result_with, run_with
 
 
 def test_the_summary_has_the_verdict_each_cause_its_fix_and_what_the_failure_cost() -> None:
-    red = replace(LOST, uuid="red", message=advised(LOST.message, FIX))
+    red = result_with(replace(MISSING_RING, advice=FIX), uuid="red")
     failures = [Failure("the database | its machine crashes", KEPT, WAITED)]
     assert summary(run_with(KEPT, red, failures=failures, writes=Writes(400, 0))).split("\n\n") == [
         "**1 promise is broken**",
         "- shop: 1 broken, 1 kept",
         "**✕ Broken:** A ring is missing.",
-        "- Why: nobody copies",
-        f"Change: Turn copies on.\n````\n{PATCH}\n````",
+        f"- {WHY}: nobody copies",
+        f"{CHANGE}: Turn copies on.\n````\n{PATCH}\n````",
         f"Prove it:\n```\n{FIX.prove}\n```",
         "| Failure | Customers waited | Promised | In time | Confirmed writes |\n"
         "| --- | --- | --- | --- | --- |\n"
@@ -43,8 +43,14 @@ def test_the_summary_has_the_verdict_each_cause_its_fix_and_what_the_failure_cos
 def test_the_summary_names_what_was_skipped_and_the_remedy() -> None:
     skipped = replace(LOST, status="skipped", message="this account may not patch pods")
     assert "- Skipped JS-2: this account may not patch pods" in summary(run_with(KEPT, skipped)).splitlines()
-    unknown = replace(LOST, status="broken", message=f"Not judged.\nCause: {'word ' * 100}\nRemedy: name it")
-    assert " word ...\n\nChange: name it\n" in summary(run_with(unknown))
+    unknown = result_with(Explanation("Not judged.", causes=["word " * 100], remedies=["name it"]), status="broken")
+    assert f" word ...\n\n{CHANGE}: name it\n" in summary(run_with(unknown))
+
+
+def test_an_old_result_has_the_same_summary() -> None:
+    old = replace(LOST, message="Lost.\nCause:     nobody copies\nRemedy:    name it", explanations={})
+    new = result_with(Explanation("Lost.", causes=["nobody copies"], remedies=["name it"]))
+    assert summary(run_with(old)) == summary(run_with(new))
 
 
 class Chat(BaseHTTPRequestHandler):

@@ -12,6 +12,7 @@ from behave.model_core import Status
 from behave.parser import parse_feature
 
 from holdfast.base.errors import Broken, Unknown, unsafe_target
+from holdfast.base.explanation import Explanation
 from holdfast.checks.advice import logs_to_read
 from holdfast.checks.web import causes
 from holdfast.checks.web.causes import causes_of_errors
@@ -19,7 +20,7 @@ from holdfast.checks.web.customers import Customers
 from holdfast.checks.web.generic_system import GenericSystem
 from holdfast.checks.workloads import replacement
 from holdfast.discovery import namespace
-from holdfast.report.advice import Advice, Item, split
+from holdfast.report.advice import Advice, Item
 from holdfast.report.outcome import BROKEN, FAILED, Outcome, with_advice
 from holdfast.runner import advising
 from holdfast.scenario.world import World
@@ -109,8 +110,8 @@ def test_a_pass_is_unstable_until_the_finding_is_gone(tmp_path, home, monkeypatc
     [
         (Outcome(FAILED, "Away."), (Item("Do."),), Advice((Item("Do."),), "it")),
         (Outcome(FAILED, "Away."), (), Advice(look_at=(Item('in the report: "pods"'), Item("the log")))),
-        (Outcome(BROKEN, "Refused.\nChange:    Do."), (), Advice((Item("Do."),), "it")),
-        (Outcome(BROKEN, "Not judged.\nRemedy:    Wait."), (), Advice()),
+        (Outcome(BROKEN, Explanation("Refused.", advice=Advice((Item("Do."),)))), (), Advice((Item("Do."),), "it")),
+        (Outcome(BROKEN, Explanation("Not judged.", remedies=["Wait."])), (), Advice()),
         (Outcome(BROKEN, "Cordoned. Wait.", error=unsafe_target("Cordoned.", "Wait.")), (), Advice()),
         (
             Outcome(BROKEN, "Too few.", error=Unknown()),
@@ -120,7 +121,7 @@ def test_a_pass_is_unstable_until_the_finding_is_gone(tmp_path, home, monkeypatc
     ],
 )
 def test_a_red_message_ends_with_a_change_a_remedy_or_a_place(outcome, changes, told):
-    assert split(with_advice(outcome, Advice(changes, "it", (Item("the log"),)), ["pods"]).message)[1] == told
+    assert with_advice(outcome, Advice(changes, "it", (Item("the log"),)), ["pods"]).explanation.advice == told
 
 
 def test_a_check_that_needs_a_second_replica_gets_it_with_what_that_would_uncover(tmp_path, home):

@@ -11,6 +11,7 @@ from holdfast.base.errors import Unknown
 from holdfast.runner import lifecycle
 from holdfast.scenario.injection.injector import Injector, after_a_loss
 from holdfast.scenario.world import World
+from support.tests.explained import raises_explained
 
 
 def broken() -> None:
@@ -65,11 +66,11 @@ def test_an_invariant_is_filed_where_the_scenario_speaks_for_it(
 
 def test_nothing_is_said_of_a_return_when_nothing_was_lost() -> None:
     world = World(MagicMock(), "js1152")
-    with pytest.raises(Unknown, match="no step has named any injector yet"):
+    with raises_explained(Unknown, headline="named any injector"):
         after_a_loss(world)
     made = Injector(world, MagicMock(), MagicMock(), {}, {})
     world.things.put(made)
-    with pytest.raises(Unknown, match="nothing was broken before"):
+    with raises_explained(Unknown, headline="nothing was broken before"):
         after_a_loss(world)
     made.struck = True
     assert after_a_loss(world) is made

@@ -24,6 +24,7 @@ from holdfast.runner import agreed_limits
 from holdfast.runner.order import order_of
 from holdfast.runner.subjects import Subject, for_every_subject, may_run, subject_of, subjects_of
 from support.tests import forked
+from support.tests.explained import raises_explained
 
 TEXT = """
 Feature: Failover
@@ -137,8 +138,9 @@ def test_limits_that_change_nothing_are_told_with_all_other_mistakes(tmp_path: P
     file.write_text(f"{begin}cluster: {{namespace: x}}\n{AGREED}")
     assert load_profile(str(file)).limits
     file.write_text(f"{begin}clustr: {{namespace: x}}\n{AGREED.replace('30 seconds', '31 seconds')}")
-    with pytest.raises(Refusal, match=r'(?s)2 mistakes.*clustr.*JS-503: no sentence says "31 seconds"') as refusal:
+    with raises_explained(Refusal, headline="2 mistakes", detail='JS-503: no sentence.*"31 seconds"') as refusal:
         load_profile(str(file))
+    assert "clustr" in refusal.value.explanation.details[0].text
     assert refusal.value.exit_code == ExitCode.USAGE
 
 

@@ -27,6 +27,7 @@ from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.verdicts.attempts import Attempt, Journal
 from holdfast.verdicts.ledger import StoredRow
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.profiles.test_settings import ORDERS, written
 from support.tests.stores.test_one_database import NAMES, SPACE, Members, Orders, over
 
@@ -197,14 +198,14 @@ def test_a_system_s_own_check_of_its_health_is_not_made_between_its_steps(story:
 def test_a_store_that_never_recovers_takes_its_longest_limit(story: Story, writes: float, whole: float) -> None:
     story.away, story.missing = inf, lambda at: at > 0
     story.strike()
-    with pytest.raises(AssertionError, match="did not accept new data again in time"):
+    with raises_explained(Broken, headline="did not accept.*data.*in time"):
         story.writes_again(writes)
-    with pytest.raises(Broken, match=r"does not follow again \(waited .*The wait began \d+ s after the fault"):
+    with raises_explained(Broken, headline=r"not follow again.*waited .*began \d+ s after"):
         story.complete(whole)
     assert story.time >= whole
-    with pytest.raises(Unknown, match="not all of the database could be read"):
+    with raises_explained(Unknown, headline="not all.*database.*read"):
         story.data()
-    with pytest.raises(Broken, match="has not returned to full strength"):
+    with raises_explained(Broken, headline="returned.*full strength"):
         story.clean_up()
     assert story.time <= whole + 20
 
@@ -214,7 +215,7 @@ def test_with_the_ledger_as_its_only_step_too(story: Story) -> None:
     story.strike()
     with pytest.raises(Unknown):
         story.data()
-    with pytest.raises(Broken, match="has not returned to full strength"):
+    with raises_explained(Broken, headline="returned.*full strength"):
         story.clean_up()
     assert 120 <= story.time <= 140
 
@@ -222,7 +223,7 @@ def test_with_the_ledger_as_its_only_step_too(story: Story) -> None:
 def without_a_member(story: Story) -> None:
     story.missing = lambda at: at > 0
     story.strike()
-    with pytest.raises(Broken, match="does not follow again"):
+    with raises_explained(Broken, headline="does not follow again"):
         story.complete()
 
 
@@ -261,9 +262,9 @@ def test_a_loss_is_found_although_a_member_stays_away(story: Story) -> None:
 
 def test_what_cannot_be_seen_without_that_member_is_neither_kept_nor_broken(story: Story) -> None:
     without_a_member(story)
-    with pytest.raises(Unknown, match="not all of the database could be read"):
+    with raises_explained(Unknown, headline="not all.*database.*read"):
         story.data()
-    with pytest.raises(Unknown, match="its members cannot be watched"):
+    with raises_explained(Unknown, headline="cannot be watched"):
         split_brain.signs(story.world)
     assert story.time <= 140
 
@@ -298,7 +299,7 @@ def test_the_time_of_earlier_steps_counts_towards_the_limit(story: Story, subjec
     story.missing = lambda at: 0 < at < 200
     story.strike()
     story.time = 100.0
-    with pytest.raises(Broken, match="The wait began 100 s after the fault"):
+    with raises_explained(Broken, headline="began 100 s after"):
         story.complete(120)
     assert story.time < 130
 

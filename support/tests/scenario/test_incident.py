@@ -35,6 +35,7 @@ from support.tests.controls.customers import (
     failover,
     happened,
 )
+from support.tests.explained import raises_explained
 
 
 def seen_by(incident: Any) -> Any:
@@ -105,11 +106,11 @@ def test_the_list_of_sales_is_read_when_the_application_is_back() -> None:
 
 def test_what_nobody_broke_cannot_be_judged() -> None:
     world = World(MagicMock(), "js503")
-    with pytest.raises(Unknown, match="nothing was broken yet"):
+    with raises_explained(Unknown, headline="nothing was broken yet"):
         PostgresFailover.of(world)
     world.incident = happened(MasterFailover(world, customers([]), POD, watched()))
     assert Incident.of(world) is world.incident
-    with pytest.raises(Unknown, match="what was broken tells nothing of this: db-0"):
+    with raises_explained(Unknown, headline="tells nothing.*db-0"):
         PostgresFailover.of(world)
 
 
@@ -120,7 +121,7 @@ def test_customers_who_wait_longer_are_told_from_those_of_before(longer: float, 
     incident.world = fake(things=fake(get=lambda _: fake(open=[])))  # the failure is over
     assert served.grew_by(0.45, 0.75).matches(served.waits(incident)) is kept
     few = happened(Incident(incident.world, customers(slow[200:]), None))
-    with pytest.raises(Unknown, match="too few customers came: 101 before"):
+    with raises_explained(Unknown, headline="too few.* 101 before"):
         served.waits(few)
 
 

@@ -8,6 +8,7 @@ from unittest.mock import MagicMock
 
 import pytest
 
+from holdfast.base.explanation import CAUSE, labelled
 from holdfast.base.waiting import Deadline
 from holdfast.faults.base import Injection
 from holdfast.runner import lifecycle
@@ -116,7 +117,7 @@ def test_a_restart_that_no_fault_explains_is_the_cause_of_a_red_scenario(
     world.things.put(Injector(world, MagicMock(), restarts, {}, {}, lasting))
     lifecycle.finish(world, failed=True, abort=str)
     why = f"django-1 has restarted once (its liveness probe failed after the database was hit: {FAILED})"
-    assert capfd.readouterr().out.split() == ["Cause:", *why.split()]
+    assert capfd.readouterr().out.split() == labelled(CAUSE, why).split()
 
 
 def test_restarts_of_a_sidecar_count_wherever_it_is_listed_and_those_of_a_preparation_do_not() -> None:

@@ -20,6 +20,7 @@ from holdfast_examples.common.binding.rejections import (
     is_explained,
     is_refused_because,
 )
+from support.tests.explained import raises_explained
 
 TAKEN = RejectionReason("the name is taken", 409, {"error": "taken"}, {"/sale": 400})
 
@@ -50,15 +51,15 @@ def test_what_is_not_refused_for_its_reason_is_named(seen: InvalidRequests, word
 
 def test_a_trace_is_named_and_nobody_who_looked_is_unknown() -> None:
     demand_unchanged(InvalidRequests("Taking a name", [], list))
-    with pytest.raises(Broken, match="Taking a name has changed what is stored"):
+    with raises_explained(Broken, headline="Taking a name.*changed"):
         demand_unchanged(InvalidRequests("Taking a name", [], lambda: ["1 row is new"]))
-    with pytest.raises(Unknown, match="no step has noted"):
+    with raises_explained(Unknown, headline="no step has noted"):
         demand_unchanged(attempt(409))
 
 
 @pytest.mark.parametrize("table", [None, [], [{"mistake": "something else"}]])
 def test_a_table_of_mistakes_has_known_ones_only(table: Any) -> None:
-    with pytest.raises(Unknown, match="table of mistakes"):
+    with raises_explained(Unknown, headline="table of mistakes"):
         mistakes_of(table, ["a quantity of zero"])
 
 

@@ -6,13 +6,12 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-import pytest
-
 from holdfast.base.errors import Unknown
 from holdfast.base.feature_files import read
 from holdfast.base.paths import project_dir
 from holdfast.runner.vocabulary import all_victims
 from holdfast.scenario.injection.victim import IN_THE_NETWORK, Victim
+from support.tests.explained import raises_explained
 
 VICTIMS = sorted(all_victims(), key=lambda one: len(one.name), reverse=True)
 FOR_SOME_TIME = re.compile(r" for (up to )?\d+ \w+$")
@@ -47,7 +46,7 @@ def test_every_feature_lets_only_possible_things_happen() -> None:
 
 def test_what_is_not_possible_is_refused_with_what_is() -> None:
     machine = next(one for one in VICTIMS if one.name == "every machine")
-    with pytest.raises(Unknown, match="every machine is full for some time; possible is that it is without power"):
+    with raises_explained(Unknown, headline="every machine is full.*possible.*without power"):
         machine.suffer(NO_WORLD, "is full", 5)
-    with pytest.raises(Unknown, match="every machine crashes"):
+    with raises_explained(Unknown, headline="every machine crashes"):
         machine.lose(NO_WORLD, "crashes")

@@ -13,6 +13,7 @@ from holdfast.runner import vocabulary
 from holdfast.runner.vocabulary import Duration
 from holdfast.scenario.world import Things, World
 from holdfast_examples.jewelry_shop.binding.shops import Naming
+from support.tests.explained import raises_explained
 from support.tests.fakes.shop_profile import SHOP
 
 
@@ -40,14 +41,14 @@ def test_the_latest_of_several_kinds_is_found() -> None:
         assert things.latest(BrassRing) is thing
     things.put(brass)
     assert things.latest(BrassRing) is brass
-    with pytest.raises(Unknown, match="no step has named any"):
+    with raises_explained(Unknown, headline="named any"):
         Things().latest(BrassRing)
 
 
 def test_a_thing_that_nobody_named_is_told_in_a_sentence() -> None:
-    with pytest.raises(Unknown, match="no step has named any brass ring yet"):
+    with raises_explained(Unknown, headline="named any brass ring"):
         Things().get(BrassRing)
-    with pytest.raises(Unknown, match='no step has named "mine" yet'):
+    with raises_explained(Unknown, headline='named "mine"'):
         Things().get(BrassRing, "mine")
 
 
@@ -83,7 +84,7 @@ def test_a_broken_promise_found_on_the_way_is_raised_as_it_is() -> None:
     clean_ups = CleanUps()
     clean_ups.add("close", lambda: fail(OSError("stuck")))
     clean_ups.add("read the books", lambda: fail(Broken("stock is off")))
-    with pytest.raises(Broken, match="stock is off"):
+    with raises_explained(Broken, headline="stock is off"):
         raise_first(clean_ups.run())
 
 

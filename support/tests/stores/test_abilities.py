@@ -16,6 +16,7 @@ from holdfast.scenario.platform.store_abilities import ReportsPartitionRisks, Sw
 from holdfast.scenario.platform.store_compat import Ability
 from holdfast.scenario.traffic import Traffic
 from holdfast.verdicts.recovery_budget import NOT_DERIVED
+from support.tests.explained import raises_explained
 
 ABILITIES = [member for member in vars(store_abilities).values() if Ability in getattr(member, "__bases__", ())]
 
@@ -59,7 +60,7 @@ def test_listing_an_ability_does_not_provide_it():
     class Listed(Minimal, SwitchesOver):
         pass
 
-    with pytest.raises(Unknown, match="switchover"):
+    with raises_explained(Unknown, headline="switchover"):
         led_store.switchover_fault(make(Listed), "db-0", "", awaited=False)
 
 

@@ -49,6 +49,7 @@ from holdfast.stores.redis.view import agrees_on_one_master
 from holdfast.verdicts.attempts import Attempt
 from support.tests.checks.test_views import CACHE, POD, watched
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, shop
 from support.tests.profiles.test_settings import ORDERS, written
 from support.tests.stores.test_one_database import NAMES, SPACE, Orders, world  # noqa: F401 (a fixture)
@@ -116,8 +117,8 @@ def test_a_database_whose_copies_are_late_is_complete_and_may_not_lose_its_leade
     system.observer.ask_sql = _asynchronous(system.observer.ask_sql)  # type: ignore[method-assign]
     database = world.the(PostgresStore)
     assert database.problems(Deadline(1)) == []
-    with pytest.raises(
-        Refusal, match=r"(?s)lost with the leader of the orders: replicas are asynchronous.*data_loss"
+    with raises_explained(
+        Refusal, headline=r"lost.*leader.*orders.*data_loss", finding="postgres-async-replicas"
     ) as told:
         health_checks.refuse_loss(world, database)
     assert told.value.exit_code == ExitCode.UNSAFE_TARGET
@@ -138,7 +139,7 @@ def test_a_risk_that_passes_is_waited_for_and_a_setting_is_not(world: World) -> 
 
 def test_nothing_is_stopped_that_nobody_would_start_again(world: World) -> None:  # noqa: F811
     world.installation.cluster.records("-config", {"config": json.dumps({"pause": True})})  # type: ignore[attr-defined]
-    with pytest.raises(AssertionError, match=r"(?s)nothing was stopped.*the failover is paused"):
+    with raises_explained(Broken, headline="nothing was stopped", finding="failover-paused"):
         failures.lose_leader(world, "database", PodLoss.CRASH)
 
 
@@ -343,7 +344,7 @@ def test_a_label_that_two_programs_set_in_turn_tells_no_leader() -> None:
         [health_checks.Leadership("", disputes, 2, []) for disputes in ([], ["2 members are labelled leader"])]
     )
     scenario: Any = fake(suite=fake(limits=Limits(at_rest=0.5, steady=0.2)), eventually=eventually)
-    with pytest.raises(Broken, match="It is not certain who leads"):
+    with raises_explained(Broken, headline="certain who leads"):
         health_checks.demand_one_leader(scenario, fake(labelled=True, leadership=lambda _: next(sights)))
 
 

@@ -21,6 +21,7 @@ from holdfast_examples.jewelry_shop.binding.background import jobs, queued_work
 from holdfast_examples.jewelry_shop.binding.sales import baskets
 from holdfast_examples.jewelry_shop.binding.sign_in import web_session
 from support.tests.checks.test_views import watcher
+from support.tests.explained import raises_explained
 
 POD = Pod("redis-0", "u0", "10.0.0.1", "n1", True, "r1", {}, 0, False, "")
 
@@ -106,7 +107,7 @@ def test_a_basket_that_had_to_end_by_itself_proves_nothing() -> None:
     late = replace(
         GOOD[3], on_servers=[replace(one, before=401.0, after=401.5, left=0.0) for one in GOOD[3].on_servers]
     )
-    with pytest.raises(Unknown, match="longer than"):
+    with raises_explained(Unknown, headline="longer than"):
         durability.come_back_with_the_value(60).matches(replace(LOSSES, losses=[*GOOD[:3], late]))
 
 
@@ -239,10 +240,10 @@ def test_a_page_without_the_name_after_the_time_is_named(bad: Attempt, words: st
 
 def test_pages_that_were_not_opened_in_time_prove_nothing() -> None:
     few = [one for one in PAGES if one.start < 22 or one.start > 38]
-    with pytest.raises(Unknown, match="pages were opened in time"):
+    with raises_explained(Unknown, headline="django-1.* 1 pages"):
         web_session.stay_signed_in(12).matches(replace(VISITS, pages={"django-1": few}))
     between = [page(20, False, 503) if one.start == 20 else one for one in PAGES if one.start != 21]
-    with pytest.raises(Unknown, match="back between"):
+    with raises_explained(Unknown, headline="back between"):
         web_session.stay_signed_in(12).matches(replace(VISITS, pages={"django-1": between}))
 
 

@@ -20,6 +20,7 @@ from holdfast.stores.postgres.restore.way import CopyPlan, Pin
 from holdfast.stores.postgres.restore.ways.cnpg.archive import PLUGIN
 from holdfast.stores.postgres.restore.ways.cnpg.section import CLUSTERS, OBJECT_STORES, RecoverySection
 from holdfast.stores.postgres.restore.ways.cnpg.way import Recovery
+from support.tests.explained import raises_explained
 from support.tests.fakes.api_fake import FakeApi
 
 Json = dict[str, Any]
@@ -218,9 +219,9 @@ def test_a_failure_of_the_archive_is_told_from_one_of_the_drill(live: Platform) 
     way, first = live.way(), "error while checking the presence of first needed WAL in the archive"
     assert [one.rule for one in way.why("while restoring cluster: no target backup found")] == [rules.NO_BACKUP]
     assert [one.rule for one in way.why(first)] == [rules.WAL_GAP]
-    with pytest.raises(Unknown, match="refuses the copy's account"):
+    with raises_explained(Unknown, headline="refuses the copy's account"):
         way.why(f"An error occurred (AccessDenied)\n{first}")
-    with pytest.raises(Unknown, match="does not reach the archive"):
+    with raises_explained(Unknown, headline="not reach.*archive"):
         way.why("Could not connect to the endpoint URL")
 
 
@@ -238,5 +239,5 @@ def test_the_copy_runs_as_an_existing_service_account(live: Platform) -> None:
 
 
 def test_a_refused_identity_names_the_service_account_key(live: Platform) -> None:
-    with pytest.raises(Unknown, match=r"restore\.cnpg\.service_account"):
+    with raises_explained(Unknown, headline=r"restore\.cnpg\.service_account"):
         live.way().why("Unable to locate credentials")

@@ -26,6 +26,7 @@ from holdfast.stores.postgres.restore.ways.pg_dump import courier
 from holdfast.stores.postgres.restore.ways.pg_dump.courier import Trouble
 from holdfast.stores.postgres.restore.ways.pg_dump.section import DumpSection
 from holdfast.stores.postgres.restore.ways.pg_dump.way import Dump
+from support.tests.explained import raises_explained
 from support.tests.faults.test_copies import HOME, Api, copy_of
 from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
@@ -257,5 +258,5 @@ def test_the_claim_must_be_known(claims: tuple[str, ...], told: str) -> None:
 def test_trouble_of_the_drill_is_no_cause() -> None:
     way = way_over(Api(), "dumps")
     assert [one.rule for one in way.why(f"{Trouble(courier.EMPTY, 'it is empty')}\n" * 2)] == [rules.EMPTY]
-    with pytest.raises(Unknown, match="no room"):
+    with raises_explained(Unknown, headline="no room"):
         way.why(str(Trouble(courier.UNKNOWN, "no room")))

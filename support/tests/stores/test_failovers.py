@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from holdfast.base.errors import ExitCode, Refusal
+from holdfast.base.errors import Broken, ExitCode, Refusal
 from holdfast.failover.failover import begin, demand_writes_again
 from holdfast.report.outages import PublishedOutage
 from holdfast.scenario.guards.cordons import reject_if_all_cordoned
@@ -18,6 +18,7 @@ from holdfast.stores.redis.failover import MasterFailover
 from holdfast.stores.redis.writer import CacheWriters
 from support.tests.checks import test_views as views
 from support.tests.controls.customers import FAULT, NO_WORLD, attempts, ended, happened
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import machine
 from support.tests.scenario.test_incident import seen_by
 from support.tests.stores.test_one_database import NAMES, SPACE, world  # noqa: F401 (a fixture)
@@ -48,7 +49,7 @@ def test_customers_of_a_cache_wait_until_a_write_is_accepted(monkeypatch: pytest
 
 def test_a_write_without_a_replica_is_accepted_in_time_and_a_refused_one_is_not() -> None:
     demand_writes_again(lost_master(2, 40).world, "cache", 30)
-    with pytest.raises(AssertionError, match="The cache did not accept new data again in time"):
+    with raises_explained(Broken, headline="The cache did not accept.*data.*in time"):
         demand_writes_again(lost_master(42, 0).world, "cache", 30)
 
 

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import Unknown
+from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
 from support.tests.stores import postgres_lab
 from support.tests.stores.lab import ADDRESSES, PROXY, Namespace, free_port, haproxy
@@ -33,14 +34,14 @@ def two_stores(cluster: Namespace, name: str) -> Namespace:
 
 @pytest.mark.parametrize(
     ("behind", "told"),
-    [(["neighbour-0"], "a server that is none of its members"), (["redis-0", "neighbour-0"], "also to neighbour-0")],
+    [(["neighbour-0"], "none of its members"), (["redis-0", "neighbour-0"], "also to neighbour-0")],
 )
 def test_a_way_to_another_redis(apart: Servers, behind: list[str], told: str) -> None:
     cluster = two_stores(namespace(ADDRESSES[:1]), "redis")
     cluster.serve("other", *behind)
     cache = apart.cache(cluster, writes_to=["own", "other"])
     for use in (cache.write, cache.try_out):
-        with pytest.raises(Unknown, match=told):
+        with raises_explained(Unknown, observation=told):
             use()
 
 
@@ -48,7 +49,7 @@ def test_a_proxy_that_does_not_say_which_server_answers(apart: Servers) -> None:
     cluster, port = two_stores(namespace(ADDRESSES[:1]), "redis"), free_port(PROXY)
     cluster.proxy("proxy", port)
     apart.start(PROXY, port, f'{SIGN_IN}rename-command INFO ""')
-    with pytest.raises(Unknown, match="does not pass INFO on"):
+    with raises_explained(Unknown, observation="not pass INFO"):
         apart.cache(cluster, writes_to=["own", f"proxy:{port}"]).try_out()
 
 
@@ -60,5 +61,5 @@ def test_a_way_to_another_postgresql(members: Any, tmp_path: Path, keys: dict[st
     cluster.proxy("proxy", members.port)
     with haproxy(tmp_path, PROXY, members.port, f"server other {ADDRESSES[0]}:{members.port}"):
         database = members.within(cluster, tmp_path, replicas=1, **keys).installation.database
-        with pytest.raises(Unknown, match="none of its members"), postgres_lab.writing(database):
+        with raises_explained(Unknown, observation="none of its members"), postgres_lab.writing(database):
             pass

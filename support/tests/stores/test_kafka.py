@@ -14,8 +14,8 @@ from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.stores.kafka import queries
 from holdfast.verdicts.ledger import compare
+from support.tests.explained import raises_explained
 from support.tests.observer.pod import output_in_pod
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.kafka_lab import OPEN, asked, end, node, reader, roles, stores
 from support.tests.stores.lab import PASSWORD, address, certificate, until
 
@@ -99,7 +99,7 @@ def groups():
 
 def test_no_topic_is_created_by_a_look_a_reader_or_a_late_write(store):
     """First, while there is no offsets topic."""
-    with raises_explained(Unknown, headline="there is no topic typo", remedy="`topics`"):
+    with raises_explained(Unknown, headline="no topic typo", remedy="`topics`"):
         store(topics=["typo"]).try_out()
     kafka = store(topics=["orders"])
     assert kafka.try_out() == []
@@ -180,30 +180,30 @@ def test_a_client_certificate_signs_in(store, pem):
 
 
 @pytest.mark.parametrize(
-    ("keys", "told"),
+    ("keys", "observation", "remedy"),
     [
-        (APP | {"password": "passwords/wrong"}, "SASL_AUTHENTICATION_FAILED.*Correct `user`"),
-        (APP | {"mechanism": "SCRAM-SHA-256"}, "it offers .*SCRAM-SHA-512.*key `mechanism`"),
-        (APP | {"port": OPEN}, "has no SASL"),
-        ({"port": SASL}, "closes the connection.*wants TLS or SASL"),
-        ({"port": TLS}, "closes the connection.*wants TLS or SASL"),
-        ({"port": TLS, "tls": True}, "closes the connection.*`certificate`"),
-        ({"tls": True}, "closes the connection.*wants TLS or SASL"),
-        (APP | {"prefix": ""}, "lacks Read, Write, Delete.*key `prefix`"),
-        (APP | {"user": "hoarder"}, "lacks Delete"),
-        (APP | {"user": "blind"}, "not shown the settings of the topic orders"),
-        (APP | {"topics": ["holdfast-events"]}, "not shown the topic holdfast-events"),
+        (APP | {"password": "passwords/wrong"}, "SASL_AUTHENTICATION_FAILED", "Correct `user`"),
+        (APP | {"mechanism": "SCRAM-SHA-256"}, "it offers .*SCRAM-SHA-512", "`mechanism`"),
+        (APP | {"port": OPEN}, "", "no SASL"),
+        ({"port": SASL}, "closes the connection", "TLS or SASL"),
+        ({"port": TLS}, "closes the connection", "TLS or SASL"),
+        ({"port": TLS, "tls": True}, "closes the connection", "`certificate`"),
+        ({"tls": True}, "closes the connection", "TLS or SASL"),
+        (APP | {"prefix": ""}, "lacks Read, Write, Delete", "`prefix`"),
+        (APP | {"user": "hoarder"}, "lacks Delete", ""),
+        (APP | {"user": "blind"}, "not shown.*settings.*topic orders", ""),
+        (APP | {"topics": ["holdfast-events"]}, "not shown the topic holdfast-events", ""),
     ],
 )
 @pytest.mark.parametrize("step", ["try_out", "write"])
-def test_an_obstacle_is_named_with_its_remedy_and_nothing_is_made(store, keys, told, step):
-    with pytest.raises(AccessDenied, match=f"(?s){told}") as denied:
+def test_an_obstacle_is_named_with_its_remedy_and_nothing_is_made(store, keys, observation, remedy, step):
+    with raises_explained(AccessDenied, observation=observation, remedy=remedy) as denied:
         getattr(store(**keys), step)()
     assert PASSWORD not in str(denied.value)
 
 
 def test_a_broker_that_advertises_localhost_is_told_so(store):
-    with pytest.raises(Unknown, match=f"advertises localhost:{LOCAL}.*\nRemedy"):
+    with raises_explained(Unknown, headline=f"advertises localhost:{LOCAL}", remedy="`port`"):
         store(port=LOCAL).try_out()
 
 

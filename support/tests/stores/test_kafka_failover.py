@@ -11,6 +11,7 @@ from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.stores.kafka import queries
 from holdfast.verdicts.ledger import compare
+from support.tests.explained import raises_explained
 from support.tests.stores.kafka_lab import asked, node, reader, roles, stores
 from support.tests.stores.lab import address, until
 
@@ -42,21 +43,21 @@ def store(nodes, tmp_path):
 
 
 def test_where_topics_cannot_be_deleted_none_is_made(store):
-    with pytest.raises(AccessDenied, match=r"(?s)TOPIC_DELETION_DISABLED.*delete\.topic\.enable"):
+    with raises_explained(AccessDenied, observation="TOPIC_DELETION_DISABLED", remedy=r"delete\.topic\.enable"):
         store().write()
     assert [one.name for one in asked(FIRST, metadata.MetadataRequest[9](topics=None)).topics] == ["orders"]
 
 
 @pytest.mark.parametrize(
-    ("numbers", "told"),
+    ("numbers", "headline", "remedy"),
     [
-        ([FIRST, SECOND, CONTROLLER], "kafka-2 is ready, but it is no broker"),
-        ([FIRST], f"advertises {address(SECOND)}"),
+        ([FIRST, SECOND, CONTROLLER], "kafka-2 .*no broker", "`controllers`"),
+        ([FIRST], f"advertises {address(SECOND)}", "`port`"),
     ],
     ids=["a controller among the brokers", "a broker left out"],
 )
-def test_a_profile_that_does_not_fit_the_brokers_is_told_so(nodes, tmp_path, numbers, told):
-    with stores(tmp_path, numbers) as store, pytest.raises(Unknown, match=f"{told}.*\nRemedy"):
+def test_a_profile_that_does_not_fit_the_brokers_is_told_so(nodes, tmp_path, numbers, headline, remedy):
+    with stores(tmp_path, numbers) as store, raises_explained(Unknown, headline=headline, remedy=remedy):
         store().try_out()
 
 

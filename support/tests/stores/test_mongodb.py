@@ -15,6 +15,7 @@ from holdfast.stores.mongodb.probe import result_of
 from holdfast.stores.mongodb.section import MongoSection
 from holdfast.stores.mongodb.store import qualified
 from holdfast.stores.mongodb.view import Member, View
+from support.tests.explained import raises_explained
 
 DATA, ARBITER = {}, {"arbiterOnly": True, "priority": 0}
 VOTELESS, DELAYED = {"votes": 0, "priority": 0}, {"secondaryDelaySecs": 60, "priority": 0}
@@ -111,7 +112,7 @@ def test_a_server_that_is_too_old_for_the_client_is_refused_and_not_called_silen
     observer = SimpleNamespace(ask_store=lambda *_, **__: {"members": [{"error": error, "code": 0}]})
     pods = [replace(member("a").pod, ip="10.0.0.1")]
     workload = SimpleNamespace(name="orders", pods=lambda: pods, system=SimpleNamespace(observer=observer))
-    with pytest.raises(AccessDenied, match=r"4\.4 or later"):
+    with raises_explained(AccessDenied, remedy=r"4\.4 or later"):
         Members(workload, section()).look()
 
 

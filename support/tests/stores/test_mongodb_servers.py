@@ -13,9 +13,9 @@ from holdfast.profiles.observer import Source
 from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.mongodb import rules
 from holdfast.verdicts.ledger import compare
+from support.tests.explained import raises_explained
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import certificate, until
 from support.tests.stores.mongodb_lab import Patient, lab, settled
 
@@ -79,25 +79,25 @@ def test_a_safe_set_has_one_primary_and_no_finding(three):
 
 
 @pytest.mark.parametrize(
-    ("user", "more", "told"),
+    ("user", "more", "observation", "remedy"),
     [
-        ("", {}, r"(?s)does not allow replSetGetStatus.*Name an account"),
-        ("", {"account": {"user": "root", "secret": "passwords/wrong"}}, "refuses the user root"),
-        ("application", {}, r'grantRolesToUser\("application", \[{role: "clusterMonitor"'),
-        ("monitor", {}, r'(?s)lacks createCollection, insert.*role: "readWrite", db: "holdfast"'),
-        ("modest", {"database": "shop"}, "in the database shop"),
+        ("", {}, "not allow replSetGetStatus", "Name an account"),
+        ("", {"account": {"user": "root", "secret": "passwords/wrong"}}, "refuses the user root", ""),
+        ("application", {}, "", r'grantRolesToUser\("application", \[{role: "clusterMonitor"'),
+        ("monitor", {}, "lacks createCollection, insert", 'role: "readWrite", db: "holdfast"'),
+        ("modest", {"database": "shop"}, "database shop", ""),
     ],
     ids=["no account", "wrong password", "may not look", "may not write", "another database"],
 )
-def test_an_account_that_will_not_do_is_told_with_the_remedy(three, user, more, told):
-    with pytest.raises(AccessDenied, match=told) as denial:
+def test_an_account_that_will_not_do_is_told_with_the_remedy(three, user, more, observation, remedy):
+    with raises_explained(AccessDenied, observation=observation, remedy=remedy) as denial:
         three.store(THREE, user, **more).try_out()
     assert "open-sesame" not in str(denial.value)
 
 
 @pytest.mark.parametrize("lacking", [0, 2], ids=["the primary", "a secondary"])
 def test_a_profile_that_lacks_a_member_is_told_so(three, lacking):
-    with pytest.raises(AccessDenied, match=f"members that the profile lacks: {three.host(lacking)}"):
+    with raises_explained(AccessDenied, observation=f"profile lacks: {three.host(lacking)}"):
         three.store([one for one in THREE if one != lacking], "modest").try_out()
 
 
@@ -245,7 +245,7 @@ def test_a_second_replica_set_of_the_same_name_is_a_dispute_and_a_risk(mongo):
 
 def test_a_server_beside_it_is_neither_a_member_nor_written_to(mongo):
     mongo.start((0, 1))
-    with raises_explained(AccessDenied, observation="servers without a replica set"):
+    with raises_explained(AccessDenied, observation="without a replica set"):
         mongo.store((0, 1)).try_out()
     store = mongo.store([0])
     assert store.members.unreached(mongo.host(0), store.look()) == []
@@ -259,7 +259,7 @@ def test_a_server_beside_it_is_neither_a_member_nor_written_to(mongo):
 def test_a_server_alone_with_tls_and_a_client_certificate(mongo, tmp_path):
     pem = certificate(tmp_path)
     mongo.start([0], "--tlsMode", "requireTLS", "--tlsCertificateKeyFile", pem, "--tlsCAFile", pem)
-    with raises_explained(AccessDenied, remedy="set `tls` in the profile"):
+    with raises_explained(AccessDenied, remedy="set `tls`"):
         mongo.store([0], observer=Patient(5)).try_out()
 
     def store(**entry):
@@ -279,7 +279,7 @@ def test_no_part_of_a_sharded_cluster_is_written_to(mongo):
     mongo.found({0: {}}, configsvr=True)
     mongo.start([1], "--configdb", f"rs/{mongo.host(0)}", program="mongos")
     for number, told in ((1, "is a mongos"), (0, "is a configsvr")):
-        with pytest.raises(AccessDenied, match=f"(?s){told}.*no sharded cluster"):
+        with raises_explained(AccessDenied, observation=told, remedy="no sharded cluster"):
             mongo.store([number]).write()
 
 

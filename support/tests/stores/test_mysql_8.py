@@ -11,9 +11,9 @@ import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from holdfast.base.errors import AccessDenied
+from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import Issued, issue
 from support.tests.observer.pod import output_in_pod
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import PASSWORD, free_port, until, write, wrong_with
 from support.tests.stores.mysql_lab import HOSTS, OWN, Servers, servers
 from support.tests.stores.test_mysql_replication import OPERATED, codes, end
@@ -102,7 +102,7 @@ def test_certificates_are_shown_and_verified(lab: Servers) -> None:
 
     own = {"certificate": "tls/crt", "key": "tls/key"}
     assert outside(authority="tls/ca", **own).try_out() == []
-    with raises_explained(AccessDenied, remedy="`tls` if the account demands it"):
+    with raises_explained(AccessDenied, remedy="`tls`.*account demands"):
         outside(authority="tls/ca").try_out()
     with raises_explained(AccessDenied, remedy="Name the CA"):
         outside(authority="tls/other", **own).try_out()

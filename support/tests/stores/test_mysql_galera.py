@@ -12,7 +12,7 @@ from holdfast.base.waiting import Deadline
 from holdfast.failover.led_store import LedStore
 from holdfast.faults.crashes import PodsKilled
 from holdfast.scenario.guards.safety import demand_harmless
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import SPACE, free_port, until, write
 from support.tests.stores.mysql_lab import HOSTS, OWN, Servers, servers
 from support.tests.stores.test_mysql_replication import codes, end

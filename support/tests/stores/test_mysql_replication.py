@@ -14,8 +14,8 @@ from holdfast.base.ownership import NotOwned
 from holdfast.base.waiting import Deadline
 from holdfast.observer.agent.queries import ask
 from holdfast.stores.mysql import client, pods
+from support.tests.explained import raises_explained
 from support.tests.patience import HUNG_S
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import PASSWORD, SPACE, until, write, wrong_with
 from support.tests.stores.mysql_lab import HOSTS, OWN, Servers, servers
 
@@ -105,23 +105,25 @@ def test_confirmed_rows_are_read_back_from_every_member(lab: Servers, account: d
 
 
 @pytest.mark.parametrize(
-    ("account", "entry", "told"),
+    ("account", "entry", "observation", "remedy"),
     [
-        ({"secret": "passwords/wrong"}, {}, "Access denied.*\n.*Correct `account`"),
-        ({"user": "admin"}, {}, "would write through `read_only`.*\n.*CREATE USER holdfast.*SLAVE MONITOR"),
-        ({"user": "blind"}, {}, r"GRANT SLAVE MONITOR ON \*\.\* TO 'blind'"),
-        ({"user": "careless"}, {}, r"GRANT DROP ON `holdfast`\.\* TO 'careless'"),
-        ({"user": "app", "database": "myxshop"}, {}, "may not make, fill and drop"),
-        ({"user": "metered"}, {}, "MAX_CONNECTIONS_PER_HOUR 100, which holdfast would use up"),
-        ({"user": "narrow"}, {}, "may have 3 connections"),
-        ({}, {"galera": True}, "Remove `galera`"),
-        ({}, {"tls": True}, "Set `tls`"),
+        ({"secret": "passwords/wrong"}, {}, "Access denied", "Correct `account`"),
+        ({"user": "admin"}, {}, "through `read_only`", "CREATE USER holdfast.*SLAVE MONITOR"),
+        ({"user": "blind"}, {}, "", r"GRANT SLAVE MONITOR ON \*\.\* TO 'blind'"),
+        ({"user": "careless"}, {}, "", r"GRANT DROP ON `holdfast`\.\* TO 'careless'"),
+        ({"user": "app", "database": "myxshop"}, {}, "may not make.*myxshop", ""),
+        ({"user": "metered"}, {}, "MAX_CONNECTIONS_PER_HOUR 100,", ""),
+        ({"user": "narrow"}, {}, " 3 connections", ""),
+        ({}, {"galera": True}, "", "Remove `galera`"),
+        ({}, {"tls": True}, "", "Set `tls`"),
     ],
     ids=["password", "root", "no sight", "no drop", "other database", "quota", "connections", "no galera", "no tls"],
 )
-def test_what_keeps_the_suite_out_has_its_remedy(lab: Servers, account: Any, entry: Any, told: str) -> None:
+def test_what_keeps_the_suite_out_has_its_remedy(
+    lab: Servers, account: Any, entry: Any, observation: str, remedy: str
+) -> None:
     for begin in ("try_out", "write"):
-        with pytest.raises(AccessDenied, match=told) as denial:
+        with raises_explained(AccessDenied, observation=observation, remedy=remedy) as denial:
             getattr(lab.store(account, **entry), begin)()
         assert PASSWORD not in str(denial.value)
 
@@ -357,7 +359,7 @@ def test_outside_it_is_known_by_its_address_alone(lab: Servers) -> None:
     traffic = store.write()
     assert write(traffic) == ("ok", store.identity().server)
     assert [row.seq for row in store.read_back(traffic)] == [0]
-    with raises_explained(Unknown, headline="may use it until it is 20 minutes old"):
+    with raises_explained(Unknown, headline="until.* 20 minutes"):
         lab.store(**entry).remove_own_data()
     lab.cluster.serve("orders", "orders-1", port=lab.port)
     assert "read-only" in store.try_out()[0]
@@ -365,5 +367,5 @@ def test_outside_it_is_known_by_its_address_alone(lab: Servers) -> None:
         store.read_back(traffic)
     lab.cluster.serve("orders", "orders-0", port=lab.port)
     end(world)
-    with raises_explained(AccessDenied, observation="would write through"):
+    with raises_explained(AccessDenied, observation="through"):
         lab.store({"user": "admin"}, **entry).write()

@@ -22,6 +22,7 @@ from holdfast.scenario.world import World
 from holdfast.stores.postgres.kind import PostgresStore
 from holdfast.stores.redis.kind import RedisStore
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 from support.tests.profiles.test_settings import ORDERS, written
 
@@ -141,15 +142,15 @@ def test_a_primary_that_misses_one_question_is_not_taken_for_safe(world: World) 
         return fake(error="time is over", sqlstate="") if missed else answer(host, *question, **more)
 
     members.ask_sql = forgetful  # type: ignore[method-assign,assignment]
-    with pytest.raises(Unknown, match="no primary of orders could be asked"):
+    with raises_explained(Unknown, headline="no primary of orders"):
         database.risks(Deadline(1))
 
 
 def test_a_component_that_is_not_there_is_told_with_those_that_are(world: World) -> None:
     assert world.the(PostgresStore) is world.installation.database
-    with pytest.raises(Unknown, match='the profile has no PostgresStore "oven"; it has orders'):
+    with raises_explained(Unknown, headline='no PostgresStore "oven".*orders'):
         world.the(PostgresStore, "oven")
-    with pytest.raises(Unknown, match="the profile names no Redis"):
+    with raises_explained(Unknown, headline="names no Redis"):
         world.the(RedisStore)
 
 
@@ -158,6 +159,6 @@ def test_of_several_one_must_be_named(world: World) -> None:
     bills = PostgresStore(world.installation, "orders")
     bills.name = "bills"
     world.installation.components = [database, bills]
-    with pytest.raises(Unknown, match="several PostgresStore, and none was asked for by name; it has orders, bills"):
+    with raises_explained(Unknown, headline="several PostgresStore.*orders, bills"):
         world.the(PostgresStore)
     assert world.the(PostgresStore, "bills") is bills

@@ -22,6 +22,7 @@ from holdfast.stores.postgres.restore.ways.pgbackrest import objects
 from holdfast.stores.postgres.restore.ways.pgbackrest.archive import Held, Repository, Unreadable
 from holdfast.stores.postgres.restore.ways.pgbackrest.kind import PgBackRest
 from holdfast.stores.postgres.restore.ways.pgbackrest.section import PgBackRestSection
+from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
 from support.tests.stores.lab import ADDRESSES, free_port, until
 from support.tests.stores.postgres_lab import USER, Members
@@ -241,7 +242,7 @@ def test_the_copy_may_reach_only_the_pods_and_port_of_the_repository() -> None:
     assert way._section.options_from_outside("shop")["repo1-s3-endpoint"] == "https://store.shop.svc:9000"
     assert way._egress()["ports"] == [{"port": 9443}]
     assert way._egress()["to"][0]["podSelector"] == {"matchLabels": {"app": "store"}}
-    with pytest.raises(Unknown, match="no Service backup in shop selects pods for port 8433"):
+    with raises_explained(Unknown, headline="no Service backup.*shop.*8433"):
         _way(database)._egress()
     far = _way(options={"repo1-type": "s3", "repo1-s3-endpoint": "s3.example.test"}, networks=["192.0.2.0/24"])
     assert far._egress() == {"ports": [{"port": 443}], "to": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}
@@ -250,7 +251,7 @@ def test_the_copy_may_reach_only_the_pods_and_port_of_the_repository() -> None:
 def test_a_damaged_backup_is_a_finding_and_a_wrong_option_is_not() -> None:
     (found,) = _way().why("ERROR: [026]: error restoring 'base/5/1259': actual checksum 'a' does not match")
     assert "error 026" in str(found)
-    with pytest.raises(Unknown, match="the copy cannot read the repository"):
+    with raises_explained(Unknown, headline="copy cannot read"):
         _way().why("ERROR: [075]: no backup set found to restore")
 
 

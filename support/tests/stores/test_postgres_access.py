@@ -17,7 +17,7 @@ from holdfast.failover import health_checks
 from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import writer
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import PASSWORD, SPACE, certificate, free_port, until, wrong_with
 from support.tests.stores.postgres_lab import Members, patroni, running
 
@@ -47,18 +47,20 @@ def test_the_account_of_the_readme_is_enough(members: Members, tmp_path: Path) -
 
 @pytest.mark.usefixtures("roles")
 @pytest.mark.parametrize(
-    ("account", "told"),
+    ("account", "observation", "remedy"),
     [
-        ({"secret": "passwords/wrong"}, "password authentication failed.*into the Secret passwords/wrong"),
-        ({"database": "Gone"}, 'does not exist.*CREATE DATABASE "Gone" OWNER holdfast'),
-        ({"user": "outcast"}, "pg_hba.conf rejects.*host postgres outcast"),
-        ({"user": "asleep"}, "ALTER ROLE asleep LOGIN"),
-        ({"user": "app"}, "GRANT pg_monitor TO app"),
+        ({"secret": "passwords/wrong"}, "password authentication failed", "Secret passwords/wrong"),
+        ({"database": "Gone"}, "does not exist", 'CREATE DATABASE "Gone" OWNER holdfast'),
+        ({"user": "outcast"}, "pg_hba.conf rejects", "host postgres outcast"),
+        ({"user": "asleep"}, "", "ALTER ROLE asleep LOGIN"),
+        ({"user": "app"}, "", "GRANT pg_monitor TO app"),
     ],
 )
-def test_an_account_that_is_turned_away(members: Members, tmp_path: Path, account: dict[str, str], told: str) -> None:
+def test_an_account_that_is_turned_away(
+    members: Members, tmp_path: Path, account: dict[str, str], observation: str, remedy: str
+) -> None:
     for step in (one_leads, loses_nothing, injector):
-        with pytest.raises(AccessDenied, match=f'(?s)cannot get into "orders".*{told}') as raised:
+        with raises_explained(AccessDenied, headline='"orders"', observation=observation, remedy=remedy) as raised:
             step(members.scenario(tmp_path, account))
         assert raised.value.certain, "so that nobody waits for it"
         assert PASSWORD not in str(raised.value)
@@ -76,9 +78,7 @@ def test_a_network_policy_gets_the_one_that_lets_the_suite_in(
     world: Any = members.scenario(tmp_path)
     world.installation.cluster.deny_all()
     world.installation.observer.dropped = {getattr(members, which) for which in closed}
-    with pytest.raises(
-        AccessDenied, match=r"(?s)cannot be reached from the namespace holdfast.*default-deny"
-    ) as raised:
+    with raises_explained(AccessDenied, observation="reached from.*holdfast", remedy="default-deny") as raised:
         one_leads(world)
     (policy,) = re.findall("echo '(.*)'", str(raised.value))
     (rule,) = json.loads(policy)["spec"]["ingress"]
@@ -86,9 +86,9 @@ def test_a_network_policy_gets_the_one_that_lets_the_suite_in(
 
 
 def test_a_port_on_which_nobody_listens(members: Members, tmp_path: Path) -> None:
-    with raises_explained(AccessDenied, observation="refuses connections in every pod", remedy="key `port`"):
+    with raises_explained(AccessDenied, observation="refuses.*every pod", remedy="key `port`"):
         one_leads(members.scenario(tmp_path, port=free_port()))
-    with raises_explained(AccessDenied, observation="refuses connections in every pod", remedy="key `patroni.port`"):
+    with raises_explained(AccessDenied, observation="refuses.*every pod", remedy="key `patroni.port`"):
         one_leads(members.scenario(tmp_path, patroni={"port": free_port()}))
 
 
@@ -107,13 +107,11 @@ def test_an_api_that_wants_a_sign_in(members: Members, tmp_path: Path) -> None:
         one_leads(members.scenario(tmp_path, patroni={"port": port}))
 
 
-@pytest.mark.parametrize(
-    ("named", "told"), [(("db-0", "db-1"), "db-1 takes db-1 for the leader"), (("db-0",), "db-1 .*(?i:connect)")]
-)
+@pytest.mark.parametrize(("named", "told"), [(("db-0", "db-1"), "db-1 takes db-1"), (("db-0",), "db-1 .*(?i:connect)")])
 def test_a_patroni_that_disagrees_or_is_down_is_red(
     members: Members, tmp_path: Path, named: tuple[str, ...], told: str
 ) -> None:
-    with patroni(named) as port, pytest.raises(Broken, match=f"(?s)not certain who leads.*{told}"):
+    with patroni(named) as port, raises_explained(Broken, headline="who leads", observation=told):
         one_leads(members.scenario(tmp_path, patroni={"port": port}))
 
 
@@ -121,8 +119,9 @@ def test_what_is_lost_after_all_have_answered_is_red(members: Members, tmp_path:
     world: Any = members.scenario(tmp_path)
     injector(world)
     world.installation.observer.dropped = {members.port}
-    with pytest.raises(Broken, match="db-0, db-1 does not answer"):
+    with raises_explained(Broken, observation="db-0 does not answer") as broken:
         one_leads(world)
+    assert "db-1 does not answer" in broken.value.explanation.observations[-1]
 
 
 def test_a_member_that_is_down_and_a_second_primary_are_red(tmp_path: Path) -> None:

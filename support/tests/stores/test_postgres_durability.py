@@ -16,6 +16,7 @@ from holdfast.findings.finding import Stops
 from holdfast.kube.execution import ExecResult
 from holdfast.scenario.injection.injector import injector
 from holdfast.stores.postgres import rules
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import SPACE
 from support.tests.stores.postgres_lab import Members, namespace
 
@@ -82,7 +83,7 @@ def test_a_safe_setting_of_the_suite_s_own_session_hides_nothing(
 
 def test_a_server_s_setting_that_cannot_be_seen_is_unknown(members: Members, tmp_path: Path) -> None:
     members.do(f"ALTER ROLE holdfast {ON}")
-    with pytest.raises(AccessDenied, match="ALTER ROLE holdfast RESET synchronous_commit"):
+    with raises_explained(AccessDenied, remedy="ALTER ROLE holdfast RESET synchronous_commit"):
         risks(members, tmp_path)
 
 
@@ -101,7 +102,7 @@ def test_a_refusal_says_whether_something_was_stopped_before_it(members: Members
     members.do(f"ALTER DATABASE app {OFF}")
     world = members.scenario(tmp_path)
     database, ready = world.installation.database, injector(world)
-    with pytest.raises(Refusal, match=r"(?s)off for the database app.*Nothing was stopped\."):
+    with raises_explained(Refusal, headline=r"off.*database app.*Nothing was stopped\."):
         health_checks.refuse_loss(world, database)
     ready.struck = True
     with pytest.raises(Refusal, match=r"Nothing more was stopped after the earlier fault\."):

@@ -21,6 +21,7 @@ from holdfast.stores.postgres import rules, writer
 from holdfast.stores.postgres.view import asynchrony_in, gaps_in
 from support.tests.discovery.test_host_lists import auto_failover
 from support.tests.discovery.trial import Trial
+from support.tests.explained import raises_explained
 from support.tests.patience import HUNG_S
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, address, until, write, wrong_with
 from support.tests.stores.postgres_lab import Members, namespace, running, writing
@@ -75,7 +76,7 @@ def test_leader_ledger_and_clean_up_follow_a_promotion(tmp_path: Path) -> None:
             members.stop(0)
             outcome, error = write(traffic)
             assert (outcome, "refused" in error, "read-only" in error) == ("fail", True, True)
-            with pytest.raises(Unknown, match="no primary of orders could be asked"):
+            with raises_explained(Unknown, headline="no primary of orders"):
                 database.risks(Deadline(0))
             members.do("SELECT pg_promote()", member=1)
             assert write(traffic) == ("ok", "db-1")
@@ -142,7 +143,7 @@ def test_every_host_must_be_a_member(members: Members, tmp_path: Path) -> None:
     assert database.try_out()[0].startswith("the host other of `writes_to` does not answer")
     members.copy(2)
     try:
-        with pytest.raises(AccessDenied, match="other leads to a server that is none of its members"):
+        with raises_explained(AccessDenied, observation="other leads.*none of its members"):
             database.write()
     finally:
         members.stop(2)
@@ -151,14 +152,14 @@ def test_every_host_must_be_a_member(members: Members, tmp_path: Path) -> None:
 
 def test_a_wrong_password_is_not_blamed_on_a_pooler(members: Members, tmp_path: Path) -> None:
     database = open_database(members, tmp_path, account={"secret": "passwords/wrong"})
-    with pytest.raises(AccessDenied, match="Put the password of holdfast"):
+    with raises_explained(AccessDenied, remedy="password of holdfast"):
         wrong_with(database)
 
 
 def test_without_a_primary_replication_is_inconclusive(members: Members, tmp_path: Path) -> None:
     database = open_database(members, tmp_path, writes_to="")
     assert wrong_with(database) == ["the address for writes leads to a replica, too: db-1"]
-    with pytest.raises(Unknown, match="whether its replicas are synchronous: the address for writes leads to"):
+    with raises_explained(Unknown, headline="synchronous.*for writes leads"):
         database.risks(Deadline(HUNG_S))
 
     wrong_service = rules.writes_reach_replicas({"service": "db"})
@@ -172,7 +173,7 @@ def test_a_profile_that_lacks_the_host_list_is_told_what_to_add(members: Members
     endpoints["metadata"]["labels"] = {"service.kubernetes.io/headless": ""}
     (drafted,) = (found for found in Trial(auto_failover(), tmp_path).seen.found if found.section)
     database.around.discovered["postgres"] = {"db": drafted}
-    with pytest.raises(AccessDenied, match=r"add `writes_to: node-0\.node,node-1\.node`"):
+    with raises_explained(AccessDenied, remedy=r"add `writes_to: node-0\.node,node-1\.node`"):
         wrong_with(database)
 
 

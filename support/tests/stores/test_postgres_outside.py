@@ -24,10 +24,10 @@ from holdfast.failover.external import store as outside
 from holdfast.observer.agent.sql import Account, Connection
 from holdfast.scenario.world import World
 from holdfast.stores.postgres import slots
+from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import issue
 from support.tests.patience import HUNG_S
 from support.tests.profiles.test_settings import written
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, free_port, write
 from support.tests.stores.postgres_lab import USER, Members
 from support.tests.stores.test_one_database import over
@@ -85,7 +85,7 @@ def test_a_name_on_the_replica_is_red_and_has_a_change(rented: Rented) -> None:
     primary, rented.names["orders"] = store.identity(), ADDRESSES[1]
     assert (primary.primary, primary.term, store.identity().primary) == (True, "00000001", False)
     assert store.identity().server != primary.server
-    with raises_explained(Broken, observation="leads to a server that is read-only"):
+    with raises_explained(Broken, observation="leads to.*read-only"):
         outside.demand_primary_at_address(store)
     assert [one.rule.code for one in store.findings(Deadline(5))] == ["address-not-primary"]
     for nothing_known in (store.write, store.remove_own_data, lambda: store.risks(Deadline(5))):
@@ -109,7 +109,9 @@ def test_a_setting_of_another_role_is_red_with_its_sql(rented: Rented) -> None:
     world = rented.scenario()
     rented.members.do("ALTER ROLE app SET synchronous_commit = off")
     try:
-        with pytest.raises(Broken, match=r'(?s)is off for the role app.*ALTER ROLE "app" SET synchronous_commit = on;'):
+        with raises_explained(
+            Broken, observation="off.*role app", change='ALTER ROLE "app" SET synchronous_commit = on;'
+        ):
             health_checks.demand_safe_settings(world, world.installation.database)  # type: ignore[arg-type]
     finally:
         rented.members.do("ALTER ROLE app RESET synchronous_commit")
@@ -154,7 +156,7 @@ def test_a_slot_without_a_limit_is_seen(rented: Rented) -> None:
 
 
 def test_who_is_kept_out_knows_nothing_and_who_was_in_sees_an_outage(rented: Rented) -> None:
-    with raises_explained(AccessDenied, remedy="Put the password of tenant"):
+    with raises_explained(AccessDenied, remedy="password of tenant"):
         rented.store(secret="wrong").try_out()
     with raises_explained(AccessDenied, observation="does not answer", remedy="security group"):
         rented.store(external={"host": HOST, "port": free_port()}).problems(Deadline(5))
@@ -194,7 +196,7 @@ def test_rows_are_neither_read_nor_called_removed_on_a_former_primary(rented: Re
     world = rented.scenario()
     store: Any = world.installation.database
     traffic, rented.names["orders"] = store.write(), ADDRESSES[1]
-    with pytest.raises(Unknown, match="no primary"):
+    with raises_explained(Unknown, headline="no primary"):
         store.read_back(traffic)
     assert "rows are left in holdfast.ledger" in str([one.error for one in world.clean_ups.run()])
     rented.names["orders"] = ADDRESSES[0]
@@ -232,7 +234,7 @@ def test_a_run_of_another_cluster_keeps_its_table(rented: Rented) -> None:
             intrusion()
     rented.members.do("UPDATE holdfast.ledger SET at = now() - interval '1 hour'")
     second.write()
-    with pytest.raises(Unknown, match="another run has replaced"):
+    with raises_explained(Unknown, headline="another run has replaced"):
         first.read_back(traffic)
 
 
@@ -260,7 +262,7 @@ def test_the_server_is_verified_where_the_profile_asks(rented: Rented) -> None:
     try:
         assert write(rented.store(tls={"authority": "ca/right"}).write())[0] == "ok"
         for host, trusted in ((ADDRESSES[0], "ca/wrong"), (ADDRESSES[0], "public"), (ADDRESSES[1], "ca/right")):
-            with raises_explained(AccessDenied, remedy="Name the CA of its certificate"):
+            with raises_explained(AccessDenied, remedy="Name the CA"):
                 rented.store(host=host, tls={"authority": trusted}).identity()
     finally:
         for member in (0, 1):

@@ -11,7 +11,7 @@ import pytest
 
 from holdfast.base.errors import AccessDenied
 from holdfast.base.waiting import Deadline
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, PROXY, free_port, listening, write, wrong_with
 from support.tests.stores.postgres_lab import USER, Members, namespace, patroni, writing
 
@@ -70,14 +70,14 @@ def test_one_that_is_down_is_red_unless_a_network_policy_explains_it(members: Me
     database = behind(members, free_port(), tmp_path)
     assert database.try_out()[0].startswith("no member answers through the Service pooler: not connected")
     database.system.cluster.deny_all()
-    with raises_explained(AccessDenied, observation="the proxy behind the Service pooler", remedy="default-deny"):
+    with raises_explained(AccessDenied, observation="proxy.*Service pooler", remedy="default-deny"):
         database.try_out()
 
 
 @pytest.mark.parametrize(
     ("account", "told"),
     [
-        ({"user": "postgres"}, "postgres to the database postgres"),
+        ({"user": "postgres"}, "postgres to .*database postgres"),
         ({"database": "template1"}, "holdfast to .*template1"),
     ],
 )
@@ -85,5 +85,5 @@ def test_one_that_refuses_the_account_is_unknown(
     members: Members, pooler: int, tmp_path: Path, account: dict[str, str], told: str
 ) -> None:
     for step in ("try_out", "write"):
-        with pytest.raises(AccessDenied, match=f"(?s)the Service pooler.*Let the pooler pass {told}"):
+        with raises_explained(AccessDenied, observation="Service pooler", remedy=f"pooler pass {told}"):
             getattr(behind(members, pooler, tmp_path, account), step)()

@@ -11,8 +11,8 @@ import pytest
 
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.waiting import Deadline
+from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import (
     ADDRESSES,
     PASSWORD,
@@ -132,7 +132,7 @@ def test_names_from_a_secret_and_a_password_from_a_variable(members: Members, tm
         database = database_in(members, cluster, tmp_path, names | {"secret": f"env:{variable}"})
         assert database.own_sql.value(ADDRESSES[0], "SELECT user || '@' || current_database()") == "holdfast@app"
     for wrong, told in (({"secret": "env:WORD"}, "env:WORD"), ({"user_from": "names/login"}, "names/login")):
-        with pytest.raises(Unknown, match=f"(?s)the credential {told} is not there.*Remedy"):
+        with raises_explained(Unknown, headline=f"{told} is not there", remedy="<secret>/<key>"):
             database_in(members, cluster, tmp_path, names | wrong).try_out()
 
 

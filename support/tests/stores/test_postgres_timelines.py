@@ -6,7 +6,7 @@ import pytest
 
 from holdfast.base.errors import Broken
 from holdfast.stores.postgres import ledger
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import address
 from support.tests.stores.postgres_lab import running
 
@@ -28,7 +28,7 @@ def test_a_former_primary_that_is_ahead_on_its_old_timeline_has_not_caught_up(tm
         assert members.do(f"SELECT pg_last_wal_replay_lsn() > '{members.do(ledger.WRITTEN, member=1)}'")
         with monkeypatch.context() as shorter:
             shorter.setattr(ledger, "CATCH_UP_S", 2.0)
-            with raises_explained(Broken, observation="it is on timeline 1, and the leader on 2"):
+            with raises_explained(Broken, observation="timeline 1,.*leader.* 2"):
                 store.await_caught_up(world, leader, [former])
 
         members.stop(0)

@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import AccessDenied
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, certificate, write
 from support.tests.stores.postgres_lab import USER, Members, namespace, writing
 

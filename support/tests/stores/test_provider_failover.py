@@ -24,9 +24,9 @@ from holdfast.runner.tags import needs
 from holdfast.scenario.inspections.comparison import Comparison
 from holdfast.verdicts.ledger import compare
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
 from support.tests.profiles.test_settings import written
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, until, write
 from support.tests.stores.postgres_lab import running
 from support.tests.stores.redis_lab import Servers
@@ -166,7 +166,7 @@ def test_a_cache_may_lose_its_last_writes_but_not_all(cache, servers, tmp_path, 
         provider.demand_nothing_wrong(world, "cache")
         assert happened.lost == 1
     else:
-        with raises_explained(Broken, headline="The cache came back empty"):
+        with raises_explained(Broken, headline="cache.*back empty"):
             provider.demand_nothing_wrong(world, "cache")
 
 
@@ -196,7 +196,7 @@ def test_a_command_without_effect_is_unknown_with_its_output_and_no_secret(cache
 
 def test_a_command_that_fails_half_way_is_unknown_and_says_what_it_has_left(cache, servers, tmp_path):
     made = fault(cache, tmp_path, f"point {NEW}; exit 1")
-    with pytest.raises(FaultFailed, match=rf"(?s)exit code 1.*at {HOST} now a replica"):
+    with raises_explained(FaultFailed, headline="exit code 1", observation=f"at {HOST} now a replica"):
         made.inject(NOTHING)
 
 

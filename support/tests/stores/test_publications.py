@@ -10,6 +10,7 @@ import pytest
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.observer.agent.ledger_ids import checksum
 from holdfast.stores.postgres import writer
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, until
 from support.tests.stores.postgres_lab import Members
 
@@ -57,7 +58,7 @@ def test_nothing_is_written_that_would_be_published(
     members: Members, publish: Publish, tmp_path: Path, publication: str
 ) -> None:
     order_arrives, world = publish(publication), members.scenario(tmp_path, {"database": "app"})
-    with pytest.raises(Refusal, match=r"(?s)the publication feed of the database app,.*CREATE DATABASE") as refusal:
+    with raises_explained(Refusal, headline=r"publication feed .*database app,.*CREATE DATABASE") as refusal:
         writer.write(world.installation)
     assert refusal.value.exit_code == ExitCode.UNSAFE_TARGET
     world.installation.database.own_table.forget("run-abcdef")

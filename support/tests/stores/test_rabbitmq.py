@@ -14,8 +14,8 @@ from holdfast.kube.execution import ExecResult
 from holdfast.stores.rabbitmq import store as module
 from holdfast.stores.rabbitmq.queues import Queue, unfit
 from holdfast.stores.rabbitmq.section import RabbitMqSection
+from support.tests.explained import raises_explained
 from support.tests.profiles.test_settings import written
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import SPACE, Namespace
 from support.tests.stores.test_one_database import over
 
@@ -163,7 +163,7 @@ def test_without_statistics_the_volume_must_be_where_the_data_is_known_to_be(api
     monkeypatch.setattr(module, "_FIRST_STATISTICS_S", 0)
     api["nodes"], store = [{"name": node, "running": True} for node in NODES], opened()
     servers = [store.system.cluster.objects["pods", SPACE, pod.name]["spec"]["containers"][0] for pod in store.pods()]
-    with pytest.raises(Unknown, match="does not tell where it keeps its data"):
+    with raises_explained(Unknown, headline="mq-0.*where it keeps"):
         store.risks(Deadline(1))
     for server in servers:
         server["volumeMounts"] = [{"name": "data", "mountPath": "/var/lib/rabbitmq"}]
@@ -184,7 +184,7 @@ def test_a_single_server_is_safe_only_once_its_messages_are_known_to_be_persiste
     api["%2F"], api["nodes"] = [queue("classic")], api["nodes"][:1]
     assert opened(1, persistent=True).risks(Deadline(1)) == []
     assert "not written to disk" in opened(1, persistent=False).risks(Deadline(1))[0]
-    with pytest.raises(Unknown, match="persistent: true or false"):
+    with raises_explained(Unknown, remedy="persistent: true or false"):
         opened(1).risks(Deadline(1))
 
 

@@ -16,9 +16,9 @@ from holdfast.scenario.traffic import DIRECT
 from holdfast.stores.rabbitmq import store as module
 from holdfast.verdicts.checkers import judge
 from holdfast.verdicts.history import History, ObservedAttempts, ReadBack, Reading
+from support.tests.explained import raises_explained
 from support.tests.observer.test_bundle import observing
 from support.tests.patience import HUNG_S
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import PASSWORD, SPACE, until
 from support.tests.stores.rabbitmq_lab import ADDRESSES, running
 

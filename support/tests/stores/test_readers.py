@@ -5,10 +5,11 @@ from types import SimpleNamespace
 
 import pytest
 
-from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.errors import Broken, Skipped, Unknown
+from holdfast.base.explanation import labelled
 from holdfast.failover import failover, ledger, readers
 from holdfast.findings.finding import Rule
-from holdfast.report.outages import failures_of, line_of
+from holdfast.report.outages import OUTAGE, failures_of, line_of
 from holdfast.report.verdict import PROMISE_PARAMETER
 from holdfast.verdicts import deliveries
 from holdfast.verdicts.checkers import AtLeastOnce
@@ -16,6 +17,7 @@ from holdfast.verdicts.history import History, ObservedAttempts
 from support.tests.controls.customers import FAULT
 from support.tests.controls.table_queues import polls, read_by, sent, stored
 from support.tests.controls.world import ControlWorld
+from support.tests.explained import raises_explained
 
 SENT = sent()
 
@@ -32,9 +34,9 @@ def again(reads, writes=SENT):
 
 def test_a_pause_is_kept_by_its_upper_bound_and_broken_by_its_lower():
     again(polls(SENT, 59.8))
-    with pytest.raises(Unknown, match=r"inconclusive: no new message for 59\.99 to 60\.01 s"):
+    with raises_explained(Unknown, headline=r"inconclusive.*no new message.* 59\.99 to 60\.01 s"):
         again(polls(SENT, 59.9))
-    with pytest.raises(AssertionError, match=r"no new message for 60\.09 to 60\.11 s, promised 60 s"):
+    with raises_explained(Broken, headline=r"no new message.* 60\.09 to 60\.11 s, promised 60 s"):
         again(polls(SENT, 60.0))
 
 
@@ -53,15 +55,15 @@ def test_readers_that_never_come_back_are_broken_and_the_cause_is_blamed():
 def test_messages_from_before_the_fault_do_not_show_that_readers_are_back():
     """They get those late, and then the observation ends."""
     late = [replace(one, start=one.start + 5, end=one.end + 5) for one in polls(SENT[:300])]
-    with pytest.raises(Unknown, match="not over when the observation ended"):
+    with raises_explained(Unknown, headline="not over"):
         again(late)
 
 
 def test_one_message_after_the_fault_does_not_show_that_readers_are_back():
     steady = sent(0.0)
-    with pytest.raises(AssertionError, match="at least 88"):
+    with raises_explained(Broken, headline="at least 88"):
         again(polls(steady, 999, since=FAULT + 1), steady)
-    with pytest.raises(AssertionError, match=r"no new message for 69\."):
+    with raises_explained(Broken, headline=r"no new message for 69\."):
         again(polls(steady, 999, since=FAULT + 20), steady)
 
 
@@ -71,7 +73,7 @@ def test_readers_that_stop_when_the_lost_member_is_back_break_the_promise(monkey
     world.incident.traffic = traffic = read_by(SENT, polls(SENT, 999, since=55.0)).traffic
     traffic.journal = None
     monkeypatch.setattr(type(world.incident), "see_through", lambda _: None)
-    with pytest.raises(AssertionError, match="did not get messages again in time"):
+    with raises_explained(Broken, headline="not get messages"):
         readers.demand_in_order(world, "queue")
 
 
@@ -81,7 +83,7 @@ def test_senders_go_on_after_a_broken_promise_while_the_fault_lasts(monkeypatch)
     incident.ends_early, incident.traffic.goes_on, incident.traffic.journal = True, True, None
     monkeypatch.setattr(type(incident), "lasts", True)
     monkeypatch.setattr(type(incident), "settle", lambda *_: None)
-    with pytest.raises(AssertionError, match="The queue did not accept messages again in time: away for at least 89"):
+    with raises_explained(Broken, headline="queue.*not accept messages.*at least 89"):
         failover.demand_writes(incident, "queue", 30)
     assert (incident.given_up, incident.traffic.journal) == (True, None)
 
@@ -89,27 +91,27 @@ def test_senders_go_on_after_a_broken_promise_while_the_fault_lasts(monkeypatch)
 def test_a_message_that_comes_again_and_again_is_no_progress():
     reads = polls(SENT)
     stuck = [one if one.start < FAULT else replace(one, consumed=reads[0].consumed) for one in reads]
-    with pytest.raises(AssertionError, match="at least 89"):
+    with raises_explained(Broken, headline="at least 89"):
         again(stuck)
     assert deliveries.repeats(History([ObservedAttempts(stuck, 0.0)])) == 900
 
 
 def test_one_partition_that_is_stuck_is_not_hidden_by_another():
     writes = [replace(one, key=f"p{one.seq % 2}") for one in SENT]
-    with pytest.raises(AssertionError, match=r"no new message for 70\."):
+    with raises_explained(Broken, headline=r"no new message for 70\."):
         again([*polls(writes[::2]), *polls(writes[1::2], 70.0)], writes)
 
 
 @pytest.mark.parametrize(("silent", "told"), [(999.0, "no message was delivered"), (40.0, "inconclusive")])
 def test_readers_that_got_nothing_before_the_fault_say_nothing(silent, told):
-    with pytest.raises(Unknown, match=told):
+    with raises_explained(Unknown, headline=told):
         again(polls(SENT, silent, since=0.0))
 
 
 def test_without_a_reader_nothing_is_known_of_readers():
     world = world_of(SENT, polls(SENT))
     world.traffic.consumers = ()
-    with pytest.raises(Unknown, match="a reader takes the messages from the queue"):
+    with raises_explained(Unknown, headline="a reader takes the messages from the queue"):
         readers.demand_messages_again(world, "queue", 60)
 
 
@@ -141,7 +143,7 @@ def test_a_stored_message_that_the_readers_have_passed_over_is_not_delivered(mon
         delivered(monkeypatch, [*reads[:400], *reads[401:]])
     assert "1 of the 1150" in caught.value.explanation.headline
     assert "direct-000400" in caught.value.explanation.observations[0]
-    with pytest.raises(Unknown, match="one of 1 attempts that were not recorded"):
+    with raises_explained(Unknown, headline=" 1 attempts.*not recorded"):
         delivered(monkeypatch, [*reads[:400], replace(reads[400], outcome="info", consumed=()), *reads[401:]])
 
 
@@ -159,4 +161,4 @@ def test_the_readers_pause_is_published_under_the_promise_of_its_step(monkeypatc
     step = {"name": "Then readers", "status": "passed", "parameters": [{"name": PROMISE_PARAMETER, "value": "QU-104"}]}
     (failure,) = failures_of({"name": "A crash", "status": "passed", "steps": [step]}, tmp_path)
     assert (failure.promise, failure.verdict) == ("QU-104", "kept")
-    assert line_of(failure) == "Outage:    readers: away for 20.09 to 20.11 s, promised 60 s"
+    assert line_of(failure) == labelled(OUTAGE, "readers: away for 20.09 to 20.11 s, promised 60 s")

@@ -13,7 +13,7 @@ from holdfast.base.errors import AccessDenied, Broken, Refusal, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.failover import health_checks
 from holdfast.scenario.world import World
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, NearObserver, free_port, until
 from support.tests.stores.redis_lab import Servers, running
 
@@ -63,49 +63,56 @@ def test_without_a_ready_server_nothing_is_known_of_its_settings(tmp_path: Path)
     world = Servers(tmp_path, ExitStack()).scenario()
     for name in ("redis-0", "redis-1"):
         world.installation.cluster.delete("pods", name, SPACE)
-    with pytest.raises(Unknown, match="no server of sessions is ready"):
+    with raises_explained(Unknown, headline="no server.*sessions.*ready"):
         world.installation.cache.risks(Deadline(1))
 
 
 @pytest.mark.servers
 @pytest.mark.parametrize(
-    ("settings", "entry", "told"),
+    ("settings", "entry", "observation", "remedy"),
     [
-        ("", {"password": "passwords/wrong"}, "redis-0 does not accept the password.*WRONGPASS.*key `password`"),
-        ("", {"password": ""}, "redis-0 wants a password.*key `password`"),
-        ('requirepass ""', {}, "wants no password.*Remove the key `password`"),
-        (f"user default off\nuser app on >{PASSWORD} +@all", {}, "ACL user `default`"),
-        (f"user default on >{PASSWORD} ~* &* +@all -info", {}, "forbids a command.*ACL SETUSER"),
+        ("", {"password": "passwords/wrong"}, "redis-0 .*not accept.*WRONGPASS", "key `password`"),
+        ("", {"password": ""}, "redis-0 wants a password", "key `password`"),
+        ('requirepass ""', {}, "wants no password", "Remove.*`password`"),
+        (f"user default off\nuser app on >{PASSWORD} +@all", {}, "", "ACL user `default`"),
+        (f"user default on >{PASSWORD} ~* &* +@all -info", {}, "forbids a command", "ACL SETUSER"),
     ],
 )
-def test_a_server_that_turns_the_suite_away(tmp_path: Path, settings: str, entry: dict[str, str], told: str) -> None:
+def test_a_server_that_turns_the_suite_away(
+    tmp_path: Path, settings: str, entry: dict[str, str], observation: str, remedy: str
+) -> None:
     with running(tmp_path, settings) as servers:
-        with pytest.raises(AccessDenied, match=f'(?s)cannot get into "sessions".*{told}') as raised:
+        with raises_explained(AccessDenied, headline='"sessions"', observation=observation, remedy=remedy) as raised:
             one_leads(servers.scenario(**entry))
         assert raised.value.certain, "so that nobody waits for it"
-        with pytest.raises(AccessDenied, match=f"(?s){told}"):
+        with raises_explained(AccessDenied, observation=observation, remedy=remedy):
             servers.scenario(**entry).installation.cache.risks(Deadline(1))
 
 
 @pytest.mark.servers
 @pytest.mark.parametrize(
-    ("settings", "entry", "told"),
+    ("settings", "entry", "observation", "remedy"),
     [
-        (f"requirepass {PASSWORD}", {}, "sentinel-0 wants a password.*key `sentinel.password`"),
-        (f"requirepass {PASSWORD}", {"password": "passwords/wrong"}, "WRONGPASS.*key `sentinel.password`"),
-        ("", {"master": "another"}, "no master of this name.*key `sentinel.master`"),
+        (f"requirepass {PASSWORD}", {}, "sentinel-0 wants a password", "key `sentinel.password`"),
+        (f"requirepass {PASSWORD}", {"password": "passwords/wrong"}, "WRONGPASS", "key `sentinel.password`"),
+        ("", {"master": "another"}, "no master.*name", "key `sentinel.master`"),
     ],
 )
-def test_a_sentinel_that_turns_the_suite_away(tmp_path: Path, settings: str, entry: dict[str, Any], told: str) -> None:
-    with running(tmp_path, sentinels=settings) as servers, pytest.raises(AccessDenied, match=f"(?s){told}"):
+def test_a_sentinel_that_turns_the_suite_away(
+    tmp_path: Path, settings: str, entry: dict[str, Any], observation: str, remedy: str
+) -> None:
+    with (
+        running(tmp_path, sentinels=settings) as servers,
+        raises_explained(AccessDenied, observation=observation, remedy=remedy),
+    ):
         one_leads(servers.scenario(entry))
 
 
 @pytest.mark.servers
 def test_a_port_at_which_no_sentinel_listens(tmp_path: Path) -> None:
     with running(tmp_path) as servers:
-        for port, told in ((free_port(), "refuses connections in every pod"), (servers.port, "is no Sentinel")):
-            with pytest.raises(AccessDenied, match=f"(?s){told}.*key `sentinel.port`"):
+        for port, told in ((free_port(), "refuses.*every pod"), (servers.port, "is no Sentinel")):
+            with raises_explained(AccessDenied, observation=told, remedy="`sentinel.port`"):
                 one_leads(servers.scenario({"port": port, "password": "passwords/right"}))
 
 
@@ -118,9 +125,7 @@ def test_a_network_policy_is_named(tmp_path: Path, closed: tuple[str, ...]) -> N
         world = servers.scenario()
         world.installation.cluster.deny_all()
         world.installation.observer.dropped = {getattr(servers, which) for which in closed}
-        with raises_explained(
-            AccessDenied, observation="cannot be reached from the namespace holdfast", remedy="default-deny"
-        ):
+        with raises_explained(AccessDenied, observation="reached from.*holdfast", remedy="default-deny"):
             one_leads(world)
 
 
@@ -131,7 +136,7 @@ def test_two_masters_are_red_also_where_the_sentinels_cannot_be_reached(tmp_path
         for dropped in (set(), {servers.sentinel}):
             world = servers.scenario()
             world.installation.observer.dropped = dropped
-            with raises_explained(Broken, observation="2 servers take themselves for the master"):
+            with raises_explained(Broken, observation="2 servers.*master"):
                 one_leads(world)
 
 

@@ -11,7 +11,7 @@ from holdfast.base.errors import AccessDenied
 from holdfast.base.waiting import Deadline
 from holdfast.stores.redis import shards
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import SPACE, address, free_port, until, write, wrong_with
 from support.tests.stores.redis_lab import SIGN_IN, Servers, lab, namespace, read_back
 from support.tests.verdicts.ledgers import verdict_of
@@ -77,7 +77,7 @@ def test_a_profile_that_is_wrong_about_cluster_mode(whole: Servers, servers: Ser
     with raises_explained(AccessDenied, observation="is in Cluster mode", remedy="`cluster: true`"):
         whole.cache(namespace(NODES)).try_out()
     servers.replicate()
-    with raises_explained(AccessDenied, observation="is not in Cluster mode", remedy="Remove the key `cluster`"):
+    with raises_explained(AccessDenied, observation="not in Cluster mode", remedy="Remove the key `cluster`"):
         servers.cache(namespace(), cluster=True).try_out()
 
 

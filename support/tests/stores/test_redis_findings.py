@@ -19,6 +19,7 @@ from holdfast.kube.execution import ExecResult
 from holdfast.scenario.guards import safety
 from holdfast.stores.redis import rules
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, SPACE, Namespace, until
 from support.tests.stores.redis_lab import SIGN_IN, Servers, namespace
 
@@ -76,7 +77,7 @@ def test_a_server_that_would_start_without_its_file_is_red_and_not_crashed(
 ) -> None:
     world = alone(servers, container, files, later=later)
     assert codes(world) == ["redis-aof-off-at-start"]
-    with pytest.raises(Broken, match=r"(?s)starts without it.*Change: +\[redis-aof-off-at-start\]"):
+    with raises_explained(Broken, finding="redis-aof-off-at-start", change=r"\[redis-aof-off-at-start\]"):
         health_checks.demand_safe_settings(world, world.installation.cache)
     with pytest.raises(Refusal, match="starts without it"):
         health_checks.refuse_loss(world, world.installation.cache)
@@ -183,7 +184,7 @@ def harmless(world: Any, fault: Any) -> None:
 )
 def test_a_master_that_would_confirm_alone_breaks_that_promise_without_the_cut(servers: Servers, settings: str) -> None:
     world = watched(servers, f"appendonly yes\n{settings}", "RD-110")
-    with pytest.raises(Broken, match=r"(?s)^Confirmed data would be lost.*nothing was stopped.*without any replica"):
+    with raises_explained(Broken, headline="would be lost.*nothing.*stopped", observation="without any replica"):
         harmless(world, cut("redis-0", "10.0.0.9"))
     for other in (PodsKilled(SPACE, ["redis-0"]), cut("redis-1", "10.0.0.9"), cut("redis-0")):
         harmless(world, other)
@@ -205,7 +206,7 @@ def test_a_need_for_a_replica_that_a_restart_would_forget_does_not_count(servers
 def test_a_fault_that_is_aimed_at_something_else_spares_a_primary_at_risk(servers: Servers) -> None:
     world = watched(servers, "", "WB-113")
     drain = fake(kind="node-drained", namespace=SPACE, pods=["redis-0"], machine="one", seconds=60, target="one")
-    with pytest.raises(Refusal, match=r"(?s)data_loss.*redis-no-aof"):
+    with raises_explained(Refusal, headline=r"data_loss", change="redis-no-aof"):
         harmless(world, drain)
     drain.pods = ["redis-1"]
     harmless(world, drain)

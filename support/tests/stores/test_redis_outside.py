@@ -15,8 +15,8 @@ from holdfast.failover.external.store import NoAnswer
 from holdfast.findings.finding import Stops
 from holdfast.stores.redis import memory, rules
 from holdfast.verdicts.ledger import compare
+from support.tests.explained import raises_explained
 from support.tests.profiles.test_settings import written
-from support.tests.stores.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, NearObserver, free_port, until, write
 from support.tests.stores.redis_lab import SIGN_IN, Servers
 from support.tests.stores.test_one_database import over
@@ -64,7 +64,7 @@ def test_identity_and_ledger_follow_the_name_through_a_failover(servers: Servers
 
     assert write(traffic)[1].startswith("READONLY")
     assert cache.try_out() == [f"{HOST}:{servers.port} leads to a server that is read-only: {before.server}"]
-    with pytest.raises(Unknown, match="leads to no primary"):
+    with raises_explained(Unknown, headline="leads to no primary"):
         cache.read_back(traffic)
 
     rented.names["sessions"] = SECOND
@@ -114,18 +114,20 @@ def test_only_our_keys_are_removed(servers: Servers) -> None:
 
 
 @pytest.mark.parametrize(
-    ("settings", "entry", "told"),
+    ("settings", "entry", "observation", "remedy"),
     [
-        ("", {"password": "passwords/wrong"}, "does not accept the password"),
-        ("", {"password": ""}, "wants a password"),
-        ("cluster-enabled yes\ncluster-port {bus}", {}, "is in Cluster mode"),
-        (f"user app on >{PASSWORD} ~* +@all -@dangerous", {"user": "app"}, r"ACL SETUSER app \+info"),
-        (f"user app on >{PASSWORD} ~app:* +@all", {"user": "app"}, "key `key_prefix`"),
+        ("", {"password": "passwords/wrong"}, "not accept.*password", "`password`"),
+        ("", {"password": ""}, "wants a password", "`password`"),
+        ("cluster-enabled yes\ncluster-port {bus}", {}, "is in Cluster mode", ""),
+        (f"user app on >{PASSWORD} ~* +@all -@dangerous", {"user": "app"}, "", r"ACL SETUSER app \+info"),
+        (f"user app on >{PASSWORD} ~app:* +@all", {"user": "app"}, "", "`key_prefix`"),
     ],
 )
-def test_a_refusal_has_its_remedy(servers: Servers, settings: str, entry: dict[str, Any], told: str) -> None:
+def test_a_refusal_has_its_remedy(
+    servers: Servers, settings: str, entry: dict[str, Any], observation: str, remedy: str
+) -> None:
     alone(servers, settings.format(bus=free_port()))
-    with pytest.raises(AccessDenied, match=told):
+    with raises_explained(AccessDenied, observation=observation, remedy=remedy):
         Rented(servers, **entry).cache.try_out()
 
 
@@ -153,5 +155,5 @@ def test_tls_verifies_the_name(servers: Servers, certified: str, trusted: bool) 
     if trusted:
         assert write(begin_writing(rented.cache)) == ("ok", rented.cache.identity().server)
     else:
-        with raises_explained(AccessDenied, remedy="a name that its certificate has"):
+        with raises_explained(AccessDenied, remedy="name.*certificate has"):
             rented.cache.identity()

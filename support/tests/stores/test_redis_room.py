@@ -15,6 +15,7 @@ from holdfast.scenario.traffic import LONGEST_S
 from holdfast.stores.redis.answering import facts_of
 from holdfast.stores.redis.durability import keep_value
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, write
 from support.tests.stores.redis_lab import Servers, namespace
 
@@ -44,7 +45,9 @@ def keys(servers: Servers) -> tuple[int, int]:
 @pytest.mark.parametrize("policy", ["allkeys-lru", "volatile-ttl", "noeviction"])
 def test_nothing_is_written_where_the_room_is_scarce(servers: Servers, policy: str) -> None:
     cache = crowded(servers, 300_000, policy).installation.cache
-    with pytest.raises(Refusal, match=r"(?s)Nothing was written.*data_loss.*\[redis-memory-low\]") as refused:
+    with raises_explained(
+        Refusal, headline=r"Nothing was written.*data_loss", change=r"\[redis-memory-low\]"
+    ) as refused:
         cache.write()
     assert (refused.value.exit_code, keys(servers)) == (ExitCode.UNSAFE_TARGET, (2000, 0))
     assert "redis-memory-low" in [one.rule.code for one in cache.findings(Deadline(10))]
@@ -83,7 +86,7 @@ def test_the_writer_stops_when_others_have_used_up_the_room(servers: Servers) ->
     leave(servers, 900_000)
     outcomes = [write(traffic)[0] for _ in range(110)]
     assert (outcomes.count("ok"), outcomes[-1], keys(servers)) == (100, "unsent", (2000, 100))
-    with pytest.raises(Unknown, match="has stopped writing"):
+    with raises_explained(Unknown, headline="has stopped writing"):
         traffic.settle(0.0, 1.0)
 
 

@@ -17,7 +17,7 @@ from holdfast.faults.sizes import ScaledDown
 from holdfast.kube.execution import ExecResult
 from holdfast.profiles.differences import Allow
 from holdfast.stores.redis.sentinels import why_none_can_stop
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import (
     ADDRESSES,
     PROXY,
@@ -72,14 +72,14 @@ def test_an_announced_address_is_known_by_the_process_behind_it(chart: Servers) 
 def test_the_only_master_that_is_watched_needs_no_name(chart: Servers) -> None:
     cache = beside(chart)
     assert (cache.down_after(), cache.sentinels.master) == (30, "cache")
-    with raises_explained(AccessDenied, observation="no master of this name", remedy="`sentinel.master`"):
+    with raises_explained(AccessDenied, observation="no master.*name", remedy="`sentinel.master`"):
         beside(chart, sentinel={"master": "mymaster"}).try_out()
 
 
 def test_one_of_several_masters_must_be_named(servers: Servers) -> None:
     servers.replicate(addresses=ALONE)
     servers.watch(f"sentinel monitor other {ALONE[0]} {free_port()} 1", "cache", at=ALONE)
-    with raises_explained(AccessDenied, observation="no master of this name", remedy="`sentinel.master`"):
+    with raises_explained(AccessDenied, observation="no master.*name", remedy="`sentinel.master`"):
         beside(servers, namespace(ALONE)).try_out()
     assert beside(servers, namespace(ALONE), {"master": "cache"}).try_out() == []
 

@@ -11,7 +11,7 @@ from holdfast.base.errors import AccessDenied, Broken, Unknown
 from holdfast.base.waiting import Deadline
 from holdfast.checks.completeness import demand_complete
 from holdfast.stores.redis.memory import read_memory, throws_nothing_away
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PROXY, SPACE, free_port, haproxy, ipv6_port, until, write, wrong_with
 from support.tests.stores.redis_lab import Servers, lab, namespace, read_back
 from support.tests.verdicts.ledgers import verdict_of
@@ -52,7 +52,7 @@ def test_a_server_alone_confirms_without_a_replica(servers: Servers, ip: str) ->
     servers.kill(0)
     assert wrong_with(cache)[0].startswith("redis-0 does not answer")
     assert write(traffic)[0] == "fail"
-    with pytest.raises(Unknown, match="has no master"):
+    with raises_explained(Unknown, headline="has no master"):
         cache.write()
 
 
@@ -131,7 +131,7 @@ def test_a_proxy_behind_a_network_policy_is_unknown(pair: Servers) -> None:
     cluster.deny_all()
     cache = pair.cache(cluster, writes_to=f"way:{port}")
     cache.system.observer.dropped = {port}
-    with pytest.raises(AccessDenied, match=f"(?s)the proxy behind the Service way.*default-deny.*port {port}"):
+    with raises_explained(AccessDenied, observation="proxy.*Service way", remedy=f"default-deny.*port {port}"):
         cache.try_out()
 
 

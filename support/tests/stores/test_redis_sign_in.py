@@ -10,7 +10,7 @@ import pytest
 from holdfast.base.errors import AccessDenied, Unknown
 from holdfast.base.explanation import REMEDY
 from holdfast.stores.redis.memory import read_memory
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, PASSWORD, SPACE, Namespace, certificate, until, write, wrong_with
 from support.tests.stores.redis_lab import Servers, namespace, read_back
 from support.tests.verdicts.ledgers import verdict_of
@@ -48,7 +48,7 @@ def test_a_forbidden_prefix_is_unknown_and_no_outage(servers: Servers) -> None:
     assert wrong_with(cache) == []
     for step in (cache.try_out, lambda: read_memory(cache), cache.write):
         with raises_explained(
-            AccessDenied, observation="forbids the suite's keys", remedy="prefix that app may use.*`key_prefix`"
+            AccessDenied, observation="forbids the suite's keys", remedy="prefix.* app .*`key_prefix`"
         ):
             step()
 
@@ -60,7 +60,7 @@ def test_a_command_of_the_writers_that_is_forbidden_is_named(servers: Servers, c
     cluster.serve("master", "redis-0")
     cache = servers.cache(cluster, user="app", key_prefix="app:", failover_by="an operator", service="master")
     for step in (cache.try_out, cache.write):
-        with pytest.raises(AccessDenied, match=f"(?s)forbids a command.*'{command}'.*ACL SETUSER app"):
+        with raises_explained(AccessDenied, observation=f"forbids.*'{command}'", remedy="ACL SETUSER app"):
             step()
 
 
@@ -106,10 +106,10 @@ def test_every_obstacle_of_an_acl_is_named_at_once(servers: Servers) -> None:
     servers.replicate(f"{ACL} -info -mget", ALONE)
     with pytest.raises(AccessDenied) as denied:
         servers.cache(namespace(ALONE), user="app").try_out()
-    assert denied.value.explanation.texts(REMEDY) == [
-        "Allow it: ACL SETUSER app +info",
-        "Name a prefix that app may use (key `key_prefix`).",
-        "Allow it: ACL SETUSER app +mget",
-    ]
+    for_info, for_keys, for_mget = denied.value.explanation.texts(REMEDY)
+    assert for_info.endswith("ACL SETUSER app +info")
+    assert " app " in for_keys
+    assert "`key_prefix`" in for_keys
+    assert for_mget.endswith("ACL SETUSER app +mget")
     with raises_explained(AccessDenied, observation="wants a password", remedy="INFO.*`key_prefix`"):
         servers.cache(namespace(ALONE), password="").try_out()

@@ -20,6 +20,7 @@ from holdfast.stores.postgres.restore.drill import Pinned, obstacles, risks, way
 from holdfast.stores.postgres.restore.server import Server
 from holdfast.stores.postgres.restore.way import Pin
 from holdfast.verdicts.restore import Archived, Bounds
+from support.tests.explained import raises_explained
 from support.tests.stores import postgres_lab
 from support.tests.stores.lab import ADDRESSES, address, write
 from support.tests.stores.postgres_lab import Members
@@ -82,7 +83,7 @@ def test_a_copy_is_written_to_once_it_has_left_recovery(members: Members, databa
 
 def test_neither_the_live_server_nor_an_older_one_is_written_to(members: Members, live: Server) -> None:
     for impostor, made_s in ((live, inf), (replace(live, address=ADDRESSES[1]), -10.0)):
-        with pytest.raises(Unknown, match="nothing was written"):
+        with raises_explained(Unknown, headline="nothing was written"):
             impostor.write(live, made_s, "a", into_table=False)
     assert members.do(_MARKS) == 0
 
@@ -135,7 +136,7 @@ def test_a_manifest_is_told_the_pin(database: Any, tmp_path: Path) -> None:
 
 
 def test_a_recovery_target_that_is_not_reached_says_nothing_of_the_backup(database: Any) -> None:
-    with pytest.raises(Unknown, match="without a target"):
+    with raises_explained(Unknown, remedy="without a target"):
         way_of(database).why("FATAL:  recovery ended before configured recovery target was reached")
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from holdfast.base.errors import AccessDenied
-from support.tests.stores.explained import raises_explained
+from support.tests.explained import raises_explained
 from support.tests.stores.lab import ADDRESSES, address, until, wrong_with
 from support.tests.stores.redis_lab import SIGN_IN, Servers, namespace
 
@@ -76,5 +76,5 @@ def test_only_the_sentinel_that_watches_another_name_is_blamed(
     cache = cache_of(servers, THREE, **keys)
     assert cache.try_out() == [odd]
     assert cache.down_after() == 30
-    with raises_explained(AccessDenied, observation="no master of this name"):
+    with raises_explained(AccessDenied, observation="no master.*name"):
         cache_of(servers, THREE, master="nobodys").try_out()

@@ -22,6 +22,7 @@ from holdfast.scenario.traffic import DIRECT, Writers
 from holdfast.scenario.world import Things
 from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.ledger import StoredRow
+from support.tests.explained import raises_explained
 from support.tests.marks import marks_tests
 from support.tests.stores.lab import ADDRESSES, NearObserver, free_port, listening
 
@@ -121,7 +122,7 @@ def test_a_drain_that_broke_off_is_unknown_and_not_tried_again(world, monkeypatc
 
     monkeypatch.setattr(store, "read_places", lambda _: [ReadPlace(whole.name, half, drains=True)])
     for reason in ("the connection was closed", "draining the queue broke off"):
-        with pytest.raises(Unknown, match=reason):
+        with raises_explained(Unknown, headline=reason):
             ledger.confirmed_data(world, "queue")
 
 
@@ -129,7 +130,7 @@ def test_what_consumers_took_from_one_queue_does_not_stand_in_for_another(world,
     store = world.installation.store("queue")
     (whole,) = store.read_places(world.traffic)
     monkeypatch.setattr(store, "read_places", lambda _: [whole, ReadPlace("its twin", list, drains=True)])
-    with pytest.raises(Unknown, match="from which of the queue, its twin"):
+    with raises_explained(Unknown, headline="which.*queue, its twin"):
         ledger.confirmed_data(world, "queue")
     joined = ReadPlace.of_partitions("both", {"p0": whole.read, "p1": list}, drains=True)
     monkeypatch.setattr(store, "read_places", lambda _: [joined])

@@ -16,6 +16,7 @@ from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.own_load import own_failures
 from holdfast.verdicts.verdict import measure
 from support.tests.controls import customers
+from support.tests.explained import raises_explained
 from support.tests.observer.simulated import (
     FAULT,
     OK,
@@ -88,7 +89,7 @@ def test_failures_that_come_and_go_with_the_rate_are_not_judged(capacity, planne
         assert found.kind == "invalid"
         assert "most_per_second" in found.reason
     for matcher in (served.turned_away_at_most(0), served.turned_away_at_most(1)):
-        with pytest.raises(Unknown, match="most_per_second"):
+        with raises_explained(Unknown, headline="most_per_second"):
             matcher.matches(statistics(journal))
 
 
@@ -103,7 +104,7 @@ def test_failures_that_come_and_go_with_the_rate_are_not_judged(capacity, planne
 )
 def test_no_failure_of_an_overload_is_left_to_blame_on_the_target(kind, capacity, agents):
     journal = simulate(kind(from_the_fault(capacity)), 50, agents=agents)
-    with pytest.raises(Unknown, match="most_per_second"):
+    with raises_explained(Unknown, headline="most_per_second"):
         served.turned_away_at_most(0).matches(statistics(journal))
 
 
@@ -164,7 +165,7 @@ def test_a_target_that_is_slow_at_any_rate_is_asked_at_the_full_one():
 
 
 def test_late_answers_that_come_with_the_rate_are_not_judged():
-    with pytest.raises(Unknown, match="most_per_second"):
+    with raises_explained(Unknown, headline="most_per_second"):
         served.were_served_within(95, 0.1).matches(statistics(simulate(Queue(from_the_fault(15)), 40)))
 
 

@@ -34,6 +34,7 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, Journal
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import FakeCluster, machine, ready_pod
 from support.tests.fakes.notes_fake import PAGE, Notes
 from support.tests.profiles.test_settings import written
@@ -272,7 +273,7 @@ def test_maintenance_asks_for_two_instances_of_whatever_serves_the_website(world
     seen = replacement.ask_for_two_of_each(world)
     assert seen.parts == ["front", "server"]
     assert replacement.one_at_a_time().matches(seen)
-    with pytest.raises(Unknown, match="no workload has two pods"):
+    with raises_explained(Unknown, headline="no workload.*two pods"):
         replacement.one_at_a_time().matches(replacement.Maintenance([], []))
 
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from pydantic import ValidationError
 
-from holdfast.base.errors import Skipped, Unknown
+from holdfast.base.errors import Broken, Skipped, Unknown
 from holdfast.checks.autoscaler.autoscaler import requested_cores
 from holdfast.checks.workloads import rollout
 from holdfast.clusters.existing import ExistingProvider
@@ -20,6 +20,7 @@ from holdfast.runner.tags import find
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 from support.tests.checks.web.test_any_website import SPACE, Home, watch, world_of
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import waiting_pod
 
 SITE = """
@@ -141,7 +142,7 @@ def test_a_release_without_conditions_is_complete_by_its_counts(
     world.things.put(rollout.release(world))
     rollout.demand_complete(world, 1)
     home.objects[f"{kind.lower()}s", SPACE, "notes"]["status"] = status | {count: 1}
-    with pytest.raises(AssertionError, match="A release was not complete"):
+    with raises_explained(Broken, headline="release.*not complete"):
         rollout.demand_complete(world, 0)
 
 
@@ -156,7 +157,7 @@ def test_every_old_pod_counts_while_a_version_cannot_start(tmp_path: Path, home:
     watch(world)
     world.things.put(release_without_image(world, home))
     del home.objects["pods", SPACE, "notes-1"]
-    with pytest.raises(AssertionError, match=f"{told} old pods serve"):
+    with raises_explained(Broken, detail=f"{told} old pods serve"):
         rollout.demand_stuck(world, 1)
 
 
@@ -207,7 +208,7 @@ def test_an_unknown_kind_is_not_released(tmp_path: Path, home: Home) -> None:
 
 @pytest.mark.parametrize("entry", [BOTH, "owner: Rollout/notes"])
 def test_only_a_single_known_workload_is_scaled_down(tmp_path: Path, home: Home, entry: str) -> None:
-    with pytest.raises(Unknown, match="cannot be scaled down"):
+    with raises_explained(Unknown, headline="cannot be scaled down"):
         served_by(tmp_path, home, entry).the(Workload, "server").stopped([], 10)
 
 

@@ -25,6 +25,7 @@ from holdfast_lab.sabotage import catalogue
 from holdfast_lab.secret_values import missing
 from holdfast_lab.systems import SETUPS, ExampleSystem
 from support.tests.checks.web.test_any_website import PROFILE, SPACE, Home, world_of
+from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import issue, served
 
 NAME = "notes.example.test"
@@ -120,14 +121,14 @@ def test_a_private_authority_counts_only_if_the_profile_names_it(tmp_path: Path,
 @pytest.mark.parametrize("place", ["none/ca.crt", "trust/tls.crt", "spoilt/ca.crt"])
 def test_an_authority_that_cannot_be_read_is_no_broken_promise(tmp_path: Path, home: Home, place: str) -> None:
     secret(home, "spoilt", {"ca.crt": ROOT.pem[:60] + ROOT.pem[120:]})
-    with pytest.raises(Unknown, match=f"PEM certificate at {place}: correct the key `authority`"):
+    with raises_explained(Unknown, headline=f"PEM certificate at {place}: correct the key `authority`"):
         told(tmp_path, home, GOOD.context(), place)
 
 
 def test_nothing_is_known_of_a_certificate_that_was_not_seen(tmp_path: Path, home: Home) -> None:
     with socket.socket() as deaf:
         deaf.bind(("127.0.0.1", 0))
-        with pytest.raises(Unknown, match=r"no certificate was seen: .*not connected"):
+        with raises_explained(Unknown, headline=r"no certificate.*not connected"):
             told_at(tmp_path, home, deaf.getsockname()[1])
 
 

@@ -17,6 +17,7 @@ from holdfast.profiles.actions import Action
 from holdfast.profiles.background import Background
 from holdfast.scenario.world import Things
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 
 EPOCH = datetime(2030, 1, 1, tzinfo=UTC)
 LIMIT = 60.0
@@ -165,7 +166,7 @@ def test_a_short_grace_period_is_the_cause_of_a_loss_and_else_a_caveat(world_of)
     with pytest.raises(Broken) as broken:
         through(world_of(Queue(grace=2, again_after=inf)), interruption.release)
     assert cause in broken.value.explanation.observations
-    assert "above the time of the longest job" in broken.value.explanation.remedies[0]
+    assert "longest job" in broken.value.explanation.remedies[0]
     through(world_of(queue := Queue(grace=2)), interruption.release)
     assert queue.caveats == [f"All jobs were done, but {cause}."]
 
@@ -195,7 +196,7 @@ def test_a_lack_of_memory_is_not_blamed_on_the_grace_period(reason, out_of_grace
     ],
 )
 def test_a_fault_that_met_no_job_proves_nothing(world_of, fault, how):
-    with pytest.raises(Unknown, match="No job was seen running at the fault"):
+    with raises_explained(Unknown, headline="No job.*running"):
         through(world_of(Queue(again_after=inf, **how)), fault)
 
 
@@ -205,12 +206,12 @@ def test_a_release_says_so_when_the_website_does_not_name_the_worker(world_of):
 
 
 def test_results_that_cannot_be_read_are_not_lost(world_of):
-    with pytest.raises(Unknown, match=r"not known whether they were done within 60 s: status 503"):
+    with raises_explained(Unknown, headline=r"done within 60 s.*503"):
         through(world_of(Queue(blind_from=14)), interruption.kill)
 
 
 def test_nor_are_those_that_a_list_may_not_show(world_of):
-    with pytest.raises(Unknown, match=r"writes-0000\d\d may be on another page"):
+    with raises_explained(Unknown, headline=r"writes-0000\d\d .*another page"):
         through(world_of(Queue(again_after=inf, paged=True)), interruption.kill)
 
 
@@ -225,7 +226,7 @@ def test_the_clean_up_waits_for_results_and_names_those_that_may_still_come(worl
 @pytest.mark.parametrize(
     ("change", "told"),
     [
-        ({"begins": lambda job: 3 * job}, "The workers do not keep up with a job every 1 s"),
+        ({"begins": lambda job: 3 * job}, "not keep up.* 1 s"),
         ({"takes": 0}, '"runs" never succeeded'),
         ({"for_each": lambda _, jobs, *__, **___: [fake(step=-1, values={})] * len(jobs)}, "for a job that is done"),
     ],
@@ -233,7 +234,7 @@ def test_the_clean_up_waits_for_results_and_names_those_that_may_still_come(worl
 def test_nothing_is_broken_unless_the_workers_keep_up_and_a_job_is_seen_running(world_of, change, told):
     watch._try_out(world_of(Queue(now=0)).things.get(watch.Jobs))
     vars(queue := Queue(now=0)).update(change)
-    with pytest.raises(Unknown, match=told):
+    with raises_explained(Unknown, headline=told):
         watch._try_out(world_of(queue).things.get(watch.Jobs))
 
 

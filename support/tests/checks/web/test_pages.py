@@ -19,6 +19,7 @@ from holdfast.observer.agent.queries import ask
 from holdfast.observer.observer import HttpAnswer
 from holdfast.observer.plan import HttpProbe
 from support.tests.checks.web.test_any_website import SPACE, Home, world_of
+from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import issue, served
 from support.tests.fakes.observers_fakes import LOOPBACKS
 
@@ -137,7 +138,7 @@ def test_a_backend_that_the_page_does_not_pass_is_asked_at_its_own_path(tmp_path
 def test_a_backend_that_is_away_before_the_fault_leaves_nothing_to_judge(tmp_path: Path) -> None:
     with served(pages({"/": (200, ""), "/api": (503, "")}), None) as port:
         system = system_of(tmp_path, at(port), routed("ingresses", {"/": "front", "/api": "notes"}))
-        with pytest.raises(Unknown, match="the server does not serve /api before any fault is injected: 503"):
+        with raises_explained(Unknown, headline="server.* /api before.*503"):
             probes(system)
     assert system.observer.plans == []
 

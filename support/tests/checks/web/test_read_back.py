@@ -14,6 +14,7 @@ from holdfast.base.matchers.base import mismatch
 from holdfast.checks.web.read_back import is_all_there
 from holdfast.profiles.website import Write
 from holdfast.verdicts.ledger import LedgerVerdict
+from support.tests.explained import raises_explained
 from support.tests.journeys.closed_loop import closed_loop
 from support.tests.journeys.lab import Lab, Scenario, laboratory
 from support.tests.journeys.shop import Asked, Told
@@ -107,23 +108,23 @@ def test_what_was_surely_refused_must_not_be_there(notes: Notes) -> None:
 
 
 def test_too_few_say_nothing(notes: Notes) -> None:
-    with pytest.raises(Unknown, match="too few confirmed writes"):
+    with raises_explained(Unknown, headline="too few confirmed writes"):
         is_all_there(10_000).matches(notes.written(BY_NAME).ledger())
 
 
 def test_a_page_that_says_the_same_of_what_nobody_has_written_proves_nothing(notes: Notes) -> None:
-    with pytest.raises(Unknown, match="shows it as often as a name that was never written"):
+    with raises_explained(Unknown, observation="as often.*never written"):
         notes.written({**IN_LIST, "read": "/"})
 
 
 def test_a_website_that_cannot_be_written_to_or_read_is_not_judged(notes: Notes) -> None:
     notes.broken = "/notes"
-    with pytest.raises(Unknown, match="fails before any fault is injected"):
+    with raises_explained(Unknown, headline="fails before"):
         notes.written(BY_NAME)
     notes.broken = "nothing"
     scenario = notes.written(BY_NAME)
     notes.broken = notes.notes[2]
-    with pytest.raises(Unknown, match="could not be read"):
+    with raises_explained(Unknown, headline="could not be read"):
         scenario.ledger()
 
 

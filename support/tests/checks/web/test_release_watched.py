@@ -31,6 +31,7 @@ from holdfast.verdicts.attempts import SlowPhase
 from support.tests.checks.web.test_any_website import CUT, NOTHING, PROFILE, SPACE, Home, world_of
 from support.tests.checks.web.test_any_workload import release_without_image
 from support.tests.controls.customers import attempts, customers, journal
+from support.tests.explained import raises_explained
 from support.tests.fakes.certificates import served
 from support.tests.fakes.faults_fakes import ready_pod
 
@@ -196,9 +197,9 @@ def seen_with(until: float, *, pause: float = 0.0, failed: int = 0) -> judged.Se
 @pytest.mark.parametrize("matcher", [judged.turned_away_at_most(0), judged.were_never_all_refused_for(1)])
 def test_too_few_requests_while_the_fault_is_in_effect_are_never_green(matcher: Any) -> None:
     assert matcher.matches(seen_with(40.0))
-    with pytest.raises(Unknown, match=r"only 21 of 30 requests were made in the 2\.0 s"):
+    with raises_explained(Unknown, headline=r"21 of 30 requests.* 2\.0 s"):
         matcher.matches(seen_with(32.0))
-    with pytest.raises(Unknown, match=r"no request for 0\.50 s"):
+    with raises_explained(Unknown, headline=r"no request for 0\.50 s"):
         matcher.matches(seen_with(40.0, pause=0.5))
 
 

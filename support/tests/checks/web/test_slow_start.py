@@ -3,8 +3,6 @@
 import threading
 from dataclasses import replace
 
-import pytest
-
 from holdfast.base.limits import Limits
 from holdfast.checks.workloads import replacement, rollout
 from holdfast.faults.crashes import PodsKilled, ephemeral, sigkill
@@ -20,6 +18,7 @@ from support.tests.checks.web.test_any_website import PROFILE, world_of
 from support.tests.checks.web.test_failing_traffic import WITHIN_S, fail_once, refused, until
 from support.tests.checks.web.test_failing_traffic import site as site
 from support.tests.controls.control import fake
+from support.tests.explained import raises_explained
 
 
 def test_a_website_with_one_slow_worker_gets_the_time_for_a_full_sample(site, monkeypatch):
@@ -67,7 +66,7 @@ def test_a_refused_crash_names_the_ephemeral_container_that_stays(site, monkeypa
     monkeypatch.setattr(sigkill, "out_of_reach", lambda *_: "it has no shell")
     monkeypatch.setattr(ephemeral, "attach", attach)
     pod = world.installation.parts.ready_pods("server")[0]
-    with pytest.raises(TrafficFails, match=rf"(?s)nothing was broken.*container holdfast-crash-1 to {pod.name}"):
+    with raises_explained(TrafficFails, headline="nothing was broken", note=f"holdfast-crash-1 to {pod.name}"):
         injector(world).inject(PodsKilled("home", [pod.name]), [], [pod])
 
 

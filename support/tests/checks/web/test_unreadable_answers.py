@@ -14,6 +14,7 @@ from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page, wrong_with
 from holdfast.clients.http import HttpRequest, IngressClient
 from holdfast.observer.agent import bodies, queries
+from support.tests.explained import raises_explained
 from support.tests.journeys.lab import Lab, laboratory
 from support.tests.journeys.shop import Told
 
@@ -46,7 +47,7 @@ def system(lab: Lab) -> Any:
 def test_each_use_of_the_text_is_unknown(system: Any, use: str) -> None:
     answer = system.website.send("GET", "/")
     assert answer.status == 200
-    with pytest.raises(Unknown, match="compressed with br"):
+    with raises_explained(Unknown, headline="compressed with br"):
         USES[use](answer.text)
 
 
@@ -56,24 +57,24 @@ def test_so_is_its_json_on_every_way(lab: Lab, system: Any) -> None:
         assert direct.send("GET", "/long").text.startswith("error")
     for answer in answers:
         assert (answer.status, "compressed with br" in f"{answer} {answer!r}") == (200, True)
-        with pytest.raises(Unknown, match="compressed with br"):
+        with raises_explained(Unknown, headline="compressed with br"):
             answer.json_field("error")
-    with pytest.raises(Unknown, match="compressed with br"):
+    with raises_explained(Unknown, headline="compressed with br"):
         system.observer.ask_http(system.profile.site.url).json()
 
 
 def test_a_text_that_is_too_long_to_pass_on(system: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(queries, "_LONGEST_TOLD", 1000)
     answer = system.website.send("GET", "/long")
-    with pytest.raises(Unknown, match="ask for less"):
+    with raises_explained(Unknown, headline="ask for less"):
         USES["not in"](answer.text)
 
 
 def test_an_answer_that_is_too_large_to_receive(system: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(bodies, "LONGEST_BODY", 1000)
-    with pytest.raises(Unknown, match="ask for less"):
+    with raises_explained(Unknown, headline="ask for less"):
         system.website.send("GET", "/long")
-    with pytest.raises(Unknown, match="ask for less"):
+    with raises_explained(Unknown, headline="ask for less"):
         system.website.send_all([HttpRequest("GET", "/long")])
 
 

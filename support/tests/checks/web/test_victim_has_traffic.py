@@ -19,6 +19,7 @@ from holdfast.kube.workloads import ZONE
 from holdfast.observer.clock import ClockReading
 from holdfast.scenario.platform.workloads import PodLoss
 from support.tests.checks.web.test_any_website import PROFILE, SPACE, Home, world_of
+from support.tests.explained import raises_explained
 
 
 class Website:
@@ -66,7 +67,7 @@ def test_a_pod_that_is_no_endpoint_is_not_hit(site):
     del site.endpoints[0]
     assert site.victim() == "notes-1"
     site.endpoints.clear()
-    with pytest.raises(Unknown, match="is an endpoint"):
+    with raises_explained(Unknown, headline="is an endpoint"):
         site.victim()
 
 
@@ -87,10 +88,10 @@ def test_a_local_service_is_hit_on_the_observers_node(site):
 
 def test_session_affinity_needs_a_measurement(site, monkeypatch):
     site.service["sessionAffinity"] = "ClientIP"
-    with pytest.raises(Unknown, match=r"(?s)sessionAffinity.*may run `cat`"):
+    with raises_explained(Unknown, headline="sessionAffinity", remedy="`cat`"):
         site.victim()
     count_segments(monkeypatch, 400, 300)
-    with pytest.raises(Unknown, match="no other traffic"):
+    with raises_explained(Unknown, remedy="no other traffic"):
         site.victim()
     count_segments(monkeypatch, 10, 300)
     assert site.victim() == "notes-1"

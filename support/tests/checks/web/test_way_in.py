@@ -15,6 +15,7 @@ from holdfast.kube.errors import Forbidden
 from holdfast.kube.ingresses import without_controller
 from holdfast.observer.observer import HttpAnswer
 from support.tests.checks.web.test_any_website import PROFILE, SPACE, Home, world_of
+from support.tests.explained import raises_explained
 from support.tests.fakes.faults_fakes import ready_pod
 from support.tests.fakes.notes_fake import PAGE
 
@@ -64,9 +65,9 @@ def test_a_policy_against_the_observer_is_unknown_with_its_remedy(
     tmp_path: Path, home: Home, answer: HttpAnswer, peers: list[Json]
 ) -> None:
     fence(home, *peers)
-    with pytest.raises(
+    with raises_explained(
         Unknown,
-        match=r'deny in home does not let it in\..*\.name": "holdfast".*"port": 8000.*kubectl apply',
+        detail=r'deny in home.*not let.*\.name": "holdfast".*"port": 8000.*kubectl apply',
     ):
         ingress_nodes.visit(answering(tmp_path, home, answer))
 
@@ -74,7 +75,7 @@ def test_a_policy_against_the_observer_is_unknown_with_its_remedy(
 @pytest.mark.parametrize("doing", ["looking at pages", "writing"])
 def test_customers_of_a_fault_get_the_same_remedy(tmp_path: Path, home: Home, doing: str) -> None:
     fence(home)
-    with pytest.raises(Unknown, match="does not let it in"):
+    with raises_explained(Unknown, detail="NetworkPolicy deny.*not let"):
         answering(tmp_path, home, DROPPED, profile=WRITING).customers(doing)
 
 
@@ -105,14 +106,14 @@ def test_a_policy_against_the_ingress_controller_is_red(tmp_path: Path, home: Ho
 def test_an_entrance_that_is_out_of_reach_is_unknown(
     tmp_path: Path, home: Home, answer: HttpAnswer, remedy: str
 ) -> None:
-    with pytest.raises(Unknown, match=remedy):
+    with raises_explained(Unknown, detail=remedy):
         ingress_nodes.visit(answering(tmp_path, home, answer, profile=PUBLIC))
 
 
 def test_a_policy_in_the_observers_own_namespace_is_unknown(tmp_path: Path, home: Home) -> None:
     spec = {"podSelector": {}, "policyTypes": ["Egress"]}
     home.put("networkpolicies", {"metadata": {"name": "stay"}, "spec": spec}, "holdfast")
-    with pytest.raises(Unknown, match="stay in holdfast limits its egress"):
+    with raises_explained(Unknown, detail="stay in holdfast.*egress"):
         ingress_nodes.visit(answering(tmp_path, home, REJECTED, profile=PUBLIC))
 
 
@@ -126,7 +127,7 @@ def test_a_policy_in_the_observers_own_namespace_is_unknown(tmp_path: Path, home
 def test_a_mesh_that_refuses_strangers_is_unknown(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
     assert ingress_nodes.visit(answering(tmp_path, home, answer)).late_or_failed(2)
     home.objects["pods", SPACE, "notes-0"]["spec"]["initContainers"] = [{"name": "istio-proxy"}]
-    with pytest.raises(Unknown, match=r"service mesh \(istio-proxy\)"):
+    with raises_explained(Unknown, detail=r"service mesh \(istio-proxy\)"):
         ingress_nodes.visit(answering(tmp_path, home, answer))
 
 
@@ -176,7 +177,7 @@ def test_a_class_without_a_controller_is_the_first_cause(tmp_path: Path, home: H
     system, cause = answering(tmp_path, home, answer, profile=PUBLIC), "there is no IngressClass alb"
     assert cause in ingress_nodes.visit(system).late_or_failed(2)[0]
     assert diagnosis.diagnose(system, "entrance").causes == [], "it explains only a host that is not served"
-    with pytest.raises(Unknown, match=cause):
+    with raises_explained(Unknown, headline=cause):
         system.customers("looking at pages")
 
 

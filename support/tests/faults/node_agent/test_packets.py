@@ -11,6 +11,7 @@ from holdfast.base.errors import Skipped
 from holdfast.faults.node_agent.effects import PacketsDelayed, both_ways
 from holdfast.faults.node_agent.program.network import API, DNS
 from holdfast.faults.proof import FaultFailed
+from support.tests.explained import raises_explained
 from support.tests.faults.node_agent.lab import HANDS, LONG_S, PATIENCE_S, Node, Pod, address, until
 from support.tests.faults.node_agent.packets import (
     VERSIONS,
@@ -112,7 +113,7 @@ def test_there_is_no_proof_while_the_witness_answers(node: Node, pods: Pods) -> 
     node.arm(fault)
     fault.inject(node.as_cluster())
     assert is_lost(pods.victim, pods.peer)
-    with pytest.raises(FaultFailed, match=r"(?s)must show its effect.*:443 still answers it"):
+    with raises_explained(FaultFailed, headline="its effect", observation=":443 still answers it"):
         fault.verify_injected(node.as_cluster(), 0.1)
 
 

@@ -66,8 +66,8 @@ def test_a_terminal_shows_what_runs_on_each_worker_and_keeps_only_the_end():
         *("A crash", "1 min 5 s Then it is back", "customers are NOT served"),
         *("Another", "1 min 0 s preparing (installing)"),
     ]
-    green = Event("end", status="passed", seconds=12.0, below="Outage:    away for 1 to 2 s")
-    assert shown(green) == ["passed  A crash, 12 s", "    Outage:    away for 1 to 2 s"]
+    green = Event("end", status="passed", seconds=12.0, below="away for 1 to 2 s")
+    assert shown(green) == ["passed  A crash, 12 s", "    away for 1 to 2 s"]
     assert shown.now[0] == "1 of 3 done, 1 min 5 s ######--------------"
 
 

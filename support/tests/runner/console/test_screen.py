@@ -20,7 +20,9 @@ import pytest
 
 from holdfast.base import terminal
 from holdfast.base.errors import ExitCode
+from holdfast.base.explanation import labelled
 from holdfast.base.paths import shipped_dir
+from holdfast.report.outages import OUTAGE
 from holdfast.runner import workspace
 from holdfast.runner.console import screen
 from holdfast.runner.console.events import Event
@@ -48,7 +50,11 @@ def test_a_log_has_no_noise_and_no_secret(tmp_path, runner):
     assert ended.returncode == ExitCode.PROMISE_BROKEN, text
     noise = ("USING RUNNER", "Background", "hunter22", "\x1b", "site-packages", "Traceback", "\nHOOK-ERROR", "CAPTURED")
     assert [one for one in noise if one in text] == []
-    once = ("Outage:    sales at the entrance: away for 21.45", "the probe did not start", "the rule could not be")
+    once = (
+        labelled(OUTAGE, "sales at the entrance: away for 21.45"),
+        "the probe did not start",
+        "the rule could not be",
+    )
     assert [text.count(one) for one in once] == [1, 1, 1]
     assert re.search(r"^\[\d+/32\]   When 3 orders are placed \.\.\. passed in ", text, re.MULTILINE)
     assert "Raised at: steps/mixture_steps.py:" in text

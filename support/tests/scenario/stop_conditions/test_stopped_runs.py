@@ -11,6 +11,7 @@ from unittest.mock import MagicMock
 import pytest
 
 from holdfast.base.errors import ExitCode
+from holdfast.base.explanation import WHY
 from holdfast.base.progress import Steps
 from holdfast.base.stops import StopNote, Trip
 from holdfast.commands.test.in_cluster import _Run
@@ -145,10 +146,10 @@ def test_a_stopped_scenario_is_not_judged_and_nothing_more_is_broken(stopped: tu
 def test_the_report_says_so_and_the_run_can_be_continued(stopped: tuple[Ran, Path], tmp_path: Path) -> None:
     results = shutil.copytree(stopped[1] / "results", tmp_path / "results")
     verdict = verdict_of(results)
-    page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("Why</dt><dd>", "Why: ")
+    page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("</dt><dd>", ": ")
     for told in (page, summary(read_run(results, verdict)), messages.outcome(verdict, [])):
         assert "A stop condition has stopped the run" in told
-        assert "Why: errors is 2" in told
+        assert f"{WHY}: errors is 2" in told
     assert verdict.lines()[-1].startswith(SENTENCE)
     assert f"<p>{SENTENCE}" in page
     again = run(tmp_path, FEATURE.replace(" @anew", ""), ALONE, *rerun.ARGUMENTS, well="yes")
