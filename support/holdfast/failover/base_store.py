@@ -24,7 +24,7 @@ from holdfast.discovery.ways import WAY_NOT_MEASURED
 from holdfast.failover import disk_space
 from holdfast.failover.connections import FEW_CONNECTIONS, connection_findings, connections_for_writers
 from holdfast.findings import rules
-from holdfast.findings.finding import Finding, PromiseIds, Rule, Stops, as_findings
+from holdfast.findings.finding import Finding, Rule, Stops, as_findings
 from holdfast.findings.guesses import is_guess
 from holdfast.kube import ApiError, Json
 from holdfast.kube.workloads import is_on_claim, mounts_only_ephemeral
@@ -225,11 +225,14 @@ class BaseStore(StoreWorkload, ABC):
         return declared_of(self.around, self.system.profile.kind_of(self.name), self.entry)
 
     @property
-    def at_risk(self) -> Mapping[Stops, PromiseIds]:
-        """The ids of the general promises that a finding endangers if it names none itself."""
+    def at_risk(self) -> Mapping[Stops, str]:
+        """The ids of the general promises that a finding endangers if it names none itself.
+
+        Each value is a comma-separated string, because released plugins read and extend it.
+        """
         entry = self.entry
         if entry.noun == QUEUE and entry.all_promises:
-            return {Stops.PRIMARY: ("QU-101", "QU-103"), Stops.OUTAGE: ("QU-103",), Stops.PARTITION: ("QU-105",)}
+            return {Stops.PRIMARY: "QU-101, QU-103", Stops.OUTAGE: "QU-103", Stops.PARTITION: "QU-105"}
         if entry.noun != DATABASE:
             return {}
         if not entry.all_promises or entry.failover:
@@ -238,7 +241,7 @@ class BaseStore(StoreWorkload, ABC):
             durability = "DB-110"
         else:
             durability = "DB-112"
-        return {Stops.PRIMARY: (durability,), Stops.OUTAGE: (durability,), Stops.PARTITION: ("DB-108",)}
+        return {Stops.PRIMARY: durability, Stops.OUTAGE: durability, Stops.PARTITION: "DB-108"}
 
     def confirms_alone(self, pod: Pod, /) -> Sequence[str]:
         """Return the settings that let this member keep confirming writes while it is cut off."""
