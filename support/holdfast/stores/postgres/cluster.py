@@ -72,7 +72,7 @@ class Postgres(
 
     entry: PostgresSection
     labelled = True
-    at_risk = MappingProxyType({Stops.PRIMARY: ("PG-104",), Stops.OUTAGE: ("PG-109",)})
+    at_risk = MappingProxyType({Stops.PRIMARY: "PG-104", Stops.OUTAGE: "PG-109"})
     answers = (*Store.answers, rules.ASYNCHRONOUS, rules.EARLY_COMMIT, rules.UNSAFE_AT_START)
     disk_needed = 40 * 2**20  # two more segments of the write-ahead log, and the rows
 

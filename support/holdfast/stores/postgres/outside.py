@@ -57,7 +57,7 @@ class OutsidePostgres(AnyPostgres, OutsideStore, ReportsOtherRisks):
     """One entry with `external`."""
 
     entry: PostgresSection
-    at_risk = MappingProxyType({Stops.PRIMARY: ("PG-117",)})
+    at_risk = MappingProxyType({Stops.PRIMARY: "PG-117"})
 
     @property
     def leader_address(self) -> str:
