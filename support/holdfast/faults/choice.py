@@ -34,6 +34,6 @@ def unknown_choice(value: object, choices: Iterable[Enum]) -> Unknown:
     return Unknown(
         Explanation(
             f'A step asked for a fault with the unsupported value "{value}", so the fault was not injected.',
-            remedies=[f"Pass one of {names}. Import {enum.__name__} from {enum.__module__}."],
+            remedies=[f"Pass one of {names}."],
         )
     )

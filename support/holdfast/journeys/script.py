@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import urlsplit
@@ -12,7 +12,7 @@ from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
 from holdfast.journeys.signing_in import Claim, claim_of, is_signed_in, replaces, signs_out
 from holdfast.observer.agent.journeys import templates
-from holdfast.profiles import sentences
+from holdfast.profiles import Profile, sentences
 from holdfast.profiles.actions import PLACEHOLDER, VERBS, Action, placeholders
 from holdfast.profiles.sentences import Said
 from holdfast.report.redaction import REDACTOR
@@ -222,6 +222,15 @@ def secrets_of(part: Any, read: Callable[[str], str]) -> dict[str, str]:
             raise Unknown(Explanation(f"the variable {name} is not set", remedies=[remedy]))
     REDACTOR.register(*values.values())
     return values
+
+
+def secret_variables(profiles: Iterable[Profile]) -> list[str]:
+    """Return the names of the environment variables that the profiles' actions take secrets from."""
+    actions: list[dict[str, Any]] = []
+    for profile in profiles:
+        for site in profile.web.values():
+            actions.extend(action.model_dump() for action in site.actions.values())
+    return [name.removeprefix("env:") for name in placeholders(actions) if name.startswith("env:")]
 
 
 def other_hosts(actions: Mapping[str, Action]) -> list[str]:

@@ -2,15 +2,25 @@
 
 from __future__ import annotations
 
+import os
+
 from holdfast.checks.web.generic_system import GenericSystem
+from holdfast.journeys.script import secret_variables
 from holdfast.profiles.systems import resolved, systems_in
+from holdfast.report.redaction import REDACTOR
 from holdfast.runner import vocabulary
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 
 def installation_for(world: World) -> Installation:
-    """That of the profile's system, whose words the steps now mean; the generic one for a single store or website."""
+    """Create the installation of the profile's system, or the generic one for a single store or website.
+
+    From now on, steps use that system's words.
+    """
+    # A team's own step may quote one of these secrets before any action has used it.
+    for variable in secret_variables([world.suite.profile]):
+        REDACTOR.register(os.environ.get(variable))
     systems = [] if world.subject else systems_in(world.suite.profile.promises)
     vocabulary.prefer(systems)
     own = next((one.installation for one in systems if one.installation), None)

@@ -11,6 +11,8 @@ import pytest
 from holdfast.base.errors import Broken, Refusal
 from holdfast.journeys.customer import EXPECTED
 from holdfast.profiles import load_profile
+from holdfast.report.redaction import redact
+from holdfast.runner.installations import installation_for
 from support.tests.journeys.lab import Lab, Scenario, laboratory
 from support.tests.journeys.shop import Asked, Told
 
@@ -187,3 +189,11 @@ def test_a_kept_cookie_and_a_no_break_space(lab: Lab, more: str, header: str, va
     actions += f'acts: {{get: /, headers: {{{header}: "a=\u00a0{{it}}"}}}}'
     scenario(lab, actions, "", ("Set-Cookie", "t=s%3Aa+b%3D%3D")).does("Ann", "opens and acts")
     assert lab.shop.asked[-1].headers[header] == f"a= {value}"
+
+
+def test_a_variable_is_masked_before_its_action_is_performed(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("TEAM_KEY", "never-sent-4711")
+    world = lab.scenario({"looks": {"get": "/", "headers": {"X-Key": "{env:TEAM_KEY}"}}}).world
+    assert "never-sent-4711" in redact("it said never-sent-4711")
+    installation_for(world)
+    assert "never-sent-4711" not in redact("it said never-sent-4711")

@@ -32,13 +32,13 @@ from holdfast.faults import intents
 from holdfast.faults.lease import RunLease
 from holdfast.findings import commands
 from holdfast.journeys.destination import uploads_of
+from holdfast.journeys.script import secret_variables
 from holdfast.kube import ApiError
 from holdfast.kube.workloads import instances, is_ready
 from holdfast.observer import presence
 from holdfast.observer.distributions import PodPython
 from holdfast.observer.install import NAMESPACE
 from holdfast.profiles import Profile
-from holdfast.profiles.actions import placeholders
 from holdfast.programs import optional
 from holdfast.report.folders import RUN_DIR_VARIABLE
 from holdfast.report.report import write_environment
@@ -208,7 +208,7 @@ class _Run:
         )
         return {
             **{name: value for one in self.profiles.values() for name, value in one.variables.items()},
-            **{name: os.environ[name] for name in _named_by_actions(self.profiles.values()) if name in os.environ},
+            **{name: os.environ[name] for name in secret_variables(self.profiles.values()) if name in os.environ},
             "HOME": HOME,
             "TMPDIR": HOME,
             "PYTHONPATH": f"{HOME}/{archives.PACKAGES}",
@@ -286,11 +286,3 @@ def _uploaded(profiles: Iterable[Profile]) -> list[str]:
         what = "file" if path.endswith((".yaml", ".yml")) else "upload"
         raise Refusal(f"The {what} {path} is outside the workspace {workspace_dir()}.", remedy, ExitCode.USAGE)
     return paths
-
-
-def _named_by_actions(profiles: Iterable[Profile]) -> list[str]:
-    """The variables that actions take secrets from."""
-    actions = [
-        one.model_dump() for profile in profiles for site in profile.web.values() for one in site.actions.values()
-    ]
-    return [name.removeprefix("env:") for name in placeholders(actions) if name.startswith("env:")]
