@@ -73,7 +73,7 @@ def test_every_program_reads_what_it_is_told_and_is_told_what_it_needs(system: S
         )
         read = {name.upper() for name in settings.model_fields} | settings.also_known
         needed = {name.upper() for name, field in settings.model_fields.items() if field.is_required()}
-        told = {name for name in system.json_field(container) if not name.startswith("OTEL_")}
+        told = {name for name in system.told(container) if not name.startswith("OTEL_")}
         assert (told - read, needed - told) == (set(), set()), program["metadata"]["name"]
 
 
