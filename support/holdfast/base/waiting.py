@@ -236,7 +236,7 @@ def _inconclusive(headline: str, last_error: Exception | None) -> Unknown:
 def _describe_value(value: object) -> str:
     """Return an observed value as text, or an empty string if that would be Python's repr."""
     if type(value).__str__ is not object.__str__ or type(value) in (int, float):
-        return complaint_text(value)
+        return complaint_text(value) if isinstance(value, str) else str(value)
     if not isinstance(value, list):
         return ""
     parts = [_describe_value(item) for item in value]

@@ -114,7 +114,9 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
         patched.append(asked[2])
         return asked[2]
 
-    monkeypatch.setattr(overrides, "injector", lambda _: fake(open=open_, inject=inject))
+    injector = fake(open=open_, inject=inject)
+    monkeypatch.setattr(overrides, "injector", lambda _: injector)
+    monkeypatch.setattr("holdfast.scenario.fault_control.injector", lambda _: injector)
     monkeypatch.setattr(overrides, "look_at", lambda *_: fake(body={}, pods=[]))
     monkeypatch.setattr(overrides, "rolled_out", lambda _: True)
     system = fake(
