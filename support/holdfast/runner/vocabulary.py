@@ -222,9 +222,14 @@ def _shipped_step_files(pattern: str) -> list[Path]:
     return sorted(relative_paths, key=lambda file: relative_paths[file])
 
 
+# `holdfast upgrade` points the shared steps of an old checkout at these modules. Those steps must stay shared.
+_FORMERLY_IN_THE_LIBRARY = ("common.binding.counter_checks", "common.binding.log_checks", "common.binding.rejections")
+
+
 def _needs_other_example(file: Path, scope: Scope) -> bool:
     """Return whether a step file imports from the examples, but from none that is in the scope."""
-    imported = re.findall(rf"^(?:from|import) {examples_dir().name}\.(\w+)", file.read_text("utf-8"), re.MULTILINE)
+    modules = re.findall(rf"^(?:from|import) {examples_dir().name}\.([\w.]+)", file.read_text("utf-8"), re.MULTILINE)
+    imported = [module.partition(".")[0] for module in modules if module not in _FORMERLY_IN_THE_LIBRARY]
     packages_in_scope = {system.name.replace("-", "_") for system in scope.systems}
     return bool(imported) and packages_in_scope.isdisjoint(imported)
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ast
 import re
 import shutil
 from pathlib import Path
@@ -148,8 +149,13 @@ def test_old_steps_work_with_rewritten_imports(old: Path, wheel: Path, tmp_path:
     ran = installed(wheel, home, "-P", "-m", "holdfast.cli", "upgrade", "steps", "environment.py")
     assert "files rewritten" in ran.stdout, ran.stderr
     files = [home / "environment.py", *home.glob("steps/*.py")]
-    modules = re.findall(r"^from (\S+) import", "".join(file.read_text() for file in files), re.MULTILINE)
-    left = [module for module in modules if module.startswith("support") or module_today(module) != module]
+    left = []
+    for statement in ast.parse("\n".join(file.read_text() for file in files)).body:
+        if isinstance(statement, ast.ImportFrom):
+            # An imported name may itself be a module that has moved out of its package.
+            names = [f"{statement.module}.{alias.name}" for alias in statement.names]
+            if any(name.startswith("support") or module_today(name) != name for name in names):
+                left.append(ast.unparse(statement))
     assert len(left) == ran.stdout.count("not rewritten") < len(files)
     ran = python(with_todays_library(home, wheel), "-m", "behave", "--dry-run")
     assert "All sentences exist." in ran.stdout, ran.stdout[-3000:] + ran.stderr
