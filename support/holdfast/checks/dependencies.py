@@ -147,8 +147,8 @@ def _still(incident: Incident, crashed: Dependency, limit: float, back: Moment) 
     """What goes on failing after the store is back."""
     traffic = incident.traffic
     if OUTSIDE in traffic.specification.peer_probes:
-        inside = [one for one in traffic.endpoint_probes if one != OUTSIDE]
-        kinds = {incident.way(one, limit, back).verdict.kind for one in inside}
+        inside = [probe for probe in traffic.endpoint_probes if probe != OUTSIDE]
+        kinds = {incident.way(probe, limit, back).verdict.kind for probe in inside}
         if "broken" not in kinds:
             served_inside = ", while those from inside are served" if kinds == {"kept"} else ""
             return f"requests from outside the cluster go on failing{served_inside}"

@@ -78,7 +78,8 @@ def demand_calls(world: World, service: str, times: int, only: Collection[str] |
 
 def demand_first_only(world: World, service: str, number: int) -> None:
     """Raises Broken unless a service was called once for each of the first of the latest requests, and for no other."""
-    demand_calls(world, service, 1, [one.request_id for one in world.things.latest(HttpResponses).answers[:number]])
+    responses = world.things.latest(HttpResponses).answers[:number]
+    demand_calls(world, service, 1, [response.request_id for response in responses])
 
 
 def demand_deadline(world: World, service: str, limit: float) -> None:
