@@ -1,4 +1,4 @@
-"""The number of instances of what grows: within the agreed limits, and when many customers come."""
+"""Steps about autoscaling: the replica count stays within its limits and follows the load."""
 
 from __future__ import annotations
 
@@ -17,37 +17,41 @@ from holdfast.scenario.world import BehaveContext
 @given("the application runs with as few instances as agreed")
 @given("the website runs with as few instances as agreed")
 def application_has_smallest_size(context: BehaveContext) -> None:
-    """That is enough for quiet times; all of them are ready, and customers for a rush stand by."""
+    """Check that the workload is at its minimum replica count with all pods ready, and prepare a load spike."""
     load_peak.prepare(context.world)
 
 
 @when("a rush of customers comes for {span:Duration}", hits=lambda _, span: [calls_to(WEBSITE, span, means.LOAD)])
 def customers_rush(context: BehaveContext, span: Duration) -> None:
-    """Many more customers than the smallest size can serve; each comes when he comes, whatever the others get."""
+    """Send far more requests than the minimum replicas can serve, at a rate that slow responses do not lower."""
     context.world.things.put(load_peak.begin_peak(context.world, span))
 
 
 @when("the number of customers grows to {number:Count}", hits=[calls_to(WEBSITE, LONGEST_S, means.LOAD)])
 def number_of_customers_grows(context: BehaveContext, number: int) -> None:
-    """Each comes when he comes, whatever the others get, and none stays away because it is slow."""
+    """Ramp the load up to this many customers. Slow responses do not lower the request rate."""
     context.world.things.put(load_ramp.ramp_up(context.world, number))
 
 
 @then("the number of instances is as agreed again within {limit:Duration}")
 def size_is_corrected(context: BehaveContext, limit: Duration) -> None:
-    """Nobody has to help: neither too few nor too many instances."""
+    """The replica count returns to between its minimum and maximum without manual action."""
     sizes.demand_correction(context.world, limit)
 
 
 @then("enough instances serve them within {limit:Duration}")
 def application_has_grown(context: BehaveContext, limit: Duration) -> None:
-    """As many as the demand asks for, never more than agreed, and the new ones do their share."""
-    grown = load_peak.growth(context.world)
-    expect(grown, load_peak.has_grown_within(limit), "The application did not grow with the demand")
+    """The workload scales up as far as the load needs, within its maximum, and the new pods receive traffic."""
+    growth = load_peak.growth(context.world)
+    expect(growth, load_peak.has_grown_within(limit), "The application did not scale up with the load")
 
 
 @then("the extra instances are stopped within {limit:Duration} after the rush")
 def extra_instances_are_stopped(context: BehaveContext, limit: Duration) -> None:
-    """The smallest number is reached in time and stays; it was never below, and did not rise again in between."""
+    """The workload scales down to its minimum in time and stays there, without going lower or rising again."""
     load_peak.demand_shrinking(context.world, limit)
-    expect(load_peak.hold(context.world), load_peak.stays_small(), "The number of instances did not come to rest")
+    expect(
+        load_peak.hold(context.world),
+        load_peak.stays_small(),
+        "The number of instances did not stay at the minimum after the load spike",
+    )

@@ -1,4 +1,4 @@
-"""What a system may use of the machines, and the settings and passwords that it works with."""
+"""Steps about resource quotas, and about the settings and secrets that pods use."""
 
 from __future__ import annotations
 
@@ -13,38 +13,39 @@ from holdfast.scenario.world import BehaveContext
 
 @when("a program that {demand:Demand} is started")
 def program_is_started(context: BehaveContext, demand: str) -> None:
-    """Somebody wants to start it beside the system's own parts; it never runs."""
+    """Try to create a pod with these resource needs in the system's namespace. The pod never runs."""
     context.world.things.put(quota.start_newcomer(context.world, demand))
 
 
 @then("nothing of it remains")
 def nothing_of_it_remains(context: BehaveContext) -> None:
-    """What was refused does not lie around."""
-    seen = context.world.things.get(quota.AdmissionAttempt)
-    expect(seen, quota.has_left_nothing(), "Something remains of a program that was refused")
+    """The rejected pod has left no object behind in the cluster."""
+    attempt = context.world.things.get(quota.AdmissionAttempt)
+    expect(attempt, quota.has_left_nothing(), "A rejected pod left objects behind in the cluster")
 
 
 @then("it gets exactly the agreed share")
 def program_gets_agreed_share(context: BehaveContext) -> None:
-    """Who does not say what it needs gets what was agreed for that case."""
+    """A pod that sets no resource requests or limits gets the defaults that the profile lists."""
+    attempt = context.world.things.get(quota.AdmissionAttempt)
     matcher = quota.has_the_agreed_sizes(context.suite.profile)
-    expect(context.world.things.get(quota.AdmissionAttempt), matcher, "A program that says nothing gets another share")
+    expect(attempt, matcher, "A pod without resource settings did not get the agreed defaults")
 
 
 @then("at least {share:Percent} of every resource is left")
 def resources_are_left(context: BehaveContext, share: Decimal) -> None:
-    """Memory, processors and everything else that is limited are enough, with something to spare."""
+    """At the system's maximum size, this share of each quota (CPU, memory and others) is still free."""
     need = context.world.things.get(capacity.ResourceNeed)
-    expect(need, capacity.leaves(share), "The system cannot grow to its largest size")
+    expect(need, capacity.leaves(share), "The resource quota leaves too little room for the system's maximum size")
 
 
 @then("no password and no other secret can be read in the {place:Readable}")
 def no_secret_can_be_read(context: BehaveContext, place: str) -> None:
-    """Neither those that the system works with nor those that people have just used."""
+    """Neither the system's own secrets nor the credentials that users have just sent appear in this place."""
     secrecy.demand_secrecy(context.world, place)
 
 
 @then("every instance uses {what:Used}")
 def every_instance_uses(context: BehaveContext, what: str) -> None:
-    """No running instance has an older one, and none has a password that is written elsewhere."""
+    """No running pod has outdated settings, or a password from another source than the expected one."""
     uses.demand_use(context.world, what)

@@ -30,6 +30,7 @@ from holdfast.scenario.world import BehaveContext, World
 
 
 def _hits_of_proxy_setup(world: World, **_: object) -> Hits:
+    """Return the faults that routing calls through the proxy may inject on this system."""
     set_up_proxy = type(world.installation).lead_through_proxy
     if set_up_proxy is Installation.lead_through_proxy:
         return []  # the default does nothing; only a system's override can hit anything
@@ -37,14 +38,17 @@ def _hits_of_proxy_setup(world: World, **_: object) -> Hits:
 
 
 def _hits_of_used_store(_: World, store: str, name: str) -> Hits:
+    """Declare the fault of a step that crashes a store which the website uses."""
     return [dependencies.crash_of(name, store)]
 
 
 def _hits_of_silence(_: World, span: Duration, **__: object) -> Hits:
+    """Declare the fault of a step that drops all packets between the website and a store."""
     return [replace(silence.SILENCE, seconds=span)]
 
 
 def _hits_of_late_calls(_: World, service: str, span: Duration, **__: object) -> Hits:
+    """Declare the fault of a step that delays the calls to a service."""
     return [calls_to(service, span)]
 
 

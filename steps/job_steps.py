@@ -1,4 +1,4 @@
-"""Work that a website accepts at once, and that its workers do in the background."""
+"""Steps about background jobs, which a website accepts immediately and its workers process later."""
 
 from __future__ import annotations
 
@@ -10,23 +10,23 @@ from holdfast.scenario.world import BehaveContext
 
 @given("customers keep ordering work that is done in the background")
 def customers_order_work(context: BehaveContext) -> None:
-    """The profile's `background` says which job that is, and how often it comes."""
+    """Keep submitting the job that the profile describes under `background`, at the rate given there."""
     context.world.things.put(watch.begin(context.world))
 
 
 @when("the workers are killed in the middle of a job", hits=[interruption.KILL])
 def workers_are_killed(context: BehaveContext) -> None:
-    """All at once and without warning; others take their place."""
+    """Kill all workers at once while a job is running. Kubernetes replaces them."""
     context.world.things.put(interruption.kill(context.world))
 
 
 @when("the workers are replaced by a new version in the middle of a job", hits=[interruption.RELEASE])
 def workers_are_released(context: BehaveContext) -> None:
-    """The step lasts until the last old one has ended."""
+    """Roll out the workers while a job is running, and wait until the last old pod has terminated."""
     context.world.things.put(interruption.release(context.world))
 
 
 @then("every job that was accepted is done within {limit:Duration}")
 def jobs_are_done(context: BehaveContext, limit: Duration) -> None:
-    """Counted from the moment at which it was accepted. It is watched for so long after the failure, too."""
+    """Each job finishes within the limit after it was accepted. Jobs are also watched this long after the fault."""
     verdict.demand_done(context.world, limit)

@@ -1,4 +1,4 @@
-"""What customers do on a website, in the words that the profile has for its actions."""
+"""Steps that perform the customer actions which the profile defines for a website."""
 
 from __future__ import annotations
 
@@ -10,24 +10,24 @@ from holdfast.scenario.world import BehaveContext
 
 @given("again and again {who:Somebody} {action:SiteAction}")
 def somebody_keeps_doing(context: BehaveContext, who: str, action: str) -> None:
-    """Many do the same all the time, whatever happens to the system, each from where this one has got to."""
+    """Keep repeating the action in the background as many customers, each starting from this customer's state."""
     customers.repeat(context.world, who, action, context.table)
 
 
 @given("{who:Somebody} {action:SiteAction}")
 @when("{who:Somebody} {action:SiteAction}")
 def somebody_does(context: BehaveContext, who: str, action: str) -> None:
-    """Once, or once for each row of a table; every answer must be as the action expects."""
+    """Perform the action once, or once per table row. Every response must match the action's expectations."""
     customers.demand_done(context.world, who, action, context.table)
 
 
 @then("{who:Somebody} {action:SiteAction}")
 def somebody_sees(context: BehaveContext, who: str, action: str) -> None:
-    """The answer is as the action expects, for each row of a table."""
+    """Perform the action once, or once per table row, and check that each response matches its expectations."""
     customers.demand_done(context.world, who, action, context.table)
 
 
 @then("{who:Somebody} {action:SiteAction} within {limit:Duration}")
 def somebody_sees_in_time(context: BehaveContext, who: str, action: str, limit: Duration) -> None:
-    """The same, but the last request is repeated until then: for work that is done in the background."""
+    """Perform the action, and retry its last request until it succeeds or time is up. Use it for background jobs."""
     customers.demand_done(context.world, who, action, context.table, limit)

@@ -1,4 +1,4 @@
-"""What only a PostgreSQL can be asked: its copies, and a former leader that went on alone."""
+"""Steps specific to PostgreSQL: replication, the rejoining of a former primary, and restoring a backup."""
 
 from __future__ import annotations
 
@@ -15,77 +15,83 @@ from holdfast.stores.postgres.restore import drill
 
 @then("nothing that only the former leader had stored is left")
 def nothing_is_left(context: BehaveContext) -> None:
-    """No database has it any more, the former leader included."""
-    seen = rejoin.look(context.world, Deadline(context.suite.limits.at_rest))
-    expect(seen, rejoin.has_no_rows_of_its_own(), "Something that no customer was told of is still stored")
+    """Rows that only the former primary had written are gone from every member, including that one."""
+    rejoin_state = rejoin.look(context.world, Deadline(context.suite.limits.at_rest))
+    expect(rejoin_state, rejoin.has_no_rows_of_its_own(), "Unconfirmed writes of the former primary are still stored")
 
 
 @then("the remaining copy has every sale before it is confirmed")
-def remaining_copy_is_the_first(context: BehaveContext) -> None:
-    """While the lost one is away, the other one has each sale before it is confirmed."""
-    incident, within = Failover.of(context.world), context.suite.limits.at_rest
-    reason = "The remaining copy did not become the first copy"
-    context.world.eventually(lambda left: rejoin.synchrony(incident, left), rejoin.is_taken_over(), within, reason)
+def remaining_replica_is_synchronous(context: BehaveContext) -> None:
+    """While one replica is down, the other becomes the synchronous replica."""
+    incident, timeout = Failover.of(context.world), context.suite.limits.at_rest
+    reason = "The remaining replica did not become the synchronous replica"
+    context.world.eventually(
+        lambda deadline: rejoin.synchrony(incident, deadline), rejoin.is_taken_over(), timeout, reason
+    )
 
 
 @then("every copy has the new data within {limit:Duration}")
 def copies_are_fresh(context: BehaveContext, limit: Duration) -> None:
-    """What was saved last is read in each copy of the database, in time."""
+    """The latest write can be read from every replica in time."""
     replication_at_rest.demand_fresh_copies(context.world, limit)
 
 
 @then("a copy that stays away cannot fill the disk of the leader")
 def disk_cannot_be_filled(context: BehaveContext) -> None:
-    """By the settings: what the leader keeps for a copy or a subscriber has a limit, and the disk is larger."""
-    seen = slots.read(postgres_of(context.world.installation))
-    expect(seen, slots.cannot_fill_the_volume(), "A copy that stays away can fill the disk of the leading database")
+    """The settings limit the WAL that the primary keeps for a replication slot to less than its disk size."""
+    slot_settings = slots.read(postgres_of(context.world.installation))
+    expect(
+        slot_settings,
+        slots.cannot_fill_the_volume(),
+        "A replica that stays down can fill the disk of the primary database",
+    )
 
 
 @then("the copies accept no changes of their own")
 def copies_refuse_changes(context: BehaveContext) -> None:
-    """What is written straight to a copy is refused because it can only be read."""
+    """Every replica rejects a direct write because it is read-only."""
     attempts = replication_at_rest.try_to_write_to_followers(context.world.installation)
-    expect(attempts, replication_at_rest.are_refused_as_read_only(), "A copy of the database accepts changes")
+    expect(attempts, replication_at_rest.are_refused_as_read_only(), "A replica of the database accepts writes")
 
 
 @given("a program on this machine keeps writing to the leading database")
 def somebody_writes_beside_leader(context: BehaveContext) -> None:
-    """In the leading database itself, from its own machine, whatever happens to the others."""
+    """Keep writing directly to the primary from its own node, even if it is cut off from the other members."""
     system = context.world.installation
     writer.write_beside(system, context.world.traffic, system.database.leading_pod())
 
 
 @given("data has been saved in the database for one round of its backup")
 def data_has_been_saved(context: BehaveContext) -> None:
-    """Until the backup has some of it, or should have. One that is made only now and then is not waited for."""
+    """Write data until the backup has, or should have, some of it. Do not wait for a backup that runs rarely."""
     drill.Drill.begin(context.world)
 
 
 @when("the backup as it is now is restored beside the live database", hits=drill.hits)
 def backup_is_restored(context: BehaveContext) -> None:
-    """Into a copy that is kept apart from everything, and removed afterwards. What the backup gets later is lost."""
+    """Restore the current backup into an isolated, temporary database. Later additions to it count as lost."""
     context.world.things.get(drill.Drill).make_copy()
 
 
 @then("the copy answers within {limit:Duration}")
 def copy_answers(context: BehaveContext, limit: Duration) -> None:
-    """It is a database of its own, and accepts new data."""
+    """The restored database runs independently and accepts writes within the limit."""
     context.world.things.get(drill.Pinned).demand_in_time(limit)
 
 
 @then("the copy answers within the agreed time")
 def copy_answers_as_agreed(context: BehaveContext) -> None:
-    """The same, within the time that the profile names."""
+    """The restored database runs independently and accepts writes within the time that the profile sets."""
     context.world.things.get(drill.Pinned).demand_in_time()
 
 
 @then("the copy has everything that was confirmed until {limit:Duration} before")
 def copy_has_everything(context: BehaveContext, limit: Duration) -> None:
-    """Without holes or empty tables; and by the backup's schedule that would hold at any other moment, too."""
+    """The restore has all writes older than the limit and no empty tables. The backup schedule must ensure that."""
     context.world.things.get(drill.Pinned).demand_contents(limit)
 
 
 @then("the copy lacks no more than the agreed loss")
 def copy_has_what_was_agreed(context: BehaveContext) -> None:
-    """The same, until the time that the profile names."""
+    """The restored database has all confirmed writes, except for the recent period that the profile allows."""
     context.world.things.get(drill.Pinned).demand_contents()

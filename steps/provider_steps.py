@@ -1,4 +1,4 @@
-"""A database or cache outside the cluster, which its provider fails over."""
+"""Steps about a managed database or cache outside the cluster, whose provider performs the failover."""
 
 from __future__ import annotations
 
@@ -9,33 +9,35 @@ from holdfast.scenario.injection.hits import Hits
 from holdfast.scenario.world import BehaveContext, World
 
 
-def _hits(world: World, store: str) -> Hits:
+def _hits_of_failover(world: World, store: str) -> Hits:
+    """Declare the fault of a step that asks the provider to fail this store over."""
     return [provider.hit_of(world.installation, world.installation.store(store).name)]
 
 
 def _hits_of_used_store(world: World, store: str, name: str) -> Hits:
+    """Declare the fault of a step that asks the provider to fail over a store which the website uses."""
     return [dependencies.failover_of(world.installation, name, store)]
 
 
-@when("the {store:Store} is failed over by its provider", hits=_hits)
+@when("the {store:Store} is failed over by its provider", hits=_hits_of_failover)
 def store_is_failed_over(context: BehaveContext, store: str) -> None:
-    """The profile's command `fail_over` is run, until another server answers. That cannot be taken back."""
+    """Run the profile's `fail_over` command, and wait until another server responds. This cannot be undone."""
     context.world.incident = provider.fail_over(context.world, store)
 
 
 @when('the {store:Store} "{name}" that it uses is failed over by its provider', hits=_hits_of_used_store)
 def used_store_is_failed_over(context: BehaveContext, store: str, name: str) -> None:
-    """One of those that the profile names under `uses` of the website, while customers go on."""
+    """Have the provider fail over a store that the profile lists under the website's `uses`. Traffic continues."""
     dependencies.fail_over(context.world, name, store)
 
 
 @then("the {store:Store} accepts new data again in the promised time")
 def store_accepts_data_in_time(context: BehaveContext, store: str) -> None:
-    """After its provider's failover: the interruption was no longer than `back_within_s` in the profile."""
+    """The downtime during the provider's failover was no longer than `back_within_s` in the profile."""
     provider.demand_writes_in_time(context.world, store)
 
 
 @then("the {store:Store} has no wrong data, and what it has lost is counted")
 def loss_is_counted(context: BehaveContext, store: str) -> None:
-    """After its provider's failover. The result says how many confirmed writes are gone; coming back empty fails."""
+    """After the provider's failover, the store is not empty and has no wrong data. Lost writes are only counted."""
     provider.demand_nothing_wrong(context.world, store)

@@ -81,8 +81,8 @@ def part_is_complete_again(context: BehaveContext, part: str, limit: Duration) -
 def every_confirmed_sale_is_stored(context: BehaveContext) -> None:
     """Every confirmed sale is on every database member and in the shop's own list, and no stored data is damaged."""
     incident = incident_of(context.world)
-    read = ledger.read_stored(incident)
-    expect(read, ledger.keeps_what_was_confirmed(incident), "A confirmed sale is not stored as it was confirmed")
+    stored = ledger.read_stored(incident)
+    expect(stored, ledger.keeps_what_was_confirmed(incident), "A confirmed sale is not stored as it was confirmed")
 
 
 @then("everything that was confirmed to them is there exactly once")
@@ -115,7 +115,11 @@ def website_was_not_restarted(context: BehaveContext) -> None:
 def no_instance_was_taken_out(context: BehaveContext) -> None:
     """The number of pods that receive requests was never lower than before the failure."""
     removals = served.taken_out(incident_of(context.world))
-    expect(removals, served.never_taken_out(), "Instances were taken out of service although they could sell")
+    expect(
+        removals,
+        served.never_taken_out(),
+        "Instances were taken out of service although they could still serve customers",
+    )
 
 
 @then("the {part:Part} is taken out of service within {limit:Duration}")

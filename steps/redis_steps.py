@@ -1,4 +1,4 @@
-"""What only a Redis can be asked: writes without a copy, a value with a lifetime, its memory."""
+"""Steps specific to Redis: writes without a replica, values with a TTL, and eviction."""
 
 from __future__ import annotations
 
@@ -12,25 +12,25 @@ from holdfast.stores.redis import durability, failover, memory, outside
 
 @then("the cache refuses new data within {limit:Duration}")
 def cache_refuses_data(context: BehaveContext, limit: Duration) -> None:
-    """While there is no copy nothing new is accepted, and what was refused is not stored."""
-    seen = failover.refused_writes(context.world, limit)
-    expect(seen, failover.refuses_uncopied(), "The cache accepted data of which it could make no copy")
+    """While no replica is connected, the primary rejects writes and stores none of them."""
+    writes = failover.refused_writes(context.world, limit)
+    expect(writes, failover.refuses_uncopied(), "The cache accepted writes while it had no replica")
 
 
 @given("a value is kept on every cache server")
 def value_is_kept(context: BehaveContext) -> None:
-    """It was given to the leader for five minutes, and has reached every copy."""
+    """Write a value with a TTL of five minutes to the primary, and wait until every replica has it."""
     context.world.things.put(durability.keep_value(context.world))
 
 
 @then("no cache server has thrown anything away for want of memory")
 def nothing_is_thrown_away(context: BehaveContext) -> None:
-    """Since its start; and there is room for more."""
-    seen = outside.memory_of(context.world.installation)
-    expect(seen, memory.throws_nothing_away(), "The cache has too little memory for what it is given")
+    """No server has evicted a key since it started, and each has memory to spare."""
+    memory_usage = outside.memory_of(context.world.installation)
+    expect(memory_usage, memory.throws_nothing_away(), "The cache has too little memory for its data")
 
 
 @then("another server or a disk has a copy of its data")
-def data_has_a_second_place(context: BehaveContext) -> None:
-    """For a cache outside the cluster: a replica in sync, or an append-only file."""
+def data_is_replicated_or_persisted(context: BehaveContext) -> None:
+    """A cache outside the cluster has a replica that is in sync, or an append-only file."""
     health_checks.demand_safe_settings(context.world, context.world.things.get(health_checks.Leader).store)

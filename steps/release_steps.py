@@ -1,4 +1,4 @@
-"""Releases, maintenance, and instances that hang: what operation does to the application."""
+"""Steps about rolling updates, evictions during maintenance, and pods that hang."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from holdfast.scenario.world import BehaveContext, World
 
 @when("{release:Release} is released", hits=hits_of_words)
 def version_is_released(context: BehaveContext, release: Callable[[World], rollout.Release]) -> None:
-    """It begins to take the place of the old version, whether it can work or not."""
+    """Start the rollout of a new version, which may be a deliberately broken one."""
     context.world.things.put(release(context.world))
 
 
@@ -25,37 +25,41 @@ def version_is_released(context: BehaveContext, release: Callable[[World], rollo
     hits=[Hit(means.EVICT, Whom.TWO, replacement.maintained)],
 )
 def maintenance_tries(context: BehaveContext) -> None:
-    """Part after part: the second instance is asked for before the first can be replaced."""
+    """For each workload in turn, evict one pod, and try to evict a second before the first is replaced."""
     context.world.things.put(replacement.ask_for_two_of_each(context.world))
 
 
 @then("the release is complete within {limit:Duration}")
 def release_is_complete(context: BehaveContext, limit: Duration) -> None:
-    """The platform reports that all instances were replaced, in time."""
+    """Kubernetes reports in time that the rollout has replaced all pods."""
     rollout.demand_complete(context.world, limit)
 
 
 @then("the release is reported as stuck within {limit:Duration}")
 def release_is_stuck(context: BehaveContext, limit: Duration) -> None:
-    """The platform says so in time, and until then enough instances of the old version serve at every look."""
+    """Kubernetes reports in time that the rollout is stuck. Until then, enough old pods keep serving."""
     rollout.demand_stuck(context.world, limit)
 
 
 @then("it receives no more requests after {limit:Duration}")
 def instance_is_out_of_service(context: BehaveContext, limit: Duration) -> None:
-    """Requests go to the other instances only, in time."""
+    """Within the limit, the hung pod stops receiving requests, and only the other pods get them."""
     hung_instance.demand_out_of_service(context.world, limit)
 
 
 @then("no customer of the other instances was turned away")
 def others_served(context: BehaveContext) -> None:
-    """Only whoever was at the instance that hung has noticed it."""
-    seen = hung_instance.looks_at_others(context.world)
-    expect(seen, hung_instance.all_served(), "Customers of other instances were turned away")
+    """The pods that did not hang served all of their requests."""
+    attempts = hung_instance.looks_at_others(context.world)
+    expect(attempts, hung_instance.all_served(), "Requests also failed on the instances that did not hang")
 
 
 @then("it may stop only one of each")
 def one_instance_at_a_time(context: BehaveContext) -> None:
-    """The first instance of each part was given, the second one refused until the first is replaced."""
-    seen = context.world.things.get(replacement.Maintenance)
-    expect(seen, replacement.one_at_a_time(), "Maintenance could not stop exactly one instance of each part")
+    """For each workload, the first eviction was allowed, and the second was refused until the pod was replaced."""
+    evictions = context.world.things.get(replacement.Maintenance)
+    expect(
+        evictions,
+        replacement.one_at_a_time(),
+        "Node maintenance would either be blocked, or stop several instances of a part at once",
+    )

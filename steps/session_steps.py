@@ -1,4 +1,4 @@
-"""Whether the customers of a website stay signed in."""
+"""Steps that check whether the customers of a website stay signed in during a fault."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from holdfast.scenario.world import BehaveContext
 
 @given("several customers have signed in")
 def several_have_signed_in(context: BehaveContext) -> None:
-    """Ten of them, as the website's journey does it, each with a session of their own."""
+    """Sign in ten customers as the website's journey describes, each with a separate session."""
     sessions.sign_in(context.world)
 
 
 @then("no customer was signed out")
 def nobody_was_signed_out(context: BehaveContext) -> None:
-    """After the failure the website still knows those who had signed in. Signing in again does not count."""
+    """The sessions from before the fault are still valid. Signing in again does not count."""
     sessions.demand_signed_in(context.world)

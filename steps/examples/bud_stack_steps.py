@@ -1,4 +1,4 @@
-"""The platform for models: its people and their sessions, the operator's work, questions and usage."""
+"""Steps for the bud-stack example, which serves AI models: accounts, sessions, deployments, inference and usage."""
 
 from __future__ import annotations
 
@@ -34,13 +34,13 @@ from holdfast_examples.common.binding.rejections import is_refused_because
 
 @given("a customer has an account")
 def customer_has_account(context: Context) -> None:
-    """A visitor has signed up, and is "the customer" from now on."""
+    """Sign up a new user, whom later steps call "the customer"."""
     signing_up.sign_up(platform_of(context.world))
 
 
 @given("the customer keeps asking the model questions")
 def customer_keeps_asking(context: Context) -> None:
-    """A few times a second, while the operator follows the work."""
+    """Send a few inference requests per second in the background while the operator follows the workflow."""
     asking.keep_asking(platform_of(context.world))
 
 
@@ -49,13 +49,13 @@ def customer_keeps_asking(context: Context) -> None:
 @when("a stranger {does:OfStranger}")
 @when("the operator {does:OfOperator}")
 def person_acts(context: Context, does: Deed) -> None:
-    """The next sentences speak of what came of it; what the operator orders is "the work"."""
+    """Perform the action, and keep its result for later steps. They call an operator's workflow "the work"."""
     does(platform_of(context.world))
 
 
 @then("the same request is accepted {proviso:Proviso}", formerly="it is accepted {proviso:Proviso}")
 def it_is_accepted(context: Context, proviso: str) -> None:
-    """The refused request in its allowed form, so that a platform that refuses everything fails."""
+    """A valid form of the rejected request succeeds, so a platform that rejects everything cannot pass."""
     checks.demand_accepted(context.world, proviso)
 
 
@@ -66,74 +66,84 @@ def it_is_accepted(context: Context, proviso: str) -> None:
     formerly="it is refused everywhere within {limit:Duration} because {reason:Reason}",
 )
 def it_is_refused_soon(context: Context, limit: Duration, reason: str) -> None:
-    """What has worked until a moment ago is tried at every instance."""
+    """Every pod soon rejects the key, session or request that was valid until a moment ago."""
     checks.demand_refused_soon(context.world, limit, context.world.installation.reason(reason))
 
 
 @then("every attempt gets the same answer", formerly="everybody gets the same answer")
 def everybody_gets_the_same(context: Context) -> None:
-    """Status, code and sentence are equal, so nobody learns which case it was."""
-    asked = context.world.things.latest(HttpResponses)
-    expect(asked, checks.are_alike(), "The refusal tells whether an account exists, or what else was wrong")
+    """All responses have the same status, error code and message, so they do not reveal what was wrong."""
+    responses = context.world.things.latest(HttpResponses)
+    expect(
+        responses, checks.are_alike(), "The error response reveals whether an account exists, or what else was wrong"
+    )
 
 
 @then("exactly one of these requests succeeds", formerly="exactly one of them succeeds")
 def exactly_one_succeeds(context: Context) -> None:
-    """All others are told why not."""
-    expect(context.world.things.get(checks.Race), checks.has_one_winner(), "Not exactly one of them succeeded")
+    """One of the concurrent requests succeeds, and all others get an error that gives the reason."""
+    expect(
+        context.world.things.get(checks.Race),
+        checks.has_one_winner(),
+        "Either none or several of the concurrent requests succeeded",
+    )
 
 
 @then("the customer can log in within {limit:Duration}")
 def customer_can_log_in(context: Context, limit: Duration) -> None:
-    """The new session opens the profile of an ordinary customer, as it was entered, and a first project."""
+    """The login succeeds, and shows an ordinary customer's profile as it was entered, with a first project."""
     signing_up.demand_log_in(context.world, limit)
 
 
 @then("only the customer gets a mail")
 def only_customer_gets_mail(context: Context) -> None:
-    """One with a code; no other address gets any."""
-    found = passwords.wrong_mails(platform_of(context.world), context.world.things.get(passwords.Forgetful))
-    expect(found, nothing_wrong("one mail, to the customer"), "The mails did not go to the right people")
+    """The customer receives one email with a reset code, and no other address receives any."""
+    problems = passwords.wrong_mails(platform_of(context.world), context.world.things.get(passwords.Forgetful))
+    expect(problems, nothing_wrong("one mail, to the customer"), "The mails did not go to the right people")
 
 
 @then("access and session end at the agreed times, give or take {slack:Duration}")
 def sessions_end_in_time(context: Context, slack: Duration) -> None:
-    """Each works so long before its end and not so long after it; the remembered session goes on."""
-    found = sessions.wrong_times(platform_of(context.world), context.world.things.get(sessions.Begun), slack)
-    expect(found, nothing_wrong("the times that were agreed and announced"), "A session does not last as promised")
+    """Each token works `slack` before its expiry and fails `slack` after it. A "remember me" session lasts."""
+    problems = sessions.wrong_times(platform_of(context.world), context.world.things.get(sessions.Begun), slack)
+    expect(problems, nothing_wrong("the times that were agreed and announced"), "A session does not last as promised")
 
 
 @then("the last attempt is refused, with a time to come back")
 def last_attempt_is_refused(context: Context) -> None:
-    """The agreed number has passed before it."""
-    expect(context.world.things.get(guessing.Flood), guessing.is_slowed_down(), "Guessing is not slowed down as agreed")
+    """The rate limiter allows the agreed number of attempts, then rejects the next and says when to retry."""
+    expect(
+        context.world.things.get(guessing.Flood),
+        guessing.is_slowed_down(),
+        "Repeated guesses are not rate-limited as agreed",
+    )
 
 
 @then("no secret can be read in messages, stored data or later answers")
 def no_secret_is_kept(context: Context) -> None:
-    """In no spelling; a harmless word must be found in each of these places."""
-    found = secrecy.search(platform_of(context.world), context.world.things.get(secrecy.Used))
-    expect(found, secrecy.are_kept(), "A secret can be read")
+    """No secret appears there in any encoding. A harmless marker must be found, to prove that the search works."""
+    search_result = secrecy.search(platform_of(context.world), context.world.things.get(secrecy.Used))
+    expect(search_result, secrecy.are_kept(), "A secret is exposed in messages, stored data or responses")
 
 
 @then("every good question is answered by the right model")
 def questions_are_answered(context: Context) -> None:
-    """Each model has answers of its own; one that runs and was not asked yet is asked now."""
-    asked = asking.good_ones(platform_of(context.world))
-    expect(asked, asking.are_answered(), "A question was not answered by the model that it was meant for")
+    """Each valid request got the response of its own model. A running model that had no request gets one now."""
+    questions = asking.good_ones(platform_of(context.world))
+    expect(questions, asking.are_answered(), "A question was not answered by the model that it was meant for")
 
 
 @then("the usage shows every question exactly once within {limit:Duration}")
 def usage_is_complete(context: Context, limit: Duration) -> None:
-    """With project, model, outcome and length, and the model has counted as many; after a failure, from its end."""
+    """Each request has one usage record, matching the model's count. After a fault, time counts from its end."""
     usage.demand_recorded(context.world, limit)
 
 
 @then("the totals are the sums of the single records")
 def totals_are_right(context: Context) -> None:
-    """Questions, their share of successes, and their lengths."""
-    found = usage.wrong_totals(platform_of(context.world))
-    expect(found, nothing_wrong("totals that add up"), "A total that the customer sees is wrong")
+    """The totals for request count, success rate and length match the individual usage records."""
+    problems = usage.wrong_totals(platform_of(context.world))
+    expect(problems, nothing_wrong("totals that add up"), "A total that the customer sees is wrong")
 
 
 @then(
@@ -141,18 +151,22 @@ def totals_are_right(context: Context) -> None:
     formerly="the one for more users has more instances, and answers at least {share:Percent} more questions",
 )
 def more_users_get_more(context: Context, share: Decimal) -> None:
-    """Each gets as many questions as it can take, one after the other."""
-    expect(asking.measure(platform_of(context.world)), asking.grows_by(share), "More users do not get more answers")
+    """Load each model to its capacity in turn. The larger deployment must have this much more throughput."""
+    expect(
+        asking.measure(platform_of(context.world)),
+        asking.grows_by(share),
+        "The model that was sized for more users does not have enough extra capacity",
+    )
 
 
 @then(
     "ended sessions, revoked keys and unknown keys were never accepted",
     formerly="ended sessions, revoked keys and unknown keys have opened nothing",
 )
-def closed_stays_closed(context: Context) -> None:
-    """Each of them was tried every second since the failure began."""
-    tried = customers.tried_in_vain(context.world.traffic, context.world.incident.fault)
-    expect(tried, customers.opened_nothing(), "Something that has ended was accepted")
+def invalid_credentials_stay_rejected(context: Context) -> None:
+    """The invalid credentials were tried every second since the fault began, and never accepted."""
+    attempts = customers.tried_in_vain(context.world.traffic, context.world.incident.fault)
+    expect(attempts, customers.opened_nothing(), "An ended session or an invalid key was accepted")
 
 
 @then(
@@ -160,7 +174,7 @@ def closed_stays_closed(context: Context) -> None:
     formerly="whoever was not served was told within {limit:Duration} that the database is away",
 )
 def unserved_were_told(context: Context, limit: Duration) -> None:
-    """Or that nobody knows whether it was done; nobody was left without an answer."""
+    """Each failed request got a timely error saying that the database is down, or that the outcome is unknown."""
     demand_open(context.world.installation.profile, "refusal_codes")
     refused = shared_faults.unconfirmed_writes(context.world)
     expect(refused, customers.were_told_why(limit), "Customers were not told clearly why they are not served")
@@ -171,9 +185,9 @@ def unserved_were_told(context: Context, limit: Duration) -> None:
     formerly="it shows within {limit:Duration} that every part works",
 )
 def health_is_good(context: Context, limit: Duration) -> None:
-    """Each has done a piece of its real work."""
-    seen = context.world.things.get(health.Health)
-    expect(seen, health.finds_all_working(limit), "Not every part of the platform works")
+    """The health check reports every component as healthy, after running a real operation on each."""
+    report = context.world.things.get(health.Health)
+    expect(report, health.finds_all_working(limit), "Not every part of the platform works")
 
 
 @then(
@@ -181,29 +195,29 @@ def health_is_good(context: Context, limit: Duration) -> None:
     formerly="it names the {one:Part} and the {other:Part}, and nothing else",
 )
 def health_names_both(context: Context, one: str, other: str) -> None:
-    """Whatever their status pages say."""
-    seen = context.world.things.get(health.Health)
-    expect(seen, health.names_exactly([one, other]), "The health check does not name what does not work")
+    """The health check reports exactly these two components as failing, whatever their own status pages say."""
+    report = context.world.things.get(health.Health)
+    expect(report, health.names_exactly([one, other]), "The health check does not name what does not work")
 
 
 @given("the operator has added {order:Order}")
 @given("the operator has deployed {order:Order}")
 def operator_has_ordered(context: Context, order: orders.Order) -> None:
-    """The work is completed. A model is the customer's, who has a key for it, and runs on the scenario's cluster."""
+    """Complete the workflow. A model runs on the scenario's cluster, and the customer gets an API key for it."""
     system = platform_of(context.world)
     orders.set_up(system, order(system))
 
 
 @given("the operator has filled in the form for {order:Order}")
 def operator_has_filled_in(context: Context, order: orders.Order) -> None:
-    """Only the button is still to be pressed."""
+    """Fill in the form for the workflow without submitting it."""
     system = platform_of(context.world)
     system.current = order(system)
 
 
 @given("another customer has another model on another cluster")
 def another_customer_has_model(context: Context) -> None:
-    """It gives other answers than the first one."""
+    """Deploy a second customer's model on a second cluster. Its responses differ from the first model's."""
     orders.add_neighbour(platform_of(context.world))
 
 
@@ -212,43 +226,43 @@ def another_customer_has_model(context: Context) -> None:
     formerly="there are a small, cheap cluster and a large, dear one",
 )
 def there_are_two_clusters(context: Context) -> None:
-    """Both are available, and empty."""
+    """Register two empty, available clusters of different size and price."""
     suggestions.add_two_clusters(platform_of(context.world))
 
 
 @given("no service is starting or stopping")
 def services_are_at_rest(context: Context) -> None:
-    """So a failure can come at the very moment that the scenario names."""
+    """Wait until all services are stable, so that a fault can be injected at the exact moment required."""
     troubles.await_rest(context.world)
 
 
 @when("the work has come as far as {reached:Milestone}")
 def work_has_come_far(context: Context, reached: Callable[[Sight], bool]) -> None:
-    """The operator follows it until then."""
+    """Poll the workflow's progress until it reaches this milestone."""
     progress.await_milestone(context.world, reached)
 
 
 @when("the application gets {deliver:Messages}")
 def application_gets_messages(context: Context, deliver: Deed) -> None:
-    """They speak of the work, and come the way of all messages."""
+    """Send these messages about the workflow to the application, by the same route as its real messages."""
     deliver(platform_of(context.world))
 
 
 @when("the operator asks which clusters are fit for {wish:Wish}")
 def operator_asks_for_clusters(context: Context, wish: suggestions.Wish) -> None:
-    """As before every choice of a cluster."""
+    """Request the cluster recommendations that an operator sees before choosing a cluster."""
     context.world.things.put(suggestions.ask_for(platform_of(context.world), wish))
 
 
 @then("the work is completed within {limit:Duration}")
 def work_is_completed(context: Context, limit: Duration) -> None:
-    """The platform says so; the time counts from the button."""
+    """The platform reports the workflow as completed in time, counted from when it was submitted."""
     progress.demand_completed(context.world, limit)
 
 
 @then("the operator is told within {limit:Duration} that {cause:Cause}")
 def operator_is_told(context: Context, limit: Duration, cause: progress.Cause) -> None:
-    """The step shows it so long after it has begun; no later step begins, and the work ends as failed."""
+    """A workflow step shows this cause within the limit after its start. No later step runs; the workflow fails."""
     progress.demand_failed(context.world, limit, cause)
 
 
@@ -257,17 +271,19 @@ def operator_is_told(context: Context, limit: Duration, cause: progress.Cause) -
     formerly="its steps were reported in order, and nothing went back",
 )
 def steps_were_in_order(context: Context) -> None:
-    """At every look from start to end; the remaining time never grew."""
+    """At every poll, the workflow's progress only moved forward and its remaining time never grew."""
     progress.demand_of_each(
-        context.world, progress.moves_forward(), "The progress that was shown did not only move forward"
+        context.world, progress.moves_forward(), "The reported progress went backwards or out of order"
     )
 
 
 @then("the cluster was not listed before the last step")
 @then("the model was not offered to customers before the last step", formerly="it was not offered before its last step")
 def it_was_not_offered_early(context: Context) -> None:
-    """Until then a cluster was in no list, and the gateway did not know a model."""
-    progress.demand_of_each(context.world, progress.was_not_offered_early(), "Something unfinished was offered")
+    """Until the workflow's last step, the cluster was not listed and the gateway had no route to the model."""
+    progress.demand_of_each(
+        context.world, progress.was_not_offered_early(), "A cluster or model was offered before it was ready"
+    )
 
 
 @then("each model runs exactly once, with the settings that were entered")
@@ -278,10 +294,14 @@ def it_was_not_offered_early(context: Context) -> None:
     "the model runs exactly once, with the settings that were entered",
     formerly="it is really there, once and as it was entered",
 )
-def it_is_really_there(context: Context) -> None:
-    """At the first look: in the platform's lists, in its databases, and in the chosen cluster alone."""
-    found = witnesses.untrue(platform_of(context.world))
-    expect(found, nothing_wrong("what the platform shows, and was told"), "What the platform shows is not so")
+def created_resource_exists_once(context: Context) -> None:
+    """The new model or cluster is at once in the platform's lists and databases, and only in the chosen cluster."""
+    problems = witnesses.untrue(platform_of(context.world))
+    expect(
+        problems,
+        nothing_wrong("it exists once, with the settings that were entered"),
+        "The model or cluster does not exist as the platform shows it",
+    )
 
 
 @then("nothing of the failed model is left after {limit:Duration}")
@@ -289,32 +309,32 @@ def it_is_really_there(context: Context) -> None:
 @then("nothing of the cancelled work is left after {limit:Duration}")
 @then("nothing of the model is left after {limit:Duration}", formerly="nothing of it is left after {limit:Duration}")
 def nothing_of_it_is_left(context: Context, limit: Duration) -> None:
-    """No row, no object in the cluster, no route and no name; from the button on, or from the cancellation."""
+    """No row, Kubernetes object, route or name remains. Time counts from the submission or the cancellation."""
     witnesses.demand_nothing_left(context.world, limit)
 
 
 @then("the work was started exactly once")
 def work_was_started_once(context: Context) -> None:
-    """The cluster service has one workflow for it, and has carried out each step once."""
+    """The cluster service has exactly one workflow for the request, and has run each of its steps once."""
     witnesses.demand_started_once(context.world)
 
 
 @then("application, database, gateway and cluster agree within {limit:Duration} which models run")
-def everybody_agrees(context: Context, limit: Duration) -> None:
-    """After the last work has ended; a workload that is added by hand must be found."""
+def components_list_same_models(context: Context, limit: Duration) -> None:
+    """After the last workflow, all four list the same models. A manually added workload must be detected."""
     witnesses.demand_agreement(context.world, limit)
 
 
 @then("exactly the clusters with enough room are suggested within {limit:Duration}, the cheapest first")
 def right_clusters_are_suggested(context: Context, limit: Duration) -> None:
-    """By the room that the clusters themselves report; where none fits, the operator is told why."""
-    seen = context.world.things.get(suggestions.Suggested)
-    expect(seen, suggestions.are_right(limit), "The operator was not told rightly where the model fits")
+    """The recommendations match the capacity that the clusters report. If none fits, the response says why."""
+    suggested = context.world.things.get(suggestions.Suggested)
+    expect(suggested, suggestions.are_right(limit), "The cluster suggestions for the model were wrong or late")
 
 
 @then("the work goes on within {limit:Duration}, and no finished step is repeated")
 def work_goes_on(context: Context, limit: Duration) -> None:
-    """By the log of the instance that has taken over; of earlier work, too."""
+    """The log of the pod that took over shows that it resumed, and repeated no finished step of any workflow."""
     troubles.demand_resumed(context.world, limit)
 
 
@@ -323,20 +343,20 @@ def work_goes_on(context: Context, limit: Duration) -> None:
     formerly="the form is where it was, or has failed with the reason",
 )
 def form_is_not_lost(context: Context) -> None:
-    """It never counts as work under way that nobody does."""
-    found = troubles.lost_place(platform_of(context.world))
-    expect(found, nothing_wrong("a form that is not started, or a reason"), "The operator has lost the form")
+    """The form is unsubmitted or has failed with a reason. It never shows as running while nothing processes it."""
+    problems = troubles.lost_place(platform_of(context.world))
+    expect(problems, nothing_wrong("the form is unsubmitted, or shows why it failed"), "The operator has lost the form")
 
 
 @then("the operator can go on within {limit:Duration} after the failure has ended")
 def operator_can_go_on(context: Context, limit: Duration) -> None:
-    """The order is accepted then, and its work is completed."""
+    """After the fault, the operator's request is accepted in time and its workflow completes."""
     troubles.demand_going_on(context.world, limit)
 
 
 @then("every step is reported within {limit:Duration} after the failure has ended")
 def every_step_is_reported(context: Context, limit: Duration) -> None:
-    """The application has the beginning and the end of each, and shows the work as completed."""
+    """The application has received the start and end of each workflow step, and shows the workflow as completed."""
     messages.demand_all_arrived(context.world, limit)
 
 
@@ -348,7 +368,7 @@ def messages_are_set_aside(context: Context, limit: Duration) -> None:
 
 @then("{complaints:Truth} within {limit:Duration}")
 def platform_shows(context: Context, complaints: Callable[[Platform], list[str]], limit: Duration) -> None:
-    """A failed model has no route any more, and other clusters stay available."""
+    """The platform shows this state in time. A failed model loses its route, and other clusters stay available."""
     troubles.demand_shown(context.world, complaints, limit)
 
 
@@ -365,12 +385,16 @@ def no_model_can_be_deployed(context: Context) -> None:
 
 @then("the model answers again within {limit:Duration}")
 def model_answers_again(context: Context, limit: Duration) -> None:
-    """From a new instance; until then every question gets a clear error."""
+    """A new pod serves the model in time. Until then, every request gets a clear error."""
     troubles.demand_back(context.world, limit)
 
 
 @then("the whole scenario took at most {limit:Duration}", formerly="all of this took at most {limit:Duration}")
 def all_took_at_most(context: Context, limit: Duration) -> None:
-    """From the beginning of the scenario."""
-    took = time.monotonic() - platform_of(context.world).begun
-    expect(took, less_than_or_equal_to(float(limit)), f"The way to the first answer took longer than {limit}")
+    """The time since the start of the scenario is within the limit."""
+    elapsed = time.monotonic() - platform_of(context.world).begun
+    expect(
+        elapsed,
+        less_than_or_equal_to(float(limit)),
+        f"Getting the first answer from a new model took longer than {limit}",
+    )

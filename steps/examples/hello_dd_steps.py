@@ -1,4 +1,4 @@
-"""The online store: its products and orders, its reports, its health check, its figures and logs."""
+"""Steps for the hello-dd example, an online store: products, orders, reports, health check, metrics and logs."""
 
 from __future__ import annotations
 
@@ -13,62 +13,62 @@ from holdfast_examples.hello_dd.binding.store import Product, store_of
 
 @given("{pieces:Pieces} of a product are in stock at {price:Money}")
 def product_is_in_stock(context: Context, pieces: int, price: Decimal) -> None:
-    """A new product that nobody else buys."""
+    """Create a product with this stock and price, for this scenario alone."""
     context.world.things.put(store_of(context.world).take_in(pieces, price))
 
 
 @given("a product is in stock")
 def any_product_is_in_stock(context: Context) -> None:
-    """At least ten pieces that nobody else buys: of a new product, or of one that the profile names."""
+    """Create a product, or use one from the profile, with at least ten pieces that nobody else buys."""
     context.world.things.put(store_of(context.world).in_stock())
 
 
 @when("the stock changes to {pieces:Pieces} and the price to {price:Money}")
 def stock_and_price_change(context: Context, pieces: int, price: Decimal) -> None:
-    """Both services are told."""
+    """Update the product in both the stock service and the price service."""
     things = context.world.things
     things.put(store_of(context.world).change(things.get(Product), pieces, price))
 
 
 @when("a customer opens the page of {known:Opened}")
 def customer_opens_page(context: Context, known: bool) -> None:
-    """Whichever instance of the gateway answers."""
+    """Request a product page once, from any pod of the gateway."""
     context.world.things.put(pages.open_page(context.world, known=known))
 
 
 @when("{number:Count} customers open the page of {known:Opened} {at_once:Timing}")
 def customers_open_page(context: Context, number: int, known: bool, at_once: int) -> None:
-    """Each of them gets an answer of his own."""
+    """Request a product page once for each customer, and keep every response."""
     context.world.things.put(pages.open_page(context.world, number, at_once, known=known))
 
 
 @when("{number:Count} customers open the page of the product at each instance of the {part:Part}")
 def customers_open_page_everywhere(context: Context, number: int, part: str) -> None:
-    """One after the other, so that each instance serves as many."""
+    """Request the product page this many times from each pod, one request after another."""
     context.world.things.put(pages.open_everywhere(context.world, part, number))
 
 
 @when("a customer opens the page of the product with {number:Unusable}")
-def customer_brings_number(context: Context, number: str) -> None:
-    """By which nobody could find the request in the logs."""
+def customer_sends_invalid_request_id(context: Context, number: str) -> None:
+    """Request the product page with an invalid request ID, which could not be searched for in the logs."""
     context.world.things.put(pages.open_numbered(context.world, number))
 
 
 @when("a customer checks {number:Count} products at once")
 def customer_checks_products(context: Context, number: int) -> None:
-    """In one request; each of them has a stock and a price of its own."""
+    """Query several products, each with a different stock and price, in one request."""
     context.world.things.put(pages.check_products(context.world, number))
 
 
 @when("a customer checks {number:Count} products and an unknown one at once")
 def customer_checks_unknown_product(context: Context, number: int) -> None:
-    """The unknown one stands between the others."""
+    """Query several products in one request, with an unknown product in the middle of the list."""
     context.world.things.put(pages.check_products(context.world, number, with_unknown=True))
 
 
 @then("the right stock and price are shown")
 def stock_and_price_are_shown(context: Context) -> None:
-    """On every page, and as they are stored."""
+    """Every page shows the stock and the price that are stored."""
     expect(
         pages.beside_stored(context.world), pages.show(pages.PARTS), "A page does not show the right stock and price"
     )
@@ -79,44 +79,48 @@ def stock_and_price_are_shown(context: Context) -> None:
     formerly="the right {part:Shown} is shown, and the rest is said to be missing",
 )
 def only_one_part_is_shown(context: Context, part: str) -> None:
-    """The other one is said to be missing, and nobody has invented a figure."""
-    expect(pages.beside_stored(context.world), pages.show([part]), f"A page does not show the right {part} alone")
+    """Every page shows this value (stock or price) correctly, and marks the other as missing."""
+    expect(
+        pages.beside_stored(context.world),
+        pages.show([part]),
+        f"A page does not show the right {part} with the other value marked as missing",
+    )
 
 
 @when("a customer buys {pieces:Pieces}")
 def customer_buys(context: Context, pieces: int) -> None:
-    """One order for the scenario's product."""
+    """Place one order for the scenario's product."""
     context.world.things.put(orders.buy(context.world, pieces))
 
 
 @when("{number:Count} customers buy {pieces:Pieces} each {at_once:Timing}")
 def customers_buy(context: Context, number: int, pieces: int, at_once: int) -> None:
-    """All of them want the same product."""
+    """Place one order per customer, all for the same product."""
     context.world.things.put(orders.buy(context.world, pieces, number, at_once))
 
 
 @when("a customer buys one piece more than is in stock")
 def customer_buys_too_much(context: Context) -> None:
-    """Of the scenario's product."""
+    """Order one piece more of the scenario's product than is in stock."""
     context.world.things.put(orders.buy_too_much(context.world))
 
 
 @when("{number:Count} customers buy one piece more than is in stock, {at_once:Timing}")
 def customers_buy_too_much(context: Context, number: int, at_once: int) -> None:
-    """Each of them does."""
+    """Place one order per customer, each for one piece more than is in stock."""
     context.world.things.put(orders.buy_too_much(context.world, number, at_once))
 
 
 @then("the sale costs {number:Count} times the price of the product")
 def sale_costs_its_pieces(context: Context, number: int) -> None:
-    """Every sum on the receipt is right to the cent."""
+    """Every amount on the receipt is correct to the cent."""
     sale = context.world.things.get(orders.Orders)
-    expect(sale, sales.costs(number * sale.product.price), "A sale was not confirmed, or not with the right sums")
+    expect(sale, sales.costs(number * sale.product.price), "A sale was not confirmed, or its amounts are wrong")
 
 
 @then("the stock has gone down by {pieces:Pieces}")
 def stock_has_gone_down(context: Context, pieces: int) -> None:
-    """Since the scenario began."""
+    """The stock is this many pieces lower than at the start of the scenario."""
     orders.demand_sold(context.world, pieces)
 
 
@@ -128,77 +132,81 @@ def stock_is_as_before(context: Context) -> None:
 
 @then("the stock is as before within {limit:Duration} after the failure has ended")
 def stock_is_as_before_again(context: Context, limit: Duration) -> None:
-    """What was set aside for an order that failed can be sold again."""
+    """The stock that was reserved for a failed order is released in time."""
     sales.demand_back(context.world, orders.pieces_left, context.world.things.get(Product).left, limit)
 
 
 @then("it is refused, and the customer is told how many pieces are left")
 def it_is_refused_with_what_is_left(context: Context) -> None:
-    """As many as there were when the scenario began."""
-    asked = context.world.things.get(orders.Orders)
-    matcher = is_refused_because(reasons.only_left(asked.product.left))
-    expect(asked, matcher, "An order for too much was not refused as promised")
+    """The order is rejected, and the error states the stock that the product had at the start of the scenario."""
+    placed_orders = context.world.things.get(orders.Orders)
+    matcher = is_refused_because(reasons.only_left(placed_orders.product.left))
+    expect(placed_orders, matcher, "An order for more than is in stock was not refused as promised")
 
 
 @then("support finds that number in the logs of the gateway and of both services")
 def number_is_in_the_logs(context: Context) -> None:
-    """Anywhere in a line, whatever format the logs have."""
+    """The request ID appears in the logs of all three services, whatever their log format."""
     request_numbers.demand_found(context.world)
 
 
 @when("a customer sends one order for {pieces:Pieces} twice, {at_once:Timing}")
 def customer_sends_order_twice(context: Context, pieces: int, at_once: int) -> None:
-    """As it happens when an answer is late, or a button is pressed twice."""
+    """Send the same order twice, as a retry or a double click would."""
     context.world.things.put(orders.buy_twice(context.world, pieces, at_once))
 
 
 @then("the customer gets the same receipt twice")
 def customer_gets_same_receipt(context: Context) -> None:
-    """Both times it is the receipt of the same order."""
+    """Both responses are the receipt of the same order."""
     expect(context.world.things.get(orders.Orders), orders.have_one_receipt(), "One order was carried out twice")
 
 
 @then("it is refused because only {pieces:Pieces} are left")
 def it_is_refused_because_few_are_left(context: Context, pieces: int) -> None:
-    """The customer is told how many there are."""
+    """The order is rejected, and the error states how many pieces are in stock."""
     matcher = is_refused_because(reasons.only_left(pieces))
-    expect(context.world.things.get(orders.Orders), matcher, "An order for too much was not refused as promised")
+    expect(
+        context.world.things.get(orders.Orders),
+        matcher,
+        "An order for more than is in stock was not refused as promised",
+    )
 
 
 @given("the report worker is busy with a stock report", hits=[reports.HELD_UP])
 def worker_is_busy(context: Context) -> None:
-    """It has begun, and waits for the figures of the stock service."""
+    """Start a stock report, and keep its worker waiting for the response of the stock service."""
     context.world.things.put(reports.keep_busy(context.world))
 
 
 @when("the manager orders a stock report")
 def manager_orders_report(context: Context) -> None:
-    """It is made in the background."""
+    """Request a stock report, which a worker produces in the background."""
     context.world.things.put(reports.order(context.world))
 
 
 @when("the manager orders a stock report after the failure has ended")
 def manager_orders_report_after_failure(context: Context) -> None:
-    """As soon as nothing is broken any more."""
+    """Wait until all faults have ended, then request a stock report."""
     ScenarioFaults(context.world).wait_for_end()
     context.world.things.put(reports.order(context.world))
 
 
 @when("the manager orders a stock report with {mistake:MistakenReport}")
 def manager_orders_mistaken_report(context: Context, mistake: tuple[int, str]) -> None:
-    """Everything else about it is right."""
+    """Request a stock report with this one invalid parameter."""
     context.world.things.put(reports.order(context.world, *mistake))
 
 
 @then("the report is finished with the right figures within {limit:Duration}")
 def report_is_finished(context: Context, limit: Duration) -> None:
-    """It says of the scenario's product what is stored, has no line twice, and its totals add up."""
+    """The report matches the stored data of the scenario's product, has no duplicate lines, and adds up."""
     reports.demand_finished(context.world, limit)
 
 
 @then("the report is marked as failed within {limit:Duration} because of the {service:Part}")
 def report_has_failed(context: Context, limit: Duration, service: str) -> None:
-    """Nobody waits for it in vain, and the reason names the service."""
+    """The report gets the status "failed" in time, with a reason that names this service."""
     reports.demand_failed(context.world, limit, service)
 
 
@@ -207,13 +215,13 @@ def report_has_failed(context: Context, limit: Duration, service: str) -> None:
     formerly="somebody {staff:Staff} the right token simulates a failure of the stock service",
 )
 def caller_simulates_failure(context: Context, staff: bool) -> None:
-    """Only staff have the token."""
+    """Call the endpoint that simulates a failure, with or without the token that only staff have."""
     context.world.things.put(health.simulate(context.world, staff=staff))
 
 
 @then("the health check says that every service works", formerly="it says that every service works")
 def every_service_works(context: Context) -> None:
-    """Each service behind the gateway is named."""
+    """The health check lists every service behind the gateway as healthy."""
     expect(context.world.things.get(health.HealthCheck), health.names_as_broken([]), "Not every service is healthy")
 
 
@@ -222,17 +230,21 @@ def every_service_works(context: Context) -> None:
     formerly="it says that only the {service:Part} does not work",
 )
 def only_one_service_is_broken(context: Context, service: str) -> None:
-    """So the operator on call knows where to look."""
+    """The health check lists this service, and no other, as unhealthy."""
     matcher = health.names_as_broken([service])
-    expect(context.world.things.get(health.HealthCheck), matcher, f"The health check does not name the {service} alone")
+    expect(
+        context.world.things.get(health.HealthCheck),
+        matcher,
+        f"The health check does not report the {service} as the only failing service",
+    )
 
 
 @when(
     "customers open known and unknown products, and send good, faulty and too large orders",
     formerly="customers look at goods, mistype, and buy what is there and what is not",
 )
-def customers_live_a_day(context: Context) -> None:
-    """Each of these as often as the product has pieces; the counters of the gateway are read all the while."""
-    counted, logged = busy_day.live(context.world)
-    context.world.things.put(counted)
-    context.world.things.put(logged)
+def customers_send_mixed_requests(context: Context) -> None:
+    """Send each kind of request once per piece in stock, while reading the gateway's counters."""
+    counter_readings, expected_logs = busy_day.live(context.world)
+    context.world.things.put(counter_readings)
+    context.world.things.put(expected_logs)

@@ -1,4 +1,4 @@
-"""The cloud: its schedulers and servers, orders during failures, and load."""
+"""Steps for the Persys Cloud example: schedulers, servers, orders during faults, and load."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from holdfast_examples.persys_cloud.binding.operating import (
 
 @given("workloads are running on every server")
 def every_server_has_workloads(context: Context) -> None:
-    """The next sentences call the last one "this server"; one of its workloads fits no other."""
+    """Start workloads on every server. The last becomes "this server"; one of its workloads fits no other."""
     servers.fill_every_server(context.world)
 
 
@@ -30,55 +30,55 @@ def every_server_has_workloads(context: Context) -> None:
     formerly="this server has three more that run, and eleven on their way from a slow repository",
 )
 def server_is_busy(context: Context) -> None:
-    """None of them fits another server."""
+    """Give this server three running and eleven pending workloads, none of which fits another server."""
     servers.keep_busy(context.world)
 
 
 @given("the metrics of all parts have been read", formerly="the figures of all parts have been read")
-def figures_have_been_read(context: Context) -> None:
-    """Everything that is done from now on must show in them."""
+def metrics_have_been_read(context: Context) -> None:
+    """Read the metrics of all components, as a baseline for later steps."""
     counts.read_before(context.world)
 
 
 @when("customers order {rate:Count} workloads of all kinds a minute for {span:Duration}")
 def customers_order_steadily(context: Context, rate: int, span: Duration) -> None:
-    """Single containers, compose files and repositories in turn, each at its planned time."""
+    """Order single containers, Compose files and Git repositories in turn, at a fixed rate."""
     context.world.things.put(speed.order_steadily(context.world, rate, span))
 
 
 @when("customers make {number:Count} requests to all pages of the gateway")
 def customers_ask_every_page(context: Context, number: int) -> None:
-    """As many to each, and each at its planned time."""
+    """Spread the requests evenly over the gateway's pages, and send them on a fixed schedule."""
     context.world.things.put(speed.ask_every_page(context.world, number))
 
 
 @when("{number:Count} workloads are ordered, print something and are removed")
 def workloads_come_and_go(context: Context, number: int) -> None:
-    """25 at a time, after a warm-up; what the platform needs is read all the while."""
+    """After a warm-up, run and remove workloads 25 at a time, while measuring the platform's resource usage."""
     context.world.things.put(leaks.go_through(context.world, number))
 
 
 @then("only {who:Unable} is not ready, and it names what is missing")
 def only_one_is_unready(context: Context, who: tuple[str, str]) -> None:
-    """By its status page and its pod's readiness, and it stays so; older pods stay ready."""
+    """This component stays unready, by both its status page and its pod's readiness. Older pods stay ready."""
     parts_at_work.demand_unready(context.world, who)
 
 
 @then("every part is ready again within {limit:Duration} after the failure has ended")
 def every_part_is_ready_again(context: Context, limit: Duration) -> None:
-    """In the agreed number."""
+    """Every component has its agreed number of ready pods in time after the fault."""
     parts_at_work.demand_ready_again(context.world, limit)
 
 
 @then("service discovery names exactly the schedulers that work within {limit:Duration}")
 def schedulers_are_listed(context: Context, limit: Duration) -> None:
-    """Each at an address where it proves who it is; an unknown name is answered as unknown."""
+    """DNS lists each healthy scheduler at an address where it proves its identity, and rejects unknown names."""
     announced.demand_listed(context.world, limit)
 
 
 @then("every gateway uses {source:Source} within {limit:Duration}")
 def gateways_use(context: Context, source: str, limit: Duration) -> None:
-    """It says so and takes an order; the DNS server has seen the questions of one that uses it."""
+    """Every gateway reports this discovery source and accepts an order. For DNS, the server saw its queries."""
     announced.demand_source(context.world, source, limit)
 
 
@@ -87,13 +87,13 @@ def gateways_use(context: Context, source: str, limit: Duration) -> None:
     formerly="exactly one scheduler leads at each of {looks:Count} looks",
 )
 def one_scheduler_leads(context: Context, looks: int) -> None:
-    """By its own word, and the database names the same one."""
+    """At every poll, exactly one scheduler reports that it is the leader, and the database names the same one."""
     leading.demand_one(context.world, looks)
 
 
 @then("another scheduler leads within {limit:Duration}")
 def another_scheduler_leads(context: Context, limit: Duration) -> None:
-    """By its own word, and the database names the same one."""
+    """A different scheduler reports in time that it is the leader, and the database names the same one."""
     leading.demand_another(context.world, limit)
 
 
@@ -102,7 +102,7 @@ def another_scheduler_leads(context: Context, limit: Duration) -> None:
     formerly="it is registered with its size and labels within {limit:Duration} after its start",
 )
 def new_server_is_registered(context: Context, limit: Duration) -> None:
-    """As its own settings have them, and its name leads to it."""
+    """The new server is registered with the size and labels from its settings, and its name resolves to it."""
     servers.demand_registered(context.world, limit)
 
 
@@ -111,13 +111,13 @@ def new_server_is_registered(context: Context, limit: Duration) -> None:
     formerly="a workload runs on it within {limit:Duration} after its start",
 )
 def new_server_works(context: Context, limit: Duration) -> None:
-    """One of those that customers go on ordering."""
+    """One of the workloads that customers keep ordering runs on the new server in time."""
     servers.demand_working(context.world, limit)
 
 
 @then("this server is shown as inactive within {limit:Duration}")
 def server_is_inactive(context: Context, limit: Duration) -> None:
-    """And its workloads as unknown."""
+    """The platform shows this server as inactive, and the status of its workloads as unknown."""
     servers.demand_inactive(context.world, limit)
 
 
@@ -126,19 +126,19 @@ def server_is_inactive(context: Context, limit: Duration) -> None:
     formerly="its workloads run on other servers within {limit:Duration}",
 )
 def workloads_have_moved(context: Context, limit: Duration) -> None:
-    """And answer there; what fits no other server says that it waits."""
+    """The server's workloads run and respond on other servers. Any that fit nowhere else are shown as waiting."""
     servers.demand_moved(context.world, limit)
 
 
 @then("the workload is placed on the only server that fits", formerly="it is placed on the only server that fits")
 def placed_where_it_fits(context: Context) -> None:
-    """By the answer, the record, the engines and the scheduler's log."""
+    """The response, the database, the container engines and the scheduler's log all name the one suitable server."""
     room.demand_fitting(context.world)
 
 
 @then("the refusal says for each server what is missing")
 def refusal_names_each_server(context: Context) -> None:
-    """A label, room, or the server itself."""
+    """The error says for each server why it is unsuitable: a missing label, no capacity, or being unavailable."""
     room.demand_reasons(context.world)
 
 
@@ -147,13 +147,13 @@ def refusal_names_each_server(context: Context) -> None:
     formerly="each server has got exactly as many as it has room for",
 )
 def servers_are_full(context: Context) -> None:
-    """Not one more, and not one less."""
+    """Each server has been assigned exactly as many workloads as its capacity allows."""
     room.demand_as_many_as_fit(context.world)
 
 
 @then("no server was overbooked at any moment")
 def never_overbooked(context: Context) -> None:
-    """The ordered processors and memory, added up at every change of the database."""
+    """After every database change, the CPU and memory assigned to each server were within its capacity."""
     room.demand_never_overbooked(context.world)
 
 
@@ -162,25 +162,25 @@ def never_overbooked(context: Context) -> None:
     formerly="no server has more than {most:Count} workloads more than another",
 )
 def workloads_are_spread(context: Context, most: int) -> None:
-    """Counted at the engines."""
+    """The servers' workload counts, read from their container engines, differ by at most this number."""
     room.demand_spread(context.world, most)
 
 
 @then("every order that was accepted so far runs within {limit:Duration} after the failure has ended")
 def accepted_orders_run(context: Context, limit: Duration) -> None:
-    """Each with one record and one container, while customers go on."""
+    """Each accepted order has one record and one running container in time, while new orders keep arriving."""
     order_book.demand_running_after_the_end(context.world, limit)
 
 
 @then("no order is lost, doubled, or carried out although it was refused")
-def orders_are_as_told(context: Context) -> None:
-    """What customers were told, beside records and containers."""
+def orders_match_responses(context: Context) -> None:
+    """The database records and the containers match the responses that customers got to their orders."""
     order_book.demand_as_told(context.world)
 
 
 @then("every order had an answer within {limit:Duration}")
 def orders_had_answers(context: Context, limit: Duration) -> None:
-    """Accepted or refused: nobody was left waiting."""
+    """Every order was either accepted or rejected within the limit."""
     order_book.demand_answered(context.world, limit)
 
 
@@ -188,25 +188,25 @@ def orders_had_answers(context: Context, limit: Duration) -> None:
     "orders during the failure were refused with the reason", formerly="orders were refused with the reason meanwhile"
 )
 def orders_were_refused(context: Context) -> None:
-    """Nobody was told that something is done that could not be."""
+    """Orders that could not be executed during the fault were rejected with a reason, and never confirmed."""
     order_book.demand_refused_with_reason(context.world)
 
 
 @then("more than {share:Percent} of each kind run within {limit:Duration}")
 def most_of_each_kind_run(context: Context, share: Decimal, limit: Duration) -> None:
-    """Each is counted when it runs and answers; the time counts from the last order."""
+    """More than this share of each kind of workload runs and responds within the limit after the last order."""
     speed.demand_share_running(context.world, float(share), limit)
 
 
 @then("more than {least:Count} workloads a minute were started")
 def enough_were_started(context: Context, least: int) -> None:
-    """From the first order until now."""
+    """The average rate of workload starts since the first order is above this number per minute."""
     speed.demand_throughput(context.world, least)
 
 
 @then("{share:Percent} of the requests to each page were answered within {limit:Duration}")
 def pages_are_quick(context: Context, share: Decimal, limit: Duration) -> None:
-    """Each counts from its planned time; the slowest is named with its number."""
+    """This share of each page's requests got a response in time, counted from when each was scheduled."""
     speed.demand_quick(context.world, float(share), limit)
 
 
@@ -215,13 +215,13 @@ def pages_are_quick(context: Context, share: Decimal, limit: Duration) -> None:
     formerly="memory, files, threads, disks and records are back at their level within {limit:Duration}",
 )
 def everything_is_free_again(context: Context, limit: Duration) -> None:
-    """That after the warm-up; memory may stay a fifth above it."""
+    """Resource usage returns to its level after the warm-up. Memory may stay up to 20% higher."""
     leaks.demand_free(context.world, limit)
 
 
 @then("the last orders took at most {share:Percent} longer than the first")
 def last_orders_are_as_quick(context: Context, share: Decimal) -> None:
-    """Fifty at either end, by their medians; a twentieth of a second does not count."""
+    """Compare the median durations of the first and last fifty orders, ignoring differences of up to 50 ms."""
     leaks.demand_as_quick(context.world, float(share))
 
 
@@ -229,8 +229,8 @@ def last_orders_are_as_quick(context: Context, share: Decimal) -> None:
     "the metrics show exactly these requests, workloads and repairs",
     formerly="the figures show exactly these requests, workloads and repairs",
 )
-def figures_are_true(context: Context) -> None:
-    """Added up over all instances; a figure that is missing is not taken for zero."""
+def metrics_match_activity(context: Context) -> None:
+    """The metrics, summed over all pods, have risen by exactly this activity. A missing metric is not zero."""
     counts.demand_risen(context.world)
 
 
@@ -238,8 +238,8 @@ def figures_are_true(context: Context) -> None:
     "the number of metrics does not grow with the number of workloads",
     formerly="the figures have no series for single workloads",
 )
-def figures_do_not_grow(context: Context) -> None:
-    """Their number does not grow with that of the workloads."""
+def metric_series_do_not_grow(context: Context) -> None:
+    """New workloads have added no new time series to the metrics."""
     counts.demand_no_new_series(context.world)
 
 
@@ -247,6 +247,6 @@ def figures_do_not_grow(context: Context) -> None:
     "the logs show the repaired order step by step within {limit:Duration}, and no error",
     formerly="the logs tell its course in the order of time within {limit:Duration}, and no error",
 )
-def logs_tell_the_course(context: Context, limit: Duration) -> None:
-    """From the choice of a server to the repair, under the number of the order."""
+def logs_show_order_history(context: Context, limit: Duration) -> None:
+    """The logs show each stage from scheduling to repair, in sequence, under the order's ID."""
     trails.demand_in_order(context.world, limit)

@@ -1,4 +1,4 @@
-"""The cloud: what customers order, what becomes of it, and how it is repaired."""
+"""Steps for the Persys Cloud example: ordering workloads, their status, and their automatic repair."""
 
 from __future__ import annotations
 
@@ -24,19 +24,19 @@ from holdfast_examples.persys_cloud.binding.workloads.kinds import Kind
 
 @given("{kind:Ordered} is running")
 def workload_is_running(context: Context, kind: Kind) -> None:
-    """A customer has ordered it. The next sentences call the server that runs it "this server"."""
+    """Order a workload and wait until it runs. Later steps call its server "this server"."""
     ordering.have(context.world, [kind(cloud_of(context.world))])
 
 
 @given("the web server has written a file into its volume", formerly="it has written something into its volume")
 def volume_is_written(context: Context) -> None:
-    """The web server has a file there."""
+    """Make the web server write a file to its volume."""
     details.write_into_volume(context.world)
 
 
 @given("this server also has a healthy, a stopped and a finished workload")
 def server_has_bystanders(context: Context) -> None:
-    """The next sentences call them "the other workloads"."""
+    """Add a healthy, a stopped and a finished workload, which later steps call "the other workloads"."""
     bystanders.gather(context.world)
 
 
@@ -45,69 +45,69 @@ def server_has_bystanders(context: Context) -> None:
     formerly="somebody else runs a program with a similar name there",
 )
 def server_has_foreign_program(context: Context) -> None:
-    """Not through the platform. It is watched together with the other workloads."""
+    """Start a container directly on the server, bypassing the platform, and watch it with the other workloads."""
     bystanders.start_foreign(context.world)
 
 
 @when("a customer orders {kind:Ordered}")
 def customer_orders(context: Context, kind: Kind) -> None:
-    """At the gateway, with a customer's certificate. The next sentences call it "the workload"."""
+    """Order a workload at the gateway with a customer's certificate. Later steps call it "the workload"."""
     ordering.place(context.world, [kind(cloud_of(context.world))])
 
 
 @when("another customer orders {kind:Ordered}")
 def another_customer_orders(context: Context, kind: Kind) -> None:
-    """The same, but "the first order" stays the one that the next sentences check."""
+    """Order another workload at the gateway. Later steps still check "the first order"."""
     ordering.place(context.world, [kind(cloud_of(context.world))], meant=False)
 
 
 @when("customers order {number:Count} {kinds:Several} {at_once:Timing}")
 def customers_order(context: Context, number: int, kinds: Sequence[Kind], at_once: int) -> None:
-    """Each kind in turn."""
+    """Order this many workloads, cycling through the given kinds."""
     ordering.order_several(context.world, number, kinds, at_once)
 
 
 @when("a customer {errand:Errand}")
 def customer_does(context: Context, errand: Callable[[World], object]) -> None:
-    """The next sentences speak of what came of it."""
+    """Perform the customer's action, and keep its result for later steps."""
     context.world.things.put(errand(context.world))
 
 
 @when("the customer {goal:Wish} the failed workload")
 @when("the customer {goal:Wish} the web server", formerly="the customer {goal:Wish} it")
-def customer_wishes(context: Context, goal: str) -> None:
-    """At the gateway."""
+def customer_changes_workload_state(context: Context, goal: str) -> None:
+    """Ask the gateway to change the workload's state, for example to stop or remove it."""
     ordering.wish(context.world, cloud_of(context.world).it, goal)
 
 
 @when("the web server is {what:Mishap} on its server", formerly="it is {what:Mishap} on its server")
-def mishap_happens(context: Context, what: str) -> None:
-    """At the container engine, past the platform; its port is asked all the time from then on."""
+def container_is_disrupted(context: Context, what: str) -> None:
+    """Stop, kill or delete the container directly in its engine, and keep polling its port from then on."""
     mishaps.happen(context.world, what)
 
 
 @when("one workload is stopped, one killed and one deleted on its server")
-def every_mishap_happens(context: Context) -> None:
-    """At the container engines; the repair statistics are read before."""
+def three_containers_are_disrupted(context: Context) -> None:
+    """Read the repair statistics, then stop, kill and delete one container each, directly in the engines."""
     mishaps.happen_in_every_way(context.world)
 
 
 @when("one customer sends faulty orders for {span:Duration} while another one sends good ones")
 def faulty_orders_are_sent(context: Context, span: Duration) -> None:
-    """Twenty faulty ones a second beside five good ones, which were timed without them before."""
+    """Time valid orders alone, then send twenty invalid orders per second alongside five valid ones."""
     context.world.things.put(faulty.flood(context.world, span))
 
 
 @then("every workload runs exactly once within {limit:Duration}")
 @then("the web server runs exactly once within {limit:Duration}")
 def every_workload_runs(context: Context, limit: Duration) -> None:
-    """Each that is to run (no job, nothing stopped) answers, is shown as running, and is on its own server alone."""
+    """Each workload that should be running responds, is shown as running, and exists only on its assigned server."""
     sights.demand_running(context.world, limit)
 
 
 @then("every workload runs exactly once within {limit:Duration} after the failure has ended")
 def every_workload_runs_again(context: Context, limit: Duration) -> None:
-    """The same, and the time counts from then."""
+    """Each workload that should be running does so exactly once. Time counts from the end of the fault."""
     checks.count_from_the_end(context.world)
     sights.demand_running(context.world, limit)
 
@@ -121,7 +121,7 @@ def every_workload_runs_again(context: Context, limit: Duration) -> None:
 @then("the web servers are shown as {status:Status} within {limit:Duration}")
 @then("the jobs are shown as {status:Status} within {limit:Duration}")
 def status_is_shown(context: Context, status: str, limit: Duration) -> None:
-    """Answer, record and engine agree; the reason of a failure names the exit code, the image or the branch."""
+    """The API, database and container engine agree on the status. A failure names its exit code, image or branch."""
     sights.demand_status(context.world, status, limit)
 
 
@@ -130,7 +130,7 @@ def status_is_shown(context: Context, status: str, limit: Duration) -> None:
     formerly="every status has followed the server within {limit:Duration}, and none went before it",
 )
 def status_has_been_true(context: Context, limit: Duration) -> None:
-    """Every change of each record, from the order on, beside what the engine has done."""
+    """Every recorded status change followed the container engine's event in time, and never preceded it."""
     stories.demand_true(context.world, limit)
 
 
@@ -139,7 +139,7 @@ def status_has_been_true(context: Context, limit: Duration) -> None:
     formerly="nothing of it is left within {limit:Duration}",
 )
 def nothing_is_left_of_it(context: Context, limit: Duration) -> None:
-    """No record, no container, no volume."""
+    """The removed workload's database record, container and volume are gone in time."""
     sights.demand_gone(context.world, limit)
 
 
@@ -147,7 +147,7 @@ def nothing_is_left_of_it(context: Context, limit: Duration) -> None:
     "the workload has exactly the settings that were ordered", formerly="it has exactly the settings that were ordered"
 )
 def settings_are_as_ordered(context: Context) -> None:
-    """In the record, at the engine, and as it tells them itself; and no variable, port, volume or right beside."""
+    """The database, the engine and the workload show the ordered variables, ports, volumes and privileges only."""
     details.demand_as_ordered(context.world)
 
 
@@ -159,13 +159,13 @@ def volume_is_kept(context: Context) -> None:
 
 @then("the workload was started exactly once", formerly="it was started exactly once")
 def started_once(context: Context) -> None:
-    """All answers name the same workload and server, and the engine has started one container, once."""
+    """All responses name the same workload and server, and the engine has started one container, once."""
     ordering.demand_started_once(context.world)
 
 
 @then("customers can read what their jobs have printed within {limit:Duration}")
 def output_can_be_read(context: Context, limit: Duration) -> None:
-    """Each its own lines in their order; too much is cut and says so, and the record stays small."""
+    """Each job's output is returned in order. Long output is cut with a notice, so that its record stays small."""
     printed.demand_readable(context.world, limit)
 
 
@@ -174,13 +174,13 @@ def output_can_be_read(context: Context, limit: Duration) -> None:
     formerly="its port has answered again within {limit:Duration}",
 )
 def port_answers_again(context: Context, limit: Duration) -> None:
-    """From the loss to the first answer after which none failed."""
+    """The time from the container's failure until its port responds steadily again is within the limit."""
     mishaps.demand_port_back(context.world, limit)
 
 
 @then("the platform has repaired the web server exactly once", formerly="the platform has repaired it exactly once")
 def repaired_once(context: Context) -> None:
-    """Record, log and engine tell of one repair, and the engine's own restart function is off."""
+    """The database, the log and the engine each show one repair, and the engine's own restart policy is off."""
     mishaps.demand_repaired_once(context.world)
 
 
@@ -195,13 +195,13 @@ def not_repaired_twice(context: Context) -> None:
 
 @then("the repair statistics have risen by exactly these repairs")
 def repairs_are_counted(context: Context) -> None:
-    """Each kind by its number, errors by none, and the stated durations agree with those of the engine."""
+    """Each repair counter rose by the right number, no error was counted, and the durations match the engine's."""
     mishaps.demand_counted(context.world)
 
 
 @then("for {span:Duration} the other workloads are left alone")
 def others_are_left_alone(context: Context, span: Duration) -> None:
-    """Each stays in its container, answers if it runs, and was never repaired; nor is a foreign container touched."""
+    """The other workloads keep their containers, respond if running, and get no repair. Foreign ones stay, too."""
     bystanders.demand_left_alone(context.world, span)
 
 
@@ -210,7 +210,7 @@ def others_are_left_alone(context: Context, span: Duration) -> None:
     formerly="it was tried {attempts:Count} times, with growing pauses",
 )
 def tried_so_often(context: Context, attempts: int) -> None:
-    """Counted at the engine, or in the log of the agent where there was nothing to start."""
+    """Count the start attempts in the container engine, or in the agent's log if there was nothing to start."""
     retries.demand_tried(context.world, attempts)
 
 
@@ -218,7 +218,7 @@ def tried_so_often(context: Context, attempts: int) -> None:
     "for {span:Duration} the failed workload is not tried again", formerly="for {span:Duration} it is not tried again"
 )
 def not_tried_again(context: Context, span: Duration) -> None:
-    """The platform has given up."""
+    """The platform makes no further attempt to start the failed workload during this time."""
     retries.demand_left_alone(context.world, span)
 
 
@@ -226,13 +226,13 @@ def not_tried_again(context: Context, span: Duration) -> None:
     "the failed workload is tried again within {limit:Duration}", formerly="it is tried again within {limit:Duration}"
 )
 def tried_again(context: Context, limit: Duration) -> None:
-    """Because its customer has asked for it."""
+    """The platform tries to start the failed workload again after its customer has requested that."""
     retries.demand_tried_again(context.world, limit)
 
 
 @then("each refusal names the field with the mistake")
 def refusals_name_the_field(context: Context) -> None:
-    """And shows no path, address or program text."""
+    """Each error names the invalid field, and reveals no file path, address or source code."""
     faulty.demand_fields_named(context.world)
 
 
@@ -244,5 +244,5 @@ def good_orders_are_undisturbed(context: Context) -> None:
 
 @then("none of these commands was run on the platform's own servers")
 def hidden_commands_are_harmless(context: Context) -> None:
-    """No file was made and no address called; the same text does leave its file in the customer's own container."""
+    """Injected commands created no file and made no request, although they work in the customer's own container."""
     hidden_commands.demand_harmless(context.world)

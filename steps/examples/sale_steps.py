@@ -1,4 +1,4 @@
-"""Sales: what they cost, what is left after them, and who got the last pieces."""
+"""Steps about sales in the example shops: prices, remaining stock, and concurrent orders for the last pieces."""
 
 from __future__ import annotations
 
@@ -10,32 +10,33 @@ from holdfast_examples.common.binding import sales
 
 @then("the sale costs {total:Money}")
 def sale_costs(context: Context, total: Decimal) -> None:
-    """Every sum is right to the cent wherever it is told or stored."""
+    """Every amount of the sale is correct to the cent, both in the responses and in the database."""
     sale = context.world.things.latest(sales.PricedSale)
-    expect(sale, sales.costs(total), "A sale was not confirmed, or not with the right sums")
+    expect(sale, sales.costs(total), "A sale was not confirmed, or its amounts are wrong")
 
 
 @then("{number:Count} {goods:Stock} are left")
 def goods_are_left(context: Context, number: int, goods: sales.CountStock) -> None:
-    """The system and its database tell the same number."""
-    expect(goods(context.world), sales.leaves(number), f"There should be {number} left")
+    """The application and its database both report this stock level."""
+    expect(goods(context.world), sales.leaves(number), f"There should be {number} left in stock")
 
 
 @then("{number:Count} {goods:Stock} are left again within {limit:Duration} after the failure has ended")
 def goods_are_left_again(context: Context, number: int, goods: sales.CountStock, limit: Duration) -> None:
-    """What was set aside for a sale that failed can be sold again."""
+    """The stock that was reserved for a failed sale is released in time."""
     sales.demand_back(context.world, goods, number, limit)
 
 
 @then("exactly {number:Count} sales are confirmed")
 def sales_are_confirmed(context: Context, number: int) -> None:
-    """As many sales as there were pieces, and no more, each under a number of its own."""
-    rush = context.world.things.latest(sales.ConcurrentSales)
-    expect(rush, sales.confirms_exactly(number), f"There should be exactly {number} confirmed sales")
+    """Exactly this many of the concurrent sales were confirmed, each with a unique number."""
+    concurrent_sales = context.world.things.latest(sales.ConcurrentSales)
+    expect(concurrent_sales, sales.confirms_exactly(number), f"There should be exactly {number} confirmed sales")
 
 
 @then("everybody else is told that too few are left")
 def others_are_told(context: Context) -> None:
-    """Whoever gets nothing learns how many are left, and nothing of that sale is stored."""
-    rush, matcher = context.world.things.latest(sales.ConcurrentSales), sales.tell_that_too_few_are_left(context.world)
-    expect(rush, matcher, "A customer who came too late was not refused as promised")
+    """Each rejected customer is told how many pieces are left, and nothing of that sale is stored."""
+    concurrent_sales = context.world.things.latest(sales.ConcurrentSales)
+    matcher = sales.tell_that_too_few_are_left(context.world)
+    expect(concurrent_sales, matcher, "A customer who ordered after the stock ran out was not refused as promised")

@@ -1,4 +1,4 @@
-"""The roll-out of the marketplace: which share of its customers is moved to the listings service."""
+"""Steps for the Svetu example's gradual rollout, which moves customers from the monolith to the listings service."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from holdfast_examples.svetu.binding import rollout
 @given("the roll-out is {stage:Stage}", hits=rollout.NEW_STAGE)
 @when("the roll-out is {stage:Stage}", hits=rollout.NEW_STAGE)
 def roll_out_is_set(context: Context, stage: tuple[str, str]) -> None:
-    """Its main switch, and the share of customers whom the listings service is to serve."""
+    """Set the rollout's feature flag, and the percentage of customers that the listings service should serve."""
     rollout.set_stage(context.world, stage)
 
 
 @given("the monolith is set to leave a failing listings service alone for {pause:Duration}", hits=rollout.NEW_SETTINGS)
 def pause_is_set(context: Context, pause: Duration) -> None:
-    """Its circuit breaker stays open for so long before it lets a trial through."""
+    """Set how long the monolith's circuit breaker stays open before it allows a trial call."""
     rollout.set_pause(context.world, pause)
 
 
@@ -25,20 +25,26 @@ def pause_is_set(context: Context, pause: Duration) -> None:
     hits=rollout.NEW_SETTINGS,
 )
 def customers_come_after_changes(context: Context, number: int, people: str) -> None:
-    """The same ones each time, with a restart of the monolith before they come."""
+    """For each table row, change the rollout, restart the monolith, and send requests as the same customers."""
     context.world.things.put(rollout.grow(context.world, people, number, context.table))
 
 
 @then("the monolith serves everybody each time")
 def monolith_serves_everybody(context: Context) -> None:
-    """The listings service has neither answered anybody nor got a request."""
-    expect(context.world.things.get(rollout.Steps), rollout.move_nobody(), "Customers were moved who must not be")
+    """The listings service has received no request and served no customer."""
+    expect(
+        context.world.things.get(rollout.Steps),
+        rollout.move_nobody(),
+        "Customers were sent to the listings service although none should be",
+    )
 
 
 @then("the log of the monolith names each mistyped share", formerly="its log names each mistyped share")
 def log_names_mistaken_shares(context: Context) -> None:
-    """The operator can see what was wrong."""
-    expect(context.world.things.get(rollout.Steps), rollout.are_refused(), "A mistyped share is not reported")
+    """The monolith has logged each invalid rollout percentage, so that the operator can correct it."""
+    expect(
+        context.world.things.get(rollout.Steps), rollout.are_refused(), "An invalid rollout percentage was not logged"
+    )
 
 
 @then(
@@ -46,13 +52,21 @@ def log_names_mistaken_shares(context: Context) -> None:
     formerly="the announced share of them is moved each time",
 )
 def announced_share_is_moved(context: Context) -> None:
-    """Nobody at 0 %, everybody at 100 %, and nearly as many as announced in between; never the listing of a shop."""
+    """The service gets no customers at 0%, all at 100%, and about the set share in between; never shop listings."""
     matcher = rollout.move_the_announced_share()
-    expect(context.world.things.get(rollout.Steps), matcher, "Another share of the customers was moved than announced")
+    expect(
+        context.world.things.get(rollout.Steps),
+        matcher,
+        "The listings service did not serve the configured share of customers",
+    )
 
 
 @then("no customer goes back and forth between the two sides")
 def moved_customers_stay(context: Context) -> None:
-    """Repeated requests of a customer go to one side, until a larger share moves that customer."""
+    """A customer's requests always go to the same backend, until a higher percentage moves that customer."""
     matcher = rollout.keep_who_was_moved()
-    expect(context.world.things.get(rollout.Steps), matcher, "Customers went back although the roll-out was growing")
+    expect(
+        context.world.things.get(rollout.Steps),
+        matcher,
+        "Customers were sent back to the monolith although the rollout was growing",
+    )

@@ -1,4 +1,4 @@
-"""The marketplace: whom each side serves, and listings that both sides must have."""
+"""Steps for the Svetu example, a marketplace: routing and consistency between its monolith and listings service."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from holdfast_examples.svetu.binding.market import market_of
 
 @when("{who:Who} {deed:Deed}")
 def person_does(context: Context, who: str, deed: str) -> None:
-    """With a listing of their own, or with any of those that are for sale."""
+    """Perform the action as one user, on that user's own listing or on any listing that is for sale."""
     people = market_of(context.world).people(who, 1)
     context.world.things.put(visits.come(context.world, people, deed))
 
@@ -27,26 +27,26 @@ def person_does(context: Context, who: str, deed: str) -> None:
 @when("meanwhile {number:Count} {people:People} {deeds:Deeds} {at_once:Timing}")
 @when("{number:Count} {people:People} {deeds:Deeds} {at_once:Timing}")
 def people_do(context: Context, number: int, people: str, deeds: str, at_once: int) -> None:
-    """Each with a listing of their own, or with another one of those that are for sale."""
-    everybody = market_of(context.world).people(people, number)
-    context.world.things.put(visits.come(context.world, everybody, deeds, at_once))
+    """Perform the action as several users, each on their own listing or on a different one that is for sale."""
+    users = market_of(context.world).people(people, number)
+    context.world.things.put(visits.come(context.world, users, deeds, at_once))
 
 
 @when("the same person tries again")
 def same_person_tries_again(context: Context) -> None:
-    """As people do who were not told whether it was done."""
+    """Repeat the last request as the same user, as someone who got no confirmation would."""
     context.world.things.put(visits.again(context.world))
 
 
 @when("people of every kind open listings")
 def people_of_every_kind_come(context: Context) -> None:
-    """Ordinary and invited customers and members of staff, as many of each; the monolith's counters are read."""
+    """Open listings as equal numbers of ordinary customers, invited customers and staff, and read the counters."""
     context.world.things.put(routing_logs.come_all(context.world))
 
 
 @when("a seller publishes listings in several categories and at several prices")
 def seller_publishes_offers(context: Context) -> None:
-    """They have one word in common, which no other listing has."""
+    """Publish listings that share one search word which no other listing contains."""
     context.world.things.put(searches.publish(market_of(context.world)))
 
 
@@ -55,27 +55,27 @@ def seller_publishes_offers(context: Context) -> None:
     formerly="both sides find them by word, category and price within {limit:Duration}",
 )
 def both_sides_find_them(context: Context, limit: Duration) -> None:
-    """Each search finds those that fit it, and no other."""
+    """In both the monolith and the listings service, each search returns exactly the matching listings."""
     searches.demand_found(context.world, limit)
 
 
 @then("all checks pass within {limit:Duration}")
 def checks_pass(context: Context, limit: Duration) -> None:
-    """None of the quick checks of the marketplace finds anything wrong; the time is for all of them together."""
+    """All of the marketplace's smoke checks pass. The limit applies to their total duration."""
     expect(context.world.things.get(readiness.Readiness), readiness.pass_within(limit), "The marketplace is not ready")
 
 
 @then("the search index has answered")
 def index_has_answered(context: Context) -> None:
-    """The listings service says so beside its answer; a search of all listings would be too slow for many."""
+    """The listings service reports that it used the search index. A full scan would be too slow at scale."""
     visits.demand_from_index(context.world)
 
 
 @then("the listings service has at most {limit:Count} connections to its database")
 def few_connections(context: Context, limit: int) -> None:
-    """Each of its instances, as the database sees it."""
-    seen = readiness.connections(context.world)
-    expect(seen, readiness.are_at_most(limit), "The listings service takes too many connections to its database")
+    """The database reports at most this many connections from each pod of the listings service."""
+    connections = readiness.connections(context.world)
+    expect(connections, readiness.are_at_most(limit), "The listings service takes too many connections to its database")
 
 
 @then(
@@ -83,7 +83,7 @@ def few_connections(context: Context, limit: int) -> None:
     formerly="the listings service was asked once for each request, and has answered itself",
 )
 def service_has_answered_itself(context: Context) -> None:
-    """Also where its answer is a refusal: the monolith has neither asked again nor answered in its place."""
+    """The monolith forwarded each request once and returned the response, even a rejection, without a fallback."""
     visits.demand_asked_once(context.world)
 
 
@@ -93,19 +93,19 @@ def service_has_answered_itself(context: Context) -> None:
 )
 def nobody_was_misled(context: Context) -> None:
     """Each request during the failure got the listing or an error, never a 404."""
-    seen = customers.since_fault(Incident.of(context.world))
-    expect(seen, customers.deny_no_listing(), "Customers were told that a listing does not exist")
+    attempts = customers.since_fault(Incident.of(context.world))
+    expect(attempts, customers.deny_no_listing(), "Customers were told that a listing does not exist")
 
 
 @then("the monolith reports that its circuit breaker is open")
 def breaker_is_open(context: Context) -> None:
-    """Its figures tell the operator that it does not call the listings service."""
+    """The monolith's metrics show that it has stopped calling the listings service."""
     expect(breaker.figures(context.world), breaker.has_opened(), "The monolith does not report an open circuit breaker")
 
 
 @when("an invited customer opens listings until the circuit breaker is closed")
 def customer_asks_until_closed(context: Context) -> None:
-    """One after the other, for a minute at most."""
+    """Open listings one after another until the circuit breaker closes, for at most a minute."""
     context.world.things.put(breaker.try_until_closed(context.world))
 
 
@@ -114,44 +114,44 @@ def customer_asks_until_closed(context: Context) -> None:
     formerly="it has taken {trials:Count} successful trials",
 )
 def breaker_has_closed(context: Context, trials: int) -> None:
-    """The listings service had answered exactly so often when the circuit breaker closed."""
+    """The listings service had responded exactly this many times when the circuit breaker closed."""
     reason = f"The circuit breaker did not close after {trials} successful trials"
     expect(context.world.things.get(breaker.Trials), breaker.closed_it_after(trials), reason)
 
 
 @then("everybody is served by the {side:Part}")
 def everybody_is_served_by(context: Context, side: str) -> None:
-    """By what the answers say, and by the log of the listings service."""
+    """The responses and the log of the listings service both show that this backend served every request."""
     visits.demand_side(context.world, side)
 
 
 @then("everybody gets the right listing")
 def everybody_gets_the_right_listing(context: Context) -> None:
-    """From either side: the listing that was asked for, as it is stored."""
-    expect(context.world.things.get(visits.Visits), visits.are_right(), "Somebody did not get the right listing")
+    """Every response contains the requested listing as it is stored, whichever backend served it."""
+    expect(context.world.things.get(visits.Visits), visits.are_right(), "A user did not get the right listing")
 
 
 @then("the log tells who answered each request, and why")
 def logs_say_who_answered(context: Context) -> None:
-    """For each request the side that has really answered it, and the rule that decided."""
+    """For each request, the log names the backend that really served it and the routing rule that applied."""
     routing_logs.demand_true(context.world)
 
 
 @then("the listings service knows the customer by the customer's own sign-in")
 def sign_in_arrives(context: Context) -> None:
-    """The monolith passes it on unchanged."""
+    """The monolith forwards the customer's credentials to the listings service unchanged."""
     signed_in.demand_passed_on(context.world)
 
 
 @then("monolith and listings service hold the same listings within {limit:Duration}")
 def both_hold_the_same(context: Context, limit: Duration) -> None:
-    """Every listing with all its content and pictures; and everybody finds what is for sale, and no more."""
+    """Both backends have every listing with the same content and pictures, and show only what is for sale."""
     consistency.demand_same(context.world, limit)
 
 
 @then("monolith and listings service hold the same listings within {limit:Duration} after the failure has ended")
 def both_hold_the_same_again(context: Context, limit: Duration) -> None:
-    """Nothing that was changed meanwhile is lost, and nothing is there twice."""
+    """After the fault, both backends have the same listings, with no change lost and none duplicated."""
     consistency.demand_same(context.world, limit, after_failure=True)
 
 
@@ -159,5 +159,5 @@ def both_hold_the_same_again(context: Context, limit: Duration) -> None:
     "for {span:Duration} no listing is copied to the listings service", formerly="for {span:Duration} nothing is copied"
 )
 def nothing_is_copied(context: Context, span: Duration) -> None:
-    """No new listing leaves the monolith."""
+    """No new listing is replicated from the monolith to the listings service during this time."""
     consistency.demand_nothing_copied(context.world, span)

@@ -1,14 +1,14 @@
-"""The public API for your own steps. That for plugins is in `holdfast.plugin`; all other modules are internal.
+"""The public API for your own steps. Plugins also use `holdfast.plugin`. All other modules are internal.
 
     from hamcrest import equal_to
     from holdfast import Context, expect, then
 
     @then('the page "{path}" is served')
     def page_is_served(context: Context, path: str) -> None:
-        answer = context.world.installation.website.send("GET", path)  # from inside the cluster
-        expect(answer.status, equal_to(200), "Customers do not get the page")
+        response = context.world.installation.website.send("GET", path)  # from inside the cluster
+        expect(response.status, equal_to(200), "Customers do not get the page")
 
-A step that raises `Broken` (as `expect` does) breaks its promise; one that raises `Unknown` could not be judged.
+A step that raises `Broken` (as `expect` does) breaks its promise; one that raises `Unknown` is inconclusive.
 `inject(world, PodDeleted(namespace, pod.name), [pod])` injects a fault; declare its step `disruptive=True`.
 `ScenarioFaults(world)` ends faults. `attach_text` and `attach_table` add to the report; `mask_secrets` hides values.
 Each name in `__all__` has a docstring, such as `help(holdfast.World)`; extending.md in the manual has a table.
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
     from holdfast.scenario.world import World
 
 try:
-    import fcntl  # noqa: F401 (locks and workers need it, and what else only POSIX has)
+    import fcntl  # noqa: F401 (locks and workers need this and other POSIX features)
 except ImportError:
     sys.stderr.write("holdfast does not run on Windows. Run it in WSL 2, or in a Linux container.\n")
     raise SystemExit(2) from None  # ExitCode.USAGE

@@ -1,7 +1,7 @@
 """The public API for plugins.
 
-An application starts at `system`, and may need `traffic`, `checks` and `faults`.
-A store starts at `store`, and may need `probe`, `discovery`, `ownership` and `postgres`.
+To add an application, start with the module `system`; you may also need `traffic`, `checks` and `faults`.
+To add a store, start with `store`; you may also need `probe`, `discovery`, `ownership` and `postgres`.
 
-What a module lists in `__all__` stays as it is from release to release. extending.md in the manual has the rest.
+The names in each module's `__all__` are stable across releases. See extending.md in the manual for details.
 """

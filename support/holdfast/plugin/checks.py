@@ -1,4 +1,4 @@
-"""The types by which shipped `Then` steps judge what a system's own steps have observed.
+"""Base classes that let holdfast's built-in `Then` steps check the results of a plugin's own steps.
 
 Derive a record from one or more of these, and store it with `world.things.put(record)`:
 
@@ -7,7 +7,7 @@ Derive a record from one or more of these, and store it with `world.things.put(r
     Inspection          it reports how the platform differs from its profile
     Forbidden           "it is refused because ..."; `Installation.reasons` maps those words to a `RejectionReason`
 
-The meaning of a word of the type `Thing` is a class whose `beside_stored(world)` returns a `Comparison`.
+A step parameter of the type `Thing` maps to a class whose `beside_stored(world)` returns a `Comparison`.
 """
 
 from holdfast.scenario.inspections.comparison import Comparison

@@ -1,6 +1,6 @@
-"""What a store or a PostgreSQL manager needs to be recognised by `holdfast discover`.
+"""The API that lets `holdfast discover` recognise a plugin's store or PostgreSQL manager.
 
-Its `discover` gets the `Namespace` and the workloads in it, and yields a `Found` for each entry of the profile.
+The plugin's `discover` function receives the `Namespace` and its workloads, and yields one `Found` per profile entry.
 """
 
 from holdfast.discovery.addresses import Address

@@ -1,11 +1,12 @@
-"""What a step, a store or a system needs to describe its faults, and to bring kinds of its own.
+"""The API for declaring the faults of a step, store or system, and for adding new kinds of fault.
 
-A `Hit` is the record of a fault: by what `means`, `Whom`, and for how long. A `Victim` has the words for sentences.
-A `Fault` injects, proves and reverts one; `holdfast.inject` runs it behind the guards.
+A `Hit` declares a fault: its mechanism (`means`), which pods it affects (`Whom`), and its duration.
+A `Victim` is a target that steps can name, with the phrases for what can happen to it.
+A `Fault` injects itself, proves its effect and reverts itself. `holdfast.inject` runs it after the safety guards.
 `workload.lost(pod, PodLoss.CRASH)` builds one of the three faults that take a pod down.
 
-A kind of `Fault` of your own needs a `Means("how it is done", ("its-kind",))`. A word of a `Victim` is described by
-`strike(function).hitting(Hit(...))`, and `holdfast profile check` lists it.
+A new kind of `Fault` needs a `Means("how it is done", ("its-kind",))`. Define each phrase of a `Victim` with
+`strike(function).hitting(Hit(...))`, so that `holdfast profile check` can list it.
 """
 
 from holdfast.faults import means

@@ -1,10 +1,11 @@
-"""What a PostgreSQL manager needs, beside `holdfast.plugin.store` and `holdfast.plugin.discovery`.
+"""The API for adding a PostgreSQL manager. Use it with `holdfast.plugin.store` and `holdfast.plugin.discovery`.
 
-The entry point names a `ManagerKind`, which joins a `ManagerSection` (its key in a profile) and a `Manager`.
-A switchover is a `Switchover` of `holdfast.plugin.store`, or a `Fault` of `holdfast.plugin.faults`.
+The entry point names a `ManagerKind`, which combines a `ManagerSection` (its key in a profile) and a `Manager`.
+A switchover is a `Switchover` from `holdfast.plugin.store`, or a `Fault` from `holdfast.plugin.faults`.
 
-The section must define `roles`; three empty strings say that no pod label holds the role. `discover` makes its entries
-with `entry_of`; a workload that no `Found` covers is described without a plugin. A crash also kills the `processes`.
+The section must define `roles`; three empty strings mean that no pod label holds the role. `discover` builds its
+profile entries with `entry_of`. A workload for which it yields no `Found` is described as if there were no plugin. A
+crash fault also kills the manager's `processes`.
 """
 
 from holdfast.faults.scripts import Processes

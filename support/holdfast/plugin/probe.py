@@ -1,16 +1,18 @@
-"""What a store's `probe.py` and `queries.py` need in the observer's pod, where the other public modules are absent.
+"""The API for a store's `probe.py` and `queries.py`. They run in the observer's pod, which has no other public module.
 
-`PROBE` is a subclass of `LedgerProbe` whose `attempt` returns a `Result`. `exchange` sends one HTTP request.
-Its `spec` has the `settings` of the `StoreProbe`, whose keys must not be `kind`, `name`, `rate` or `ledger`.
+`PROBE` is a subclass of `LedgerProbe` whose `attempt` returns a `Result`. The probe's `spec` holds the `settings` of
+the `StoreProbe`, whose keys must not be `kind`, `name`, `rate` or `ledger`. `exchange` sends one HTTP request.
 
-A consumer is another `StoreProbe` of the plan, which `PROBE` tells by a setting of your choice. Its `intent` returns
-`{}`, and its result lists what it got, in the order of arrival and each with its `key` and `position`:
-`consumed=[Consumed("deliver", note), Consumed("ack", note, "ok")]`. Its own outcome is `info` only if that list may be
-incomplete; a loss is then unknown. So is the order of a message that a drained queue first delivers after a later one.
+A consumer is another `StoreProbe` in the plan, which `PROBE` recognises by a setting of your choice. Its `intent`
+returns `{}`. Its result lists the received messages in order of arrival, each with its `key` and `position`:
+`consumed=[Consumed("deliver", note), Consumed("ack", note, "ok")]`. Use the outcome `info` only if that list may be
+incomplete; the check for lost messages is then inconclusive. The check of their order is inconclusive if a message
+first arrives while the queue is being drained, after a later message.
 
-`QUERIES` in `queries.py` maps names to functions of `(question, within)`. Question and answer are JSON. The arguments
-`kind`, `within` and `at` are reserved, and the answer also gets `seconds` and `error`. A plain function runs in a
-thread. An `async` one must not block, and must end within `within` seconds. An exception makes the scenario unknown.
+`QUERIES` in `queries.py` maps names to functions of `(question, within)`: the request and a timeout in seconds. Request
+and response are JSON. The arguments `kind`, `within` and `at` are reserved, and `seconds` and `error` are added to the
+response. A plain function runs in a thread. An `async` one must not block, and must finish before the timeout. An
+exception makes the scenario inconclusive.
 """
 
 from holdfast.observer.agent.blocking import BlockingProbe

@@ -1,25 +1,25 @@
-"""What a kind of store needs on the machine that runs holdfast.
+"""The API for adding a kind of store. This part of a plugin runs on the machine that runs holdfast.
 
-The entry point names a `Kind`, which joins a `StoreSection` (its entry in a profile) and a `Store` (its members).
-Derive from `PartitionedStore` for a leader in each partition, and from `BaseStore` for no leader at all.
-Each optional ability is a protocol, such as `SwitchesOver`. `holdfast/scenario/platform/store_abilities.py` has all.
+The entry point names a `Kind`, which combines a `StoreSection` (its entry in a profile) and a `Store` (its members).
+Derive from `PartitionedStore` if each partition has a leader, and from `BaseStore` if there is no leader.
+Each optional ability is a protocol, such as `SwitchesOver`. See `holdfast/scenario/platform/store_abilities.py`.
 
 A section's `failover`, `switchover` and `has_leader` decide the tags `@needs.<noun>.failover`, `.switchover`, `.leader`
-and `.no_leader`. Set `by_pod` where clients connect to each pod: the checks of NetworkPolicies then do the same.
+and `.no_leader`. Set `by_pod` if clients connect to individual pods, so that the NetworkPolicy checks do the same.
 
-For several ways in, derive the section from `WaysSection`, return `WayWriters.start(self, self.entry.ways, ...)` from
-`write`, and read the writes of all `traffic.writers` in `stored`. `services_for_writes` and `with_ways` of
-`holdfast.plugin.discovery` find the ways.
+If clients have several endpoints, derive the section from `WaysSection`, return
+`WayWriters.start(self, self.entry.ways, ...)` from `write`, and read the writes of all `traffic.writers` in `stored`.
+`services_for_writes` and `with_ways` from `holdfast.plugin.discovery` discover the endpoints.
 
-For a queue, `write` starts only producers, and `read_beside` a consumer. Faults aim at the first of `leaderships`, so
-put the queue that `write` has made first. Name writers that no downtime is judged by in `more_writers` of `Writers`.
-What consumers have acknowledged counts as found. Only one `ReadPlace` may drain then: join several with
-`ReadPlace.of_partitions(..., drains=True)`.
+For a queue, `write` starts only producers, and `read_beside` starts a consumer. Faults target the first entry of
+`leaderships`, so list the queue that `write` created first. Put writers that should not count for downtime in
+`more_writers` of `Writers`. A message that a consumer has acknowledged counts as stored. Only one `ReadPlace` may then
+drain the queue: combine several with `ReadPlace.of_partitions(..., drains=True)`.
 
-An unsafe setting belongs in `risks`, and in `why_down` if it keeps writes from going on. Among the gaps of a
-`Leadership` it would refuse every fault, also under `allow.data_loss`.
+Report an unsafe setting in `risks`, and also in `why_down` if it blocks writes. Do not report it as a gap of a
+`Leadership`, because holdfast would then refuse every fault, even with `allow.data_loss`.
 
-For entries with `external`, set `outside_keys` of the section, and name an `OutsideStore` as `outside` of the `Kind`.
+To support entries with `external`, set the section's `outside_keys`, and pass an `OutsideStore` to `Kind` as `outside`.
 """
 
 from holdfast.base.english import the

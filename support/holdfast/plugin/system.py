@@ -1,4 +1,4 @@
-"""What a system needs: an application with features, steps and profile keys of its own.
+"""The API for adding a system: an application with its own features, steps and profile keys.
 
 The entry point names a `System`. Its profile keys are a `Section`, in which an `Account` names a login and its Secret.
 Its steps import from `holdfast` itself, and from `traffic`, `checks` and `faults` of `holdfast.plugin`.

@@ -1,4 +1,4 @@
-"""What a system needs to send traffic of its own, by which the shared steps judge downtime and lost writes.
+"""The API for sending a system's own traffic, from which the shared steps measure downtime and lost writes.
 
     class Bakery(Installation):
         def customers(self, doing: str) -> Traffic:
