@@ -1,6 +1,6 @@
-"""Keeps the import names of earlier releases working, by the table in old_names.txt.
+"""Keeps the Python names of earlier releases working, using the table in old_names.txt.
 
-Every start imports this module, and so does the observer's pod: it needs only the lightest of the standard library.
+Every command imports this module, and so does the observer. It must only import fast parts of the standard library.
 """
 
 from __future__ import annotations
@@ -11,7 +11,6 @@ from collections.abc import Sequence
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import find_spec
-from operator import attrgetter
 from types import CodeType, ModuleType
 from typing import Any
 
@@ -21,7 +20,7 @@ NAMES: dict[str, dict[str, str]] = {}  # module -> old name, or Class.member -> 
 
 
 def module_today(name: str) -> str:
-    """Follows every move of a module and of its packages. The result need not exist."""
+    """Return the current name of a module that may have moved, alone or with its package. It need not exist."""
     old = today = name.partition(".")[0]
     for part in name.split(".")[1:]:
         old, today = f"{old}.{part}", f"{today}.{part}"
@@ -31,7 +30,7 @@ def module_today(name: str) -> str:
 
 
 def name_today(module: str, name: str) -> tuple[str, str]:
-    """Follows every move of a module-level name, and imports its module. The result need not exist."""
+    """Return the current module and name of a function, class or constant. This imports the module."""
     if module == _SUPPORT:  # outside a checkout there is no such package, or it is a team's
         return module, name
     today = module_today(module)
@@ -43,7 +42,7 @@ def name_today(module: str, name: str) -> tuple[str, str]:
 
 
 def exists(module: str) -> bool:
-    """Whether the module can be imported. Its packages are imported to find out."""
+    """Return whether the module can be imported. Its packages are imported to find out."""
     try:
         return module in sys.modules or find_spec(module) is not None
     except ModuleNotFoundError:
@@ -51,30 +50,85 @@ def exists(module: str) -> bool:
 
 
 def install(package: str) -> None:
-    """Makes the old names importable in every top-level package whose name begins like this."""
-    sys.meta_path.insert(0, _Finder(package))  # first: else a moved package's files would be loaded a second time
+    """Make the old names importable in every top-level package whose name starts with `package`."""
+    sys.meta_path.insert(0, _Finder(package))  # first, or a moved package's files would be loaded twice
     sys.meta_path.append(_ExampleStepsFinder())  # last: a team's own file of the same name wins
 
 
 def _is_support(module: str) -> bool:
+    """Return whether the module is in the package `support`, where release 15a9604 had all its code."""
     return module.startswith(f"{_SUPPORT}.")
 
 
 def _read_table() -> None:
+    """Fill `MODULES` and `NAMES` from old_names.txt."""
     with open(os.path.join(os.path.dirname(__file__), "old_names.txt"), encoding="utf-8") as table:
-        moves = [line.split() for line in table if line.strip() and not line.startswith("#")]
-    MODULES.update((old, new) for old, new in moves if ":" not in old)
-    for old, new in moves:
+        renames = [line.split() for line in table if line.strip() and not line.startswith("#")]
+    MODULES.update((old, new) for old, new in renames if ":" not in old)
+    for old, new in list(MODULES.items()):
+        if not _is_support(old):  # `from package import module` looks for it below the package's current name
+            package, _, name = old.rpartition(".")
+            MODULES[f"{module_today(package)}.{name}"] = new
+
+    by_module: dict[str, dict[str, str]] = {}
+    for old, new in renames:
         module, _, name = old.partition(":")
         if name:
-            NAMES.setdefault(module if _is_support(module) else module_today(module), {})[name] = new
-        elif not _is_support(module):  # `from package import module` asks for it below the package's name of today
-            package, _, name = module.rpartition(".")
-            MODULES[f"{module_today(package)}.{name}"] = new
+            in_same_module = new.startswith(":") and module != _SUPPORT
+            by_module.setdefault(module, {})[name] = module + new if in_same_module else new
+    for module, names in by_module.items():
+        NAMES.setdefault(module if _is_support(module) else module_today(module), {}).update(names)
+
+
+class _OldMember:
+    """The old name of a method or attribute. Reading, setting and deleting it act on the new name."""
+
+    def __init__(self, old: str, new: str) -> None:
+        self._old = old
+        self._new = new
+
+    def __get__(self, instance: Any, owner: type) -> Any:
+        target = owner if instance is None else instance
+        lookup = target
+        for base in owner.__mro__:
+            if isinstance(vars(base).get(self._old), _OldMember):
+                break
+            if self._old in vars(base):
+                # An override is calling `super().old()`. Skip its class, where the new name is that override again.
+                lookup = super(base, target)
+        return getattr(lookup, self._new)
+
+    def __set__(self, instance: object, value: object) -> None:
+        setattr(instance, self._new, value)
+
+    def __delete__(self, instance: object) -> None:
+        delattr(instance, self._new)
+
+
+def add_old_members(cls: type[Any], new_names: dict[str, str]) -> None:
+    """Let callers use, and subclasses override, the class's members by their old names (the keys of `new_names`)."""
+    for old, new in new_names.items():
+        setattr(cls, old, _OldMember(old, new))
+    original_hook = vars(cls).get("__init_subclass__")
+
+    def init_subclass(subclass: type[Any], /, **keywords: object) -> None:
+        for old, new in new_names.items():
+            # The nearest definition counts, which may be that of a mixin.
+            members = next(vars(base) for base in subclass.__mro__ if old in vars(base) or new in vars(base))
+            if new not in members and not isinstance(members[old], _OldMember):
+                setattr(subclass, new, members[old])
+                if not hasattr(members[old], "__get__"):  # a default value, which an instance may replace
+                    setattr(subclass, old, _OldMember(old, new))
+        if original_hook:
+            original_hook.__func__(subclass, **keywords)
+        else:
+            super(cls, subclass).__init_subclass__(**keywords)
+
+    cls.__init_subclass__ = classmethod(init_subclass)  # type: ignore[assignment]
 
 
 class _ModuleWithOldNames(ModuleType):
-    """Looks up in the table what the module itself lacks."""
+    """A module that looks up missing attributes in the table of old names."""
 
     def __getattr__(self, name: str) -> Any:
         module = self.__spec__.name if self.__spec__ else self.__name__
@@ -91,7 +145,7 @@ class _ModuleWithOldNames(ModuleType):
 
 
 class _AliasLoader:
-    """Loads a module that has moved, or whose names all have."""
+    """Loads an old module name as an alias of the current module."""
 
     def create_module(self, spec: ModuleSpec) -> ModuleType:
         return ModuleType(spec.name)
@@ -104,13 +158,13 @@ class _AliasLoader:
             sys.modules[module.__name__] = today
 
     def get_code(self, name: str) -> CodeType:
-        """Returns what `python -m` runs."""
+        """Return the code that `python -m` runs for an old module name."""
         run = f"import runpy; runpy.run_module({module_today(name)!r}, run_name='__main__', alter_sys=True)"
         return compile(run if module_today(name) != name else "", name, "exec")
 
 
 class _AddingLoader:
-    """Loads a module of today with its usual loader, and adds the names that it and its classes had."""
+    """Loads a current module with its usual loader, then adds the old names to it and to its classes."""
 
     def __init__(self, loader: Any) -> None:
         self._loader = loader
@@ -121,13 +175,18 @@ class _AddingLoader:
     def exec_module(self, module: ModuleType) -> None:
         self._loader.exec_module(module)
         module.__class__ = _ModuleWithOldNames
+        members_by_class: dict[str, dict[str, str]] = {}
         for old, new in NAMES[module.__name__].items():
-            owner, _, member = old.partition(".")
+            class_name, _, member = old.partition(".")
             if member:
-                setattr(getattr(module, owner), member, property(attrgetter(new.rpartition(".")[2])))
+                members_by_class.setdefault(class_name, {})[member] = new.rpartition(".")[2]
+        for class_name, new_names in members_by_class.items():
+            add_old_members(getattr(module, class_name), new_names)
 
 
 class _Finder:
+    """An import hook for the modules that have moved, or that contain renamed names."""
+
     def __init__(self, package: str) -> None:
         self._package = package
 

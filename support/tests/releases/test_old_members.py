@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from dataclasses import dataclass, replace
 from typing import ClassVar
 
 from holdfast import HttpResponse
+from holdfast.old_names import add_old_members
 from holdfast.plugin.checks import Comparison, Inspection, RejectionReason, TimedResponses
 from holdfast.plugin.traffic import HttpProbe, ResponsePattern, WriteProbe
 from holdfast_examples.common.binding.rejections import RequestBatch
@@ -51,3 +53,61 @@ def test_an_old_override_can_extend_a_shipped_class() -> None:
             return [*super().trouble(limit), "more"]
 
     assert Stricter("orders", []).late_or_failed(1) == [*RequestBatch("orders", []).late_or_failed(1), "more"]
+
+
+class Oven(ABC):
+    max_degrees = 250
+
+    @classmethod
+    def create(cls):
+        return cls()
+
+    @abstractmethod
+    def problems(self): ...
+
+
+add_old_members(Oven, {"most": "max_degrees", "of": "create", "wrong": "problems"})
+
+
+class GasOven(Oven):
+    def problems(self):
+        return ["gas"]
+
+
+def test_a_member_of_the_table_is_read_and_set_under_its_old_name():
+    oven = GasOven.of()
+    assert (oven.wrong(), oven.most, GasOven.most) == (["gas"], 250, 250)
+    oven.most = 180
+    assert (oven.max_degrees, GasOven.max_degrees) == (180, 250)
+    del oven.most
+    assert oven.max_degrees == 250
+
+
+def test_an_old_name_implements_an_abstract_method_and_changes_a_default():
+    class WoodOven(Oven):
+        most = 400
+
+        def wrong(self):
+            return ["wood"]
+
+    oven = WoodOven()
+    assert (oven.problems(), oven.max_degrees) == (["wood"], 400)
+    oven.most = 300
+    assert oven.max_degrees == 300
+
+
+def test_old_overrides_and_mixins_reach_the_current_method_through_super():
+    class Dirty:
+        def wrong(self):
+            return [*super().wrong(), "dirty"]
+
+    class Cold(GasOven):
+        def wrong(self):
+            return [*GasOven.wrong(self), "cold"]
+
+    class DirtyAndCold(Dirty, Cold): ...
+
+    class OnlyDirty(Dirty, GasOven): ...
+
+    assert DirtyAndCold().problems() == DirtyAndCold().wrong() == ["gas", "cold", "dirty"]
+    assert OnlyDirty().problems() == ["gas", "dirty"]
