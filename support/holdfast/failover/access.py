@@ -18,19 +18,19 @@ from holdfast.scenario.platform.workloads import Pod, Target, Workload
 _CONNECT_S = 1.5  # for a TCP handshake, with one retransmission
 # What clients report when the peer accepts a connection and closes it, or responds in another protocol.
 _CUT_CONNECTION_ERRORS = ("reset", "was cut", "closed", "broken pipe", "no resp answer", "not http", "ended", "[ssl")
-_MESH_REMEDY = f"If a service mesh demands mTLS there, exempt this port, or add the namespace {NAMESPACE} to the mesh."
+_MESH_REMEDY = f"If a service mesh requires mTLS there, exempt this port, or add the namespace {NAMESPACE} to the mesh."
 
 PortState = Literal["dropped", "refused", "cut", "open"]
 
 
 def access_denied(name: str, seen: str, remedy: str, *, certain: bool = True) -> AccessDenied:
-    """Return the error that holdfast cannot get into the profile's entry `name`, with an observation and a remedy."""
-    headline = f'The suite cannot get into "{name}", so nothing is known of it.'
+    """Build the error for a store `name` that holdfast cannot connect or log in to. `seen` describes the symptom."""
+    headline = f'holdfast cannot access "{name}", so it cannot be tested.'
     return AccessDenied(Explanation(headline, observations=[seen], remedies=[remedy]), certain=certain, store=name)
 
 
 def merge_denials(denials: Sequence[AccessDenied]) -> AccessDenied:
-    """Merge several denials into one that gives each remedy once, below the first observation that led to it."""
+    """Merge several access errors into one that lists each remedy once, below the first symptom that led to it."""
     first = denials[0].explanation
     known_endings = {section[-1] for section in _sections(first)}
     notes = list(first.notes)
@@ -43,7 +43,7 @@ def merge_denials(denials: Sequence[AccessDenied]) -> AccessDenied:
 
 
 def _sections(explanation: Explanation) -> list[list[Detail]]:
-    """Group the entries of a denial: first its headline, then each observation with its remedy."""
+    """Split an access error's message into sections: the headline, then each symptom with its remedy."""
     sections: list[list[Detail]] = [[]]
     for entry in explanation.quoted():
         if entry.label == SEEN:
@@ -81,13 +81,15 @@ def all_obstacles(*checks: Callable[[], Sequence[str] | None]) -> list[str]:
 
 @dataclass(frozen=True, slots=True)
 class _Obstacle:
+    """Something that blocks holdfast's connections to a port, and how to fix it."""
+
     symptom: str  # completes "port 5432 ..."
     remedy: str
 
 
 @dataclass(slots=True)
 class Access:
-    """Decides whether a port that does not respond in a workload's pods means that holdfast is kept out."""
+    """Diagnoses whether a workload's port is unreachable because access is blocked, and not because it is down."""
 
     workload: Workload
     port: int
@@ -99,7 +101,7 @@ class Access:
     def judge(
         self, pods: Sequence[Pod], errors: Mapping[str, str], *, down: Collection[str] = (), running: bool = False
     ) -> None:
-        """Raise AccessDenied if a pod that Kubernetes calls ready keeps holdfast out.
+        """Raise AccessDenied if a pod is Ready, but holdfast's connections to it are blocked.
 
         `errors` has the error of each pod that did not respond, by name. `down` names the pods that their peers cannot
         reach either. `running` means that the pods have responded on another port.
@@ -131,20 +133,28 @@ class Access:
         return states
 
     def _find_obstacle(self, pod: Pod, state: PortState, *, all_failed: bool, running: bool) -> _Obstacle | None:
-        """Return what keeps holdfast out, or None if the server itself is unhealthy."""
+        """Return what blocks holdfast's connections to the pod, or None if the server itself is unhealthy."""
         if state == "cut":
             return _Obstacle("closes the connection", f"{self.plain} {_MESH_REMEDY}".strip())
         if state == "dropped" and (all_failed or self._node_responds(pod.node)):
             return _Obstacle(f"cannot be reached from the namespace {NAMESPACE}", self._policy_remedy(pod))
         # Some CNI plugins reject what a policy forbids, which looks like a port without a listener.
-        if state == "refused" and all_failed and (running or self._policies(pod) or self._serves_elsewhere(pod)):
-            port_remedy = f"Name the port on which it listens at the pod's address (key `{self.key}`)."
+        if (
+            state == "refused"
+            and all_failed
+            and (running or self._isolating_policies(pod) or self._may_listen_on_other_port(pod))
+        ):
+            port_remedy = (
+                f"Set `{self.key}` in the profile to the port on which the server listens at the pod's IP address."
+            )
             remedies = [port_remedy, self.plain, self._policy_remedy(pod)]
             return _Obstacle("refuses connections in every pod", " ".join(filter(None, remedies)))
         return None
 
     def _node_responds(self, node: str) -> bool:
-        """Check the node through its observer, because the pods of a lost node stay ready for most of a minute."""
+        """Return False if the node's observer is unreachable. Pod status is no guide: it stays Ready for about a
+        minute.
+        """
         observer = self.workload.system.observer
         try:
             if node in observer.nodes():
@@ -153,7 +163,7 @@ class Access:
             return False
         return True
 
-    def _serves_elsewhere(self, pod: Pod) -> bool:
+    def _may_listen_on_other_port(self, pod: Pod) -> bool:
         """Return whether the server's container passes a readiness probe, or declares only other ports."""
         containers: list[Json] = []
         for body in self.workload.system.parts.bodies(self.workload.name):
@@ -167,19 +177,22 @@ class Access:
             declared_ports.update(port["containerPort"] for port in container.get("ports", []))
         return bool(declared_ports) and self.port not in declared_ports
 
-    def _policies(self, pod: Pod) -> list[Json]:
+    def _isolating_policies(self, pod: Pod) -> list[Json]:
         """Return the NetworkPolicies that isolate the pod."""
         return policies.isolating(policies_of(self.workload.system), pod.labels)
 
     def _policy_remedy(self, pod: Pod) -> str:
+        """Return advice on allowing holdfast's traffic to the pod through its NetworkPolicy or firewall."""
         ports = [self.port, *self.ports]
-        isolating = self._policies(pod)
+        isolating = self._isolating_policies(pod)
         if not isolating:
             rule = json.dumps(policies.rule_for(ports))
-            return f"If a network policy or a firewall guards these pods, add this ingress rule: {rule}"
+            return f"If a NetworkPolicy or a firewall protects these pods, add this ingress rule: {rule}"
         policy = isolating[0]
         command = policies.letting_in(self.workload.system.namespace, policy, ports)
-        return f"The NetworkPolicy {policy['metadata']['name']} isolates it. To let the suite in: {command}"
+        return (
+            f"The NetworkPolicy {policy['metadata']['name']} isolates the pod. To allow holdfast's traffic: {command}"
+        )
 
 
 def policies_of(system: Target) -> list[Json]:

@@ -62,28 +62,28 @@ class BaseStore(StoreWorkload, ABC):
     """
 
     system: Installation
-    # The rules that the servers answer for themselves. Discovery's findings of these rules are ignored.
+    # The rules that are checked on the live servers. Discovery's findings for these rules are ignored.
     answers: ClassVar[Collection[Rule]] = (rules.NO_VOLUME, rules.PAUSED, rules.OUTDATED_PODS)
     disk_needed: ClassVar[int] = 16 * 2**20  # bytes that the writers of one scenario may take, with room to spare
-    _settled: ClassVar[str] = "every member in step with the others"
+    _settled: ClassVar[str] = "every member in sync with the others"
     _initial_room: Sequence[str] | None = None
 
     # What every store implements.
 
     @abstractmethod
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Query every member, and report those that are down or behind. Raise AccessDenied if holdfast is kept out."""
+        """Query every member, and report those that are down or behind. Raise AccessDenied if access is blocked."""
 
     @abstractmethod
     def risks(self, deadline: Deadline) -> list[str]:
-        """Return the settings that could lose a confirmed write with a member. No fault is injected while any exist.
+        """Return the settings under which losing a member could lose a confirmed write. They block such faults.
 
         Each is a Finding or a plain string. A `Final` one is reported at once; the smoke test waits for others to end.
         """
 
     @abstractmethod
     def write(self) -> Traffic:
-        """Start open-loop writers in the observer, and register the removal of their data."""
+        """Start writing test data at a fixed rate from the observer, and register its removal."""
 
     # The members and their health.
 
@@ -108,12 +108,14 @@ class BaseStore(StoreWorkload, ABC):
         raise no_leader(self.name)
 
     def has_primary_among(self, pods: Sequence[Pod]) -> bool:
-        """Return True for any member: each confirms writes, so each is guarded like a primary."""
+        """Return True unless `pods` is empty. Every member accepts writes, so each is treated as a primary."""
         return bool(pods)
 
     @property
     def is_watched(self) -> bool:
-        """Whether the members' roles count as health. Without failover, they do only in the store's own scenarios."""
+        """Whether health checks include the members' roles: always with failover, or else only in tests of
+        the store.
+        """
         return bool(self.entry.failover or (self.system.subject and not self.system.profile.web))
 
     def problems(self, deadline: Deadline) -> list[str]:
@@ -133,10 +135,10 @@ class BaseStore(StoreWorkload, ABC):
     def await_rejoin(self, world: World, within: float) -> None:
         """Wait until no member is down or behind. Raise Broken after `within` seconds."""
         is_settled: ComplaintMatcher[list[str]] = without_complaints(self._settled, list)
-        world.eventually(self.unsettled, is_settled, within, f"{the(self.name, 'The')} is not complete again")
+        world.eventually(self.unsettled, is_settled, within, f"{the(self.name, 'The')} has not fully recovered")
 
     def await_return(self, world: World) -> None:
-        """Wait for all members on behalf of a step that states no limit. Earlier waits count against the timeout."""
+        """Wait until all members have rejoined, with the default timeout. Earlier waits count against that timeout."""
         comeback = comeback_of(world)
         limit = world.suite.limits.rejoin
         with comeback.awaited(limit):
@@ -174,6 +176,7 @@ class BaseStore(StoreWorkload, ABC):
         return self.mended(list(by_text.values()))
 
     def _live_findings(self, deadline: Deadline, only: Stops | None) -> list[Finding]:
+        """Query the running servers for risky settings. With `only`, skip those that do not block that action."""
         queries: Mapping[Rule, Callable[[], Iterable[str]]] = {
             rules.PAUSED: lambda: _failover_blockers(self),
             rules.UNSAFE_SETTING: lambda: self.risks(deadline),
@@ -190,7 +193,10 @@ class BaseStore(StoreWorkload, ABC):
         return findings
 
     def _manifest_findings(self, live: Sequence[Finding], only: Stops | None) -> list[Finding]:
-        """Return discovery's findings, with its guesses verified. Omit what would repeat or contradict the servers."""
+        """Return the risky settings in the store's manifests, except those that the live servers already cover.
+
+        Settings that discovery could only guess are verified first.
+        """
         already_reported = {(finding.rule, finding.about) for finding in live if finding.is_lasting}
         findings: list[Finding] = []
         for finding in self.declared:
@@ -226,7 +232,7 @@ class BaseStore(StoreWorkload, ABC):
 
     @property
     def at_risk(self) -> Mapping[Stops, str]:
-        """The ids of the general promises that a finding endangers if it names none itself.
+        """The ids of the promises that a finding endangers by default, by the kind of action that the finding blocks.
 
         Each value is a comma-separated string, because released plugins read and extend it.
         """
@@ -265,7 +271,7 @@ class BaseStore(StoreWorkload, ABC):
         """Report the members whose data is not on a PersistentVolumeClaim. `among` limits the check to some pods."""
         pods = among or self.ready_pods()
         if not pods:
-            raise Unknown(f"no member of {the(self.name)} is ready to tell where it keeps its data")
+            raise Unknown(f"no member of {the(self.name)} is ready, so its data directory cannot be determined")
         folders = self._known_data_folders(pods[0])
         selected = {pod.name for pod in among}
         ephemeral = []
@@ -289,6 +295,7 @@ class BaseStore(StoreWorkload, ABC):
         return disk_space.nearly_full(self.system.cluster, places, folders, self.disk_needed)
 
     def _room_before_writing(self) -> Sequence[str]:
+        """Return the storage shortages as they were at the first call, before holdfast wrote any test data."""
         # Not a cached_property: in Python 3.11 all stores would queue for its one lock.
         if self._initial_room is None:
             self._initial_room = self.room()
@@ -307,7 +314,7 @@ class MemberIncident(WorkloadIncident):
 
 
 def any_store_of(system: Installation, noun: str) -> BaseStore:
-    """Return the store that steps call by this noun, whether or not it has a leader."""
+    """Return the store that a word such as "database" or "cache" refers to, whether or not it has a primary."""
     if noun == DATABASE:
         store = system.database
     elif noun == CACHE:
@@ -319,7 +326,7 @@ def any_store_of(system: Installation, noun: str) -> BaseStore:
 
 def no_leader(name: str) -> Skipped:
     """Return the exception that skips a scenario about a leader."""
-    return Skipped(f"the {name} has no leader: every member takes writes")
+    return Skipped(f"the {name} has no primary: every member accepts writes")
 
 
 @former_method(BaseStore, "begin_writing")
@@ -357,14 +364,14 @@ def start_consumer(store: BaseStore, traffic: Traffic, probe: ProbeSpec) -> str:
 
 
 def places_to_read(store: BaseStore, traffic: Traffic) -> Sequence[ReadPlace]:
-    """Return the places from which the writes are read back, or none if they are read from each member."""
+    """Return the queues, topics or addresses to read the test data back from. Empty means: read each member."""
     if isinstance(store, ReadsPlaces):
         return store.read_places(traffic)
     return ()
 
 
 def read_member(store: BaseStore, pod: Pod, traffic: Traffic) -> Iterable[StoredRow]:
-    """Return the traffic's writes as one member has them."""
+    """Read the scenario's test writes back from one member."""
     if not isinstance(store, ReadsMembers):
         raise NotImplementedError(f"{type(store).__name__} cannot read {traffic.ledger} from {pod.name}")
     return store.stored(pod, traffic)
@@ -387,25 +394,30 @@ def main_data_folder(store: BaseStore, pod: Pod) -> str:
 
 
 def _data_outlives_pod(body: Json, container: str, folders: Sequence[str]) -> bool:
+    """Return whether the pod keeps these data folders on persistent volumes."""
     if not folders:  # the member does not report its folders, so any persistent volume counts
         return not mounts_only_ephemeral(body, container)
     return all(is_on_claim(body, container, folder) for folder in folders)
 
 
 def _failover_blockers(store: BaseStore) -> Sequence[str]:
+    """Return the setting that pauses automatic failover, as a list that is empty if there is none."""
     setting = store.failover_blocked() if isinstance(store, ReportsBlockedFailover) else ""
     return [Final(setting)] if setting else []
 
 
 def _partition_risks(store: BaseStore) -> Sequence[str]:
+    """Return the settings that lose confirmed writes in a network partition, if the store reports them."""
     return store.split_risks() if isinstance(store, ReportsPartitionRisks) else ()
 
 
 def _other_risks(store: BaseStore) -> Sequence[str]:
+    """Return the settings that endanger a promise without making any fault unsafe, if the store reports them."""
     return store.other_risks() if isinstance(store, ReportsOtherRisks) else ()
 
 
 def _verify_guess(store: BaseStore, guess: Finding) -> Sequence[Finding]:
+    """Check a finding that was guessed from the manifests against the servers, and return the findings that hold."""
     if isinstance(store, VerifiesGuesses):
         return store.verify_guess(guess)
     # A guess must not fail a check, because `risks` has read the live settings.

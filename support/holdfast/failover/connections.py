@@ -22,18 +22,18 @@ FEW_CONNECTIONS = Rule(
     summary="fewer than 3 [connections](measurements.md#connection-limits) are free; "
     "this stops holdfast's writers, even with `allow.data_loss`",
 )
-_FEWEST_FREE = 3  # one for a writer, one for holdfast's queries, and one for the applications
+_MIN_FREE_CONNECTIONS = 3  # one for a writer, one for holdfast's queries, and one for the applications
 
 
 def connection_findings(store: Workload) -> list[Finding]:
-    """Return a finding for each limit that leaves no room for a writer."""
-    _, findings = _assess(store)
+    """Return a finding for each connection limit that leaves too few free connections for holdfast's writers."""
+    _, findings = _read_connection_limits(store)
     return findings
 
 
 def connections_for_writers(store: Workload) -> int:
     """Return how many connections the writers may use, or 0 if no limit is known. Raise Refusal if they get none."""
-    limits, findings = _assess(store)
+    limits, findings = _read_connection_limits(store)
     if findings:
         shortages = "; ".join(finding.text for finding in findings)
         headline = f'The store "{store.name}" has too few free connections for holdfast\'s writers: {shortages}.'
@@ -53,14 +53,17 @@ def connections_for_writers(store: Workload) -> int:
 
 def connections_for_further_writer(store: Workload) -> int:
     """Return how many connections a writer may use beside those that run already, or 0 if no limit is known."""
-    limits, findings = _assess(store)
+    limits, findings = _read_connection_limits(store)
     if findings:
         return 1
     return min((max(1, limit.free // 4) for limit in limits), default=0)
 
 
-def _assess(store: Workload) -> tuple[Sequence[ConnectionLimit], list[Finding]]:
-    """Read the limits. A server that hides them stops nothing, and other checks report one that is down."""
+def _read_connection_limits(store: Workload) -> tuple[Sequence[ConnectionLimit], list[Finding]]:
+    """Return the store's connection limits, and a finding for each that is nearly or fully used.
+
+    Limits that cannot be read block nothing. Other checks report a server that is down.
+    """
     if not isinstance(store, ReportsConnectionLimits):
         return [], []
     try:
@@ -70,6 +73,10 @@ def _assess(store: Workload) -> tuple[Sequence[ConnectionLimit], list[Finding]]:
         return [], [FEW_CONNECTIONS.found(f"{setting} is reached: {error}")] if setting else []
     findings = []
     for limit in limits:
-        if limit.free < _FEWEST_FREE:
-            findings.append(FEW_CONNECTIONS.found(f"{limit}, which leaves {limit.free}; holdfast needs {_FEWEST_FREE}"))
+        if limit.free < _MIN_FREE_CONNECTIONS:
+            findings.append(
+                FEW_CONNECTIONS.found(
+                    f"{limit}, which leaves {limit.free} free; holdfast needs {_MIN_FREE_CONNECTIONS}"
+                )
+            )
     return limits, findings

@@ -21,8 +21,8 @@ def password_of(workload: Workload, place: str) -> str:
         return workload.system.secret(place)
     password = _environment_of(workload).get(place.removeprefix(_VARIABLE_PREFIX))
     if password is None:
-        headline = f"the credential {place} is not there in the pods of {workload.name}"
-        remedy = "Name a variable that has its value in the pod or in a ConfigMap, or <secret>/<key>."
+        headline = f"the credential {place} was not found in the pods of {workload.name}"
+        remedy = "In the profile, use <secret>/<key>, or a variable that is set in the pod spec or in a ConfigMap."
         raise Unknown(Explanation(headline, remedies=[remedy]))
     REDACTOR.register(password)
     return password

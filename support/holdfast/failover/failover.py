@@ -51,7 +51,10 @@ _TAKEOVER_SPREADS_S = 2.0  # until a takeover is known everywhere: Sentinels inf
 
 
 def begin(world: World, noun: str) -> Failover:
-    """Call `begin_any` for a fault that picks its target by role. Raise Skipped if the store has no leader."""
+    """Run the safety checks and the warm-up for a fault in a primary or replica, and return the new incident.
+
+    Raise Skipped if the store has no primary.
+    """
     store_of(world.installation, noun)  # called only because it raises Skipped for a store without a leader
     return cast(Failover, begin_any(world, noun))
 
@@ -66,7 +69,7 @@ def begin_any(world: World, noun: str) -> Incident:
     reject_if_all_cordoned(world.installation)
     blockers = safety.stopping(world, store, Stops.FAULTS)
     if blockers:
-        headline = f"The {noun} would not come back by itself, so {nothing_stopped(world)}."
+        headline = f"The {noun} would not recover automatically, so {nothing_stopped(world)}."
         raise Broken(Explanation(headline, observations=blockers, advice=Advice(changes_of(blockers))))
     refuse_loss(world, store)
 
@@ -103,6 +106,7 @@ class Failover(Incident):
 
     @property
     def store(self) -> LedStore:
+        """The store that the fault hits."""
         return store_of(self.system, self.noun)
 
     @property
@@ -133,7 +137,7 @@ class Failover(Incident):
             confirming_members = {write.answered_by for write in self.confirmed_after()}
             writes_name_members = any(write.answered_by for write in self.traffic.attempts(self.traffic.leading))
             if writes_name_members and successor.name not in confirming_members:
-                return [f"{successor.name} has confirmed no write"]
+                return [f"the new primary {successor.name} has not confirmed any write"]
             return []
 
         matcher = without_complaints("another primary", complaints)
@@ -149,6 +153,7 @@ class Failover(Incident):
     # Causes and figures for the report.
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
+        """Return the likely causes of this downtime: a slow endpoint, or else settings and unhealthy members."""
         if endpoint_delays := self.quicker_ways(seen, limit):
             return [*self.causes, *endpoint_delays]
         return [*self.blame(limit), *self.store.unsettled(Deadline(LOOK_S))]
@@ -162,7 +167,7 @@ class Failover(Incident):
         return self.too_slow([slow_timeouts] if slow_timeouts else [])
 
     def too_slow(self, causes: Sequence[str]) -> list[str]:
-        """Turn descriptions of slow timeouts into findings, and blame them for the current step."""
+        """Record these descriptions of long timeouts as findings that explain the step's failure, and return them."""
         findings = [rules.SLOW_FAILOVER.found(cause).of(self.store.name) for cause in causes]
         return blamed(self.world, findings)
 
@@ -172,9 +177,13 @@ class Failover(Incident):
         return []
 
     def figures(self, limit: float) -> Sequence[Figure]:
+        """Return report rows that name the primary before and after the fault."""
         del limit
         leader, term = self.led_after()
-        return [("led before", f"{self.leader.name} in term {self.term}"), ("led after", f"{leader} in term {term}")]
+        return [
+            ("primary before", f"{self.leader.name} in term {self.term}"),
+            ("primary after", f"{leader} in term {term}"),
+        ]
 
     # Stores with several endpoints, such as a Service and a pooler.
 
@@ -186,7 +195,10 @@ class Failover(Incident):
         return ()
 
     def quicker_ways(self, seen: Measurement, limit: float) -> list[str]:
-        """Blame a late endpoint if another one recovered in time, which proves that the store had a primary."""
+        """Return a message that blames this slow endpoint if another recovered in time, or else an empty list.
+
+        The other endpoint's recovery proves that the store had a primary.
+        """
         if seen.probe not in self.ways or (seen.bounds.recovered and seen.bounds.upper <= limit):
             return []
         in_time = []
@@ -196,7 +208,7 @@ class Failover(Incident):
                 in_time.append(f"{self.traffic.all_titles[probe]}: {bounds}")
         if not in_time:
             return []
-        return [f"the store itself was back in time ({'; '.join(in_time)}), so the delay is on the way in"]
+        return [f"the store itself recovered in time ({'; '.join(in_time)}), so the delay is in this connection path"]
 
     def misleading_ways(self) -> list[str]:
         """Return the probes whose endpoint still leads to the former primary, while others lead to its successor."""
@@ -236,7 +248,7 @@ class Failover(Incident):
         return last.answered_by, str(term_of(last))
 
     def promised(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
-        """Return the attempts with the outcomes by which the ledger judges them.
+        """Return the writes for the data loss check, with those sent to a stale primary marked as confirmed.
 
         A write that reached no replica may be lost with its primary. But if the former primary accepted it long after
         another member had taken over, an endpoint sent it to the wrong member. Such a write counts as confirmed.
@@ -267,9 +279,16 @@ class Failover(Incident):
         """
         Incident.settle(self, limit, since)
         if self.ways and not self.traffic.running_probes.stopped and self.misleading_ways():
-            rerouted: ComplaintMatcher[list[str]] = without_complaints("no way to a former primary", list)
+            rerouted: ComplaintMatcher[list[str]] = without_complaints(
+                "no endpoint that routes to the former primary", list
+            )
             with contextlib.suppress(Broken):  # the ledger reports the writes that this has cost
-                eventually(lambda _: self.misleading_ways(), rerouted, self.world.suite.limits.settle, "Two confirm")
+                eventually(
+                    lambda _: self.misleading_ways(),
+                    rerouted,
+                    self.world.suite.limits.settle,
+                    "Two members still confirm writes",
+                )
             Incident.settle(self, limit, since)
 
     def is_spent(self) -> bool:
@@ -293,16 +312,22 @@ class Failover(Incident):
         return not deadline.over
 
     def _await_takeover(self, deadline: Deadline) -> None:
+        """Wait until another member has taken over as primary. A timeout raises nothing."""
+
         def poll(_: Deadline) -> bool:
             self.world.suite.check_lease()
             return self.is_spent()
 
-        took_over: ComplaintMatcher[bool] = without_complaints("a takeover", lambda spent: [] if spent else ["none"])
+        took_over: ComplaintMatcher[bool] = without_complaints(
+            "a takeover", lambda spent: [] if spent else ["no takeover yet"]
+        )
         with contextlib.suppress(Broken):
             eventually(poll, took_over, deadline.left(), "No other member took over")
 
     def see_through(self) -> None:
-        """End a fault that may end early, and keep writing until its members are back or overdue."""
+        """End a fault of the kind "for up to N seconds", and keep writing until the members rejoin or time
+        runs out.
+        """
         if self.ends_early and self.lasts:
             self.await_end()
             with contextlib.suppress(Broken):  # another step judges their return
@@ -329,7 +354,7 @@ def demand_promotion(world: World, limit: float | None = None, noun: str = CACHE
     store_of(world.installation, noun)  # skips a store without a leader
     incident = Failover.of(world)
     if incident.noun != noun:
-        raise Unknown(f"the fault has hit the {incident.noun}, not the {noun}")
+        raise Unknown(f"this step is about the {noun}, but the fault hit the {incident.noun}")
     reason = f"No other {member_of(noun)} took over"
     if limit is not None:
         reason += f" within {limit:g} s"
@@ -373,11 +398,11 @@ def judge_second(incident: Failover, second: SecondFailure, limit: float) -> Jud
     """Judge whether writes succeeded steadily again `limit` seconds after the new primary was lost, too."""
     figures = [
         ("counted from", "the second failure"),
-        ("budget of each failure", str(incident.budget("takeover"))),
-        ("lost second", second.lost.name),
+        ("recovery budget for each failure", str(incident.budget("takeover"))),
+        ("second pod lost", second.lost.name),
         ("seconds between the failures", f"{second.at.after - incident.fault:.1f}"),
         ("proof of the second failure", second.injection.proof),
-        ("led last", " in term ".join(incident.led_after())),
+        ("led last", "final primary".join(incident.led_after())),
     ]
     causes = incident.blame(limit / 2)  # each takeover may take half of the limit
     return incident.judge(limit, second.at, causes, figures, after="the second loss")
@@ -386,15 +411,17 @@ def judge_second(incident: Failover, second: SecondFailure, limit: float) -> Jud
 def judge_after_leader(incident: Incident, limit: float) -> Judged:
     """Judge whether the customers were served `limit` seconds after direct writes showed the primary to be back."""
     if not incident.traffic.writes_directly:
-        raise Unknown('these customers cannot tell when the database is back: say "after the failure has ended"')
+        raise Unknown(
+            'this traffic cannot detect when the database is back: use "after the failure has ended" in the step'
+        )
     incident.settle(limit)
     outage = incident.measure(DIRECT).bounds.worst
     if outage is None or not outage.recovered:
-        raise Unknown("the leader was not seen to be away and to come back")
+        raise Unknown("no outage and recovery of the primary was observed, so there is no recovery to count from")
     direct_writes = incident.traffic.stop().attempts(DIRECT)
     first_success = next(write for write in direct_writes if write.ok and write.end == outage.back)
     freeze_seconds = incident.injection.fault.seconds
-    figures = [("leader back", f"{outage.back - incident.fault:.1f} s after the freeze of {freeze_seconds:g} s")]
+    figures = [("primary recovered", f"{outage.back - incident.fault:.1f} s after the freeze of {freeze_seconds:g} s")]
     since = Moment(first_success.start, first_success.end)
     return incident.judge(limit, since, figures=figures, after="the database was back")
 

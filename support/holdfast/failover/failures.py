@@ -43,7 +43,7 @@ from holdfast.verdicts.downtime import Moment
 NODE_BACK_S = 300.0  # the node is powered on again by then, even if holdfast has died
 _TAKEOVER_S = 30.0  # what the general features promise for one failover
 _SUCCESSOR_POLL_S = 0.25  # short, because the second fault must come before redundancy is restored
-_MISSING_AFTER_NETWORK_FAULT = "missing after the network was whole again"
+_MISSING_AFTER_NETWORK_FAULT = "missing after the network was restored"
 
 
 class ReplicaRole(FaultChoice):
@@ -60,20 +60,20 @@ def victims(noun: str) -> list[Victim]:
     """Return the targets that features can name in a store with this noun, such as "database" or "cache"."""
     targets = [
         _leader(noun),
-        _disk_of_leader(noun),
-        _node_of_leader(noun),
-        _every_replica(noun),
-        _every_member(noun),
-        _one_member(noun),
+        _primary_disk_victim(noun),
+        _primary_node_victim(noun),
+        _all_replicas_victim(noun),
+        _all_members_victim(noun),
+        _any_member_victim(noun),
     ]
     # A victim "the cache" would take steps away from teams' own patterns, such as "the {part} crashes".
     if noun != CACHE:
-        targets += [_only_member(noun), _new_leader(noun), *_single_replicas(noun)]
+        targets += [_single_member_victim(noun), _new_primary_victim(noun), *_single_replica_victims(noun)]
     return targets
 
 
 def _leader(noun: str) -> Victim:
-    """Define "the leading database", "the leading cache server" and the like."""
+    """Define the faults that features can apply to the primary, which they call "the leading database" or similar."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return strike(lose_leader, noun, loss).hitting(_hit(noun, loss.means, Whom.PRIMARY))
@@ -89,19 +89,21 @@ def _leader(noun: str) -> Victim:
     return Victim(
         f"the leading {member_of(noun)}",
         losses=losses,
-        troubles={_freezes(noun): frozen},
+        troubles={_freeze_step_text(noun): frozen},
         aim=strike(disturb_leader, noun).hitting(_hit(noun, means.DROP, Whom.PRIMARY)),
     )
 
 
-def _disk_of_leader(noun: str) -> Victim:
-    """Define "the disk of the leading database" and the like."""
+def _primary_disk_victim(noun: str) -> Victim:
+    """Define the fault that fills the primary's volume, for "the disk of the leading database" or similar."""
     filled = strike(fill_volume, noun).hitting(_hit(noun, means.FILL, Whom.PRIMARY))
     return Victim(f"the disk of the leading {member_of(noun)}", troubles={"is full": filled})
 
 
-def _node_of_leader(noun: str) -> Victim:
-    """Define "the machine of the leading database" and the like."""
+def _primary_node_victim(noun: str) -> Victim:
+    """Define the faults of the primary's node, which features call "the machine of the leading database" or
+    similar.
+    """
     powered_off = strike(cut_power, noun).hitting(_hit(noun, means.POWER, Whom.NODE_OF_PRIMARY, NODE_BACK_S))
     partitioned = strike(cut_off, noun).hitting(_hit(noun, means.CUT_NODE, Whom.NODE_OF_PRIMARY))
     return Victim(
@@ -111,24 +113,24 @@ def _node_of_leader(noun: str) -> Victim:
     )
 
 
-def _every_replica(noun: str) -> Victim:
-    """Define "every copy of the database" and the like."""
+def _all_replicas_victim(noun: str) -> Victim:
+    """Define the fault that freezes all replicas, which features call "every copy of the database" or similar."""
     frozen = strike(freeze, noun, Whom.REPLICAS).hitting(_hit(noun, means.FREEZE, Whom.REPLICAS))
-    return Victim(f"every copy of the {noun}", troubles={_freezes(noun): frozen})
+    return Victim(f"every copy of the {noun}", troubles={_freeze_step_text(noun): frozen})
 
 
-def _every_member(noun: str) -> Victim:
-    """Define "every database" and the like."""
+def _all_members_victim(noun: str) -> Victim:
+    """Define the faults that hit all members at once, which features call "every database" or similar."""
     losses = {}
     if noun != CACHE:
         losses["is restarted"] = run(restart_all_members, noun).hitting(_hit(noun, means.DELETE, Whom.ALL))
         losses["is killed without warning"] = strike(lose_all, noun).hitting(_hit(noun, means.KILL, Whom.ALL))
     frozen = strike(freeze_members, noun, Whom.ALL).hitting(_hit(noun, means.FREEZE, Whom.ALL))
-    return Victim(f"every {member_of(noun)}", losses=losses, troubles={_freezes(noun): frozen})
+    return Victim(f"every {member_of(noun)}", losses=losses, troubles={_freeze_step_text(noun): frozen})
 
 
-def _one_member(noun: str) -> Victim:
-    """Define "one database" and the like: a member in any role."""
+def _any_member_victim(noun: str) -> Victim:
+    """Define the faults that hit one member in any role, which features call "one database" or similar."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return strike(lose_member, noun, loss).hitting(_hit(noun, loss.means, Whom.ONE))
@@ -137,19 +139,19 @@ def _one_member(noun: str) -> Victim:
     return Victim(
         f"one {member_of(noun)}",
         losses={"crashes": lose(PodLoss.CRASH), "is killed without warning": lose(PodLoss.KILL)},
-        troubles={_freezes(noun): frozen},
+        troubles={_freeze_step_text(noun): frozen},
         aim=strike(disturb_member, noun).hitting(_hit(noun, means.DROP, Whom.ONE)),
         yields=True,
     )
 
 
-def _only_member(noun: str) -> Victim:
-    """Define "the database" and the like, for a store with a single member."""
+def _single_member_victim(noun: str) -> Victim:
+    """Define the crash of a single-member store, which features call "the database" or similar."""
     return Victim(f"the {noun}", losses={"crashes": run(crash, noun).hitting(_hit(noun, means.CRASH, Whom.ONE))})
 
 
-def _new_leader(noun: str) -> Victim:
-    """Define "the new leading database" and the like: the member that took over after the first fault."""
+def _new_primary_victim(noun: str) -> Victim:
+    """Define the faults that hit the primary elected after a first fault: "the new leading database" or similar."""
 
     def lose(loss: PodLoss) -> VictimAction:
         return remember(lose_successor, loss).hitting(_hit(noun, loss.means, Whom.SUCCESSOR))
@@ -160,31 +162,31 @@ def _new_leader(noun: str) -> Victim:
     )
 
 
-def _single_replicas(noun: str) -> list[Victim]:
-    """Define "the first copy of the database", "the second copy of the database" and the like."""
+def _single_replica_victims(noun: str) -> list[Victim]:
+    """Define the freezes of one replica: "the first copy of the database" and "the second copy of the database"."""
 
     def frozen(role: ReplicaRole) -> VictimAction:
         return strike(freeze_follower, noun, role).hitting(_hit(noun, means.FREEZE, Whom.REPLICA))
 
     return [
-        Victim(f"the first copy of the {noun}", troubles={_freezes(noun): frozen(ReplicaRole.SYNCHRONOUS)}),
-        Victim(f"the second copy of the {noun}", troubles={_freezes(noun): frozen(ReplicaRole.OTHER)}),
+        Victim(f"the first copy of the {noun}", troubles={_freeze_step_text(noun): frozen(ReplicaRole.SYNCHRONOUS)}),
+        Victim(f"the second copy of the {noun}", troubles={_freeze_step_text(noun): frozen(ReplicaRole.OTHER)}),
     ]
 
 
-def _freezes(noun: str) -> str:
-    """Return the features' words for a freeze of this store."""
+def _freeze_step_text(noun: str) -> str:
+    """Return the step text for freezing this kind of store: "freezes", or "stops answering" for a cache."""
     return "stops answering" if noun == CACHE else "freezes"
 
 
 def _hit(noun: str, fault_means: Means, whom: Whom, seconds: float = 0.0) -> Hit:
-    """Describe a fault in the store with this noun."""
+    """Declare the mechanism and the targets of a fault in the store that `noun`, such as "database", refers to."""
 
     def select_store(system: Installation) -> Sequence[str]:
         store = system.store(noun)
         # A store without a leader has no roles, so a fault that is aimed by role is neither listed nor allowed.
         if whom not in (Whom.ONE, Whom.ALL) and not store.entry.has_leader:
-            raise Unknown(f"the {noun} has no leader")
+            raise Unknown(f"the {noun} has no primary")
         return [store.name]
 
     return Hit(fault_means, whom, select_store, seconds)
@@ -196,14 +198,17 @@ def _hit(noun: str, fault_means: Means, whom: Whom, seconds: float = 0.0) -> Hit
 def lose_leader(world: World, noun: str, loss: PodLoss) -> Failover:
     """Crash or kill the primary under traffic."""
     incident = begin(world, noun)
-    return _strike_leader(incident, loss)
+    return _inject_primary_loss(incident, loss)
 
 
-def _strike_leader(incident: Failover, loss: PodLoss) -> Failover:
+def _inject_primary_loss(incident: Failover, loss: PodLoss) -> Failover:
+    """Crash or kill the primary. Raise Skipped if clients would have no way to reach its replacement pod."""
     store = incident.store
     incident.once = True
     if loss == PodLoss.KILL and not (store.entry.failover or store.entry.way_in):
-        raise Skipped(f"the profile names no Service of the {incident.noun}, so its new pod could not be found")
+        raise Skipped(
+            f"the profile names no Service for the {incident.noun}, so a replacement pod would be unreachable"
+        )
     fault = store.lost(incident.leader, loss)
     return incident.strike(fault, incident.budget("restart"))
 
@@ -213,7 +218,10 @@ def crash(world: World, noun: str) -> None:
     store = any_store_of(world.installation, noun)
     members = store.ready_pods()
     if len(members) != 1:
-        raise Unknown(f"{len(members)} members of the {noun} are ready: a step must say which of them crashes")
+        raise Unknown(
+            f"{len(members)} members of the {noun} are ready, but this step needs exactly one: "
+            "use a step that says which member crashes"
+        )
     let_happen(world, store.lost(members[0], PodLoss.CRASH), members)
 
 
@@ -223,7 +231,7 @@ def lose_member(world: World, noun: str, loss: PodLoss) -> Incident:
     store = any_store_of(world.installation, noun)
     pod = store.member_to_lose()
     if isinstance(incident, Failover) and pod.name == incident.leader.name:
-        return _strike_leader(incident, loss)
+        return _inject_primary_loss(incident, loss)
     return incident.strike(store.lost(pod, loss), hit=[pod])
 
 
@@ -233,7 +241,7 @@ def lose_successor(world: World, loss: PodLoss) -> SecondFailure:
     name = await_successor(incident)
     successor = next((pod for pod in incident.store.pods() if pod.name == name), None)
     if successor is None:
-        raise Unknown(f"{name} has confirmed a write and cannot be found")
+        raise Unknown(f"the new primary {name} confirmed a write, but no pod has that name")
     probe_run = incident.traffic.run
     fault = incident.store.lost(successor, loss)
     injection = injector(world).inject(fault, [probe_run, *incident.traffic.running_probes.extra_runs], [successor])
@@ -257,7 +265,7 @@ def await_successor(incident: Failover) -> str:
     def pause(deadline: Deadline) -> None:
         SYSTEM_CLOCK.sleep(deadline.left(at_most=_SUCCESSOR_POLL_S))
 
-    matcher: ComplaintMatcher[list[str]] = without_complaints("another member that confirms", complaints)
+    matcher: ComplaintMatcher[list[str]] = without_complaints("a write confirmed by another member", complaints)
     reason = f"No other {member_of(incident.noun)} took over"
     names = incident.world.eventually(successors, matcher, _TAKEOVER_S, reason, pause=pause)
     return names[-1]
@@ -366,18 +374,19 @@ def cut_power(world: World, noun: str) -> Failover:
     """Power off the primary's node."""
     incident = begin(world, noun)
     fault = node_lost(world, incident.leader.node, NODE_BACK_S, NodeFailure.POWER_OFF)
-    return _strike_node(incident, fault)
+    return _inject_node_fault(incident, fault)
 
 
 def cut_off(world: World, noun: str, seconds: float) -> Failover:
     """Cut the primary's node off from the other nodes, in both directions."""
     incident = begin(world, noun)
-    incident.missing = "missing after the cut was healed"
+    incident.missing = "missing after the network partition ended"
     fault = node_lost(world, incident.leader.node, seconds, NodeFailure.CUT_OFF)
-    return _strike_node(incident, fault)
+    return _inject_node_fault(incident, fault)
 
 
-def _strike_node(incident: Failover, fault: Fault) -> Failover:
+def _inject_node_fault(incident: Failover, fault: Fault) -> Failover:
+    """Inject a fault into the primary's node, and record which pods it may restart."""
     node = incident.leader.node
     affected_pods = affected_by_loss_of(incident.system, node)
     incident.causes = [*incident.causes, *incident.lost_with(node)]
@@ -409,7 +418,7 @@ def leader_off_control_plane(world: World) -> None:
     if system.database.leading_pod().node not in control_plane:
         return
     if not system.database.entry.switchover:
-        raise Skipped("its primary is on a control plane node, and holdfast cannot ask it for a switchover")
+        raise Skipped("the database's primary is on a control plane node, and holdfast cannot request a switchover")
     hand_over(world, control_plane)
 
 
@@ -427,14 +436,14 @@ def hand_over(world: World, avoided: set[str]) -> None:
     if synchronous:
         candidates = [pod for pod in candidates if pod.name in synchronous]
     if not candidates:
-        raise Unknown(f"{leader.name} leads on {leader.node}, and no member on a suitable node may take over")
+        raise Unknown(f"the primary {leader.name} is on {leader.node}, and no member on a suitable node can take over")
 
     fault = switchover_fault(database, leader, candidates[0].name, awaited=True)
     injector(world).once(fault, [leader])
 
     database.await_rejoin(world, FULL_STRENGTH_S)
-    all_respond: ComplaintMatcher[list[str]] = without_complaints("an answer from every pod", list)
-    reason = "The application does not serve after the leader role was handed over"
+    all_respond: ComplaintMatcher[list[str]] = without_complaints("a response from every pod", list)
+    reason = "The application does not respond after the database switchover"
     world.eventually(lambda _: world.installation.unserved(), all_respond, FULL_STRENGTH_S, reason)
 
 
@@ -444,7 +453,7 @@ _WHOM_BY_OLD_STRING = {"replicas": Whom.REPLICAS}
 
 
 def _parse_whom(value: Whom | str, supported: Sequence[Whom]) -> Whom:
-    """Return the `Whom` for a member or its old string. Raise Unknown unless it is supported."""
+    """Convert a fault's target, given as an enum member or a legacy string. Raise Unknown unless it is supported."""
     whom = _WHOM_BY_OLD_STRING.get(value) if isinstance(value, str) else value
     if whom is None or whom not in supported:
         raise unknown_choice(value, supported)

@@ -46,14 +46,14 @@ class Servers:
 
 
 def has_one_leader() -> ComplaintMatcher[Leadership]:
-    """Match if the primary is undisputed."""
-    return without_complaints("one primary that every source names", lambda leadership: leadership.disputes)
+    """Match if all members and the failover manager agree on one primary."""
+    return without_complaints("one primary that all sources agree on", lambda leadership: leadership.disputes)
 
 
-def demand_one_leader(world: World, store: LedStore, seen: Callable[[Leadership], None] | None = None) -> None:
+def demand_one_leader(world: World, store: LedStore, on_poll: Callable[[Leadership], None] | None = None) -> None:
     """Raise Broken unless all sources soon agree on one primary. If pod labels mark it, they must keep agreeing.
 
-    `seen` is called with the result of each poll.
+    `on_poll` is called with the result of each poll.
     """
     limits = world.suite.limits
     steady_seconds = limits.steady if store.labelled else 0.0
@@ -63,16 +63,16 @@ def demand_one_leader(world: World, store: LedStore, seen: Callable[[Leadership]
 
     def poll(deadline: Deadline) -> Leadership:
         leadership = store.leadership(deadline)
-        if seen is not None:
-            seen(leadership)
+        if on_poll is not None:
+            on_poll(leadership)
         return leadership
 
-    reason = "It is not certain who leads"
+    reason = "The servers do not agree on a single primary"
     world.eventually(poll, has_one_leader(), limits.at_rest, reason, lasting=steady_seconds, pause=pause)
 
 
 def demand_one_leader_under_traffic(world: World, store: LedStore) -> None:
-    """Call `demand_one_leader`, but raise Unknown if only the scenario's own traffic keeps a member from responding."""
+    """Raise Broken unless all members agree on one primary, or Unknown if they do only once the test load stops."""
     polls: list[Leadership] = []
     try:
         demand_one_leader(world, store, polls.append)
@@ -85,7 +85,7 @@ def demand_one_leader_under_traffic(world: World, store: LedStore) -> None:
             raise
         traffic.stop()
         demand_one_leader(world, store)
-        headline = f"{the(store.name)} answers in time only without this scenario's writes, so {nothing_stopped(world)}"
+        headline = f"{the(store.name)} responds too slowly under this scenario's writes, so {nothing_stopped(world)}"
         remedy = "Lower most_per_second in the profile, or raise the CPU limit of its pods."
         raise Unknown(Explanation(headline, remedies=[remedy])) from disputed
 
@@ -98,40 +98,40 @@ def is_copied_by(number: int) -> ComplaintMatcher[Leadership]:
             return [f"{leadership.copies} replicas instead of {number}", *leadership.gaps]
         return list(leadership.gaps)
 
-    return without_complaints(f"{number} replicas that follow the leader", complaints)
+    return without_complaints(f"{number} replicas that follow the primary", complaints)
 
 
 def all_follow() -> ComplaintMatcher[Sequence[str]]:
-    """Match if a store's `unsettled` reports nothing."""
-    return without_complaints("every other server a replica of the leader", lambda unsettled: unsettled)
+    """Match an empty list of replication problems, which means that every replica follows the primary."""
+    return without_complaints("every other server replicating from the primary", lambda unsettled: unsettled)
 
 
 def demand_copied(world: World, store: LedStore) -> None:
     """Raise Broken unless every replica soon follows the primary. Raise Skipped for a store without pods."""
     if not store.entry.has_pods:
         raise Skipped(NO_PODS)
-    world.eventually(store.unsettled, all_follow(), world.suite.limits.at_rest, "Not everybody copies the leader")
+    world.eventually(store.unsettled, all_follow(), world.suite.limits.at_rest, "Not every replica follows the primary")
 
 
 def demand_all_there(world: World, store: BaseStore) -> None:
     """Raise Broken unless every member is soon ready, responds, and has caught up."""
-    is_healthy: ComplaintMatcher[list[str]] = without_complaints("every member ready and in step", list)
-    reason = f"A server of the {store.entry.noun} is missing or behind"
+    is_healthy: ComplaintMatcher[list[str]] = without_complaints("every member ready and in sync", list)
+    reason = f"A server of the {store.entry.noun} is missing or lagging"
     world.eventually(store.problems, is_healthy, world.suite.limits.at_rest, reason)
 
 
 def keeps_everything() -> ComplaintMatcher[Sequence[str]]:
     """Match if no setting puts confirmed data at risk."""
-    return without_complaints("nothing confirmed that would be lost with one member", lambda risks: risks)
+    return without_complaints("no setting that loses confirmed data when one member fails", lambda risks: risks)
 
 
-def demand_safe_settings(world: World, store: BaseStore, whom: str = "the leader") -> None:
+def demand_safe_settings(world: World, store: BaseStore, whom: str = "the primary") -> None:
     """Raise Broken if confirmed data could be lost with the primary. Attach all findings to the report."""
 
     def poll(deadline: Deadline) -> Sequence[str]:
         return store.findings(deadline, Stops.PRIMARY)
 
-    reason = f"Confirmed data can be lost with {whom}"
+    reason = f"Confirmed data can be lost if {whom} fails"
     try:
         world.eventually(poll, keeps_everything(), world.suite.limits.at_rest, reason)
     except Broken as broken:
@@ -161,14 +161,14 @@ def _attach_findings(store: BaseStore) -> list[Finding]:
     return findings
 
 
-def refuse_loss(world: World, store: BaseStore, more: Callable[[], Sequence[str]] | None = None) -> None:
+def refuse_loss(world: World, store: BaseStore, extra_risks: Callable[[], Sequence[str]] | None = None) -> None:
     """Raise Refusal if confirmed data could be lost with the primary, unless the profile allows that.
 
-    `more` returns the risks of one particular fault, which are checked first.
+    `extra_risks` returns the risks of one particular fault, which are checked first.
     """
     risks: Sequence[Finding] = ()
-    if more is not None and not world.installation.profile.allow.data_loss:
-        risks = as_findings(more(), rules.UNSAFE_SETTING)
+    if extra_risks is not None and not world.installation.profile.allow.data_loss:
+        risks = as_findings(extra_risks(), rules.UNSAFE_SETTING)
     if not risks:
         risks = safety.stopping(world, store, Stops.PRIMARY)
     if risks:

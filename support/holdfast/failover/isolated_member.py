@@ -53,10 +53,11 @@ class Confirmations:
     attempts: Sequence[Attempt]
     cut: Moment
     causes: Sequence[str]
-    whose: str = "leader"  # what messages call the member
+    whose: str = "primary"  # what messages call the member
 
     @property
     def confirmed(self) -> list[Attempt]:
+        """The writes that the isolated member confirmed."""
         return [write for write in self.attempts if write.ok]
 
     @property
@@ -67,21 +68,22 @@ class Confirmations:
     def __str__(self) -> str:
         text = f"{len(self.confirmed)} of {len(self.attempts)} writes confirmed"
         if self.last:
-            text += f", the last {self.last.end - self.cut.after:.1f} s after the cut"
+            text += f", the last {self.last.end - self.cut.after:.1f} s after the partition began"
         return text
 
 
 def keep_connection(world: World, noun: str) -> None:
     """Start a writer on the primary's node that reuses its connections for as long as they work, as a pool does."""
-    _connect(world, noun, store_of(world.installation, noun).leading_pod())
+    _start_connected_writer(world, noun, store_of(world.installation, noun).leading_pod())
 
 
 def keep_connection_to_one(world: World, noun: str) -> None:
-    """Start a writer that stays connected to the member which a fault hits if its step names no role."""
-    _connect(world, noun, any_store_of(world.installation, noun).member_to_lose())
+    """Start a writer that stays connected to one member: the one that a step such as "one database crashes" hits."""
+    _start_connected_writer(world, noun, any_store_of(world.installation, noun).member_to_lose())
 
 
-def _connect(world: World, noun: str, pod: Pod) -> None:
+def _start_connected_writer(world: World, noun: str, pod: Pod) -> None:
+    """Start a writer with a persistent connection to this pod, and wait for its first confirmed writes."""
     store = any_store_of(world.installation, noun)
     traffic = world.traffic
     if not isinstance(store, WritesToMember):
@@ -99,7 +101,7 @@ def demand_stopped(world: World, noun: str, limit: float) -> None:
     _require_member_was_hit(incident, writer, noun)
     attempts = _collect_writes_during_cut(world, incident, writer, limit)
 
-    role = "leader" if incident.leader and incident.leader.name == writer.leader else "member"
+    role = "primary" if incident.leader and incident.leader.name == writer.leader else "member"
     cut = Moment(incident.fault, incident.in_effect)
     confirmations = Confirmations(attempts, cut, blamed(world, writer.causes), role)
     _attach_figures(writer, confirmations, limit)
@@ -107,32 +109,40 @@ def demand_stopped(world: World, noun: str, limit: float) -> None:
     last = confirmations.last
     seconds = f"{last.end - incident.fault:.1f}" if last else "0"
     member = f"The {member_of(noun)} that was cut off"
-    expect(confirmations, end_within(limit), f"{member} still confirmed data {seconds} s later, promised {limit:g} s")
+    expect(
+        confirmations, end_within(limit), f"{member} still confirmed data {seconds} s later (the limit is {limit:g} s)"
+    )
     if last and writer.probe not in incident.traffic.writers:  # otherwise the ledger checks those writes
         attach_caveat(
             f"{member} confirmed {len(confirmations.confirmed)} more writes, the last after {seconds} s. "
-            "They are lost if another one has taken over."
+            "They are lost if another member has taken over."
         )
 
 
 def _require_member_was_hit(incident: Incident, writer: MemberWriter, noun: str) -> None:
+    """Raise Unknown unless the fault hit exactly the member that the writer is connected to."""
     hit = [pod.name for pod in incident.hit]
     if not hit and incident.leader:
         hit = [incident.leader.name]
     if hit != [writer.leader] or (isinstance(incident, Failover) and incident.noun != noun):
-        raise Unknown(f"the fault has hit {', '.join(hit) or 'no pod'}, and the connection leads to {writer.leader}")
+        raise Unknown(f"the fault hit {', '.join(hit) or 'no pod'}, but the writer is connected to {writer.leader}")
 
 
 def _collect_writes_during_cut(world: World, incident: Incident, writer: MemberWriter, limit: float) -> list[Attempt]:
-    """Wait until enough writes were attempted after the limit, and return all that lie within the cut."""
+    """Wait until enough writes were attempted after the limit, and return all writes made during the partition."""
     traffic = incident.traffic
     watch_seconds = limit + _WATCH_AFTER_LIMIT_S
     cut_ends = min(incident.cut_short, incident.fault + incident.injection.fault.seconds)
     if cut_ends < incident.in_effect + watch_seconds:
         raise Unknown(
-            f"the cut must last longer than {watch_seconds:g} s for this: give it more time, and ask this first"
+            f"this check needs a network partition of more than {watch_seconds:g} s: "
+            "lengthen the fault, and make this the first Then step"
         )
-    wait_until(world, traffic.run.to_suite_time(incident.in_effect + watch_seconds), "The cut must last")
+    wait_until(
+        world,
+        traffic.run.to_suite_time(incident.in_effect + watch_seconds),
+        "The network partition has not lasted long enough",
+    )
 
     def writes_during_cut() -> list[Attempt]:
         writes = traffic.attempts(writer.probe)
@@ -140,46 +150,49 @@ def _collect_writes_during_cut(world: World, incident: Incident, writer: MemberW
 
     def too_few(writes: Sequence[Attempt]) -> list[str]:
         finished = sum(write.start > incident.in_effect + limit for write in writes)
-        return [] if finished >= _MIN_WRITES else [f"{finished} have ended"]
+        return [] if finished >= _MIN_WRITES else [f"only {finished} writes have finished"]
 
     enough = without_complaints("finished writes after the limit", too_few)
     seconds_left = incident.left(cut_ends - incident.fault)
     with contextlib.suppress(Broken):  # each attempt may hang for seconds; the verdict reports if there are too few
-        world.eventually(lambda _: writes_during_cut(), enough, seconds_left, "Writes must be tried")
+        world.eventually(lambda _: writes_during_cut(), enough, seconds_left, "Too few writes were attempted")
     return writes_during_cut()
 
 
 def _attach_figures(writer: MemberWriter, confirmations: Confirmations, limit: float) -> None:
+    """Attach a table with the isolated member's confirmed writes and its most frequent error to the report."""
     rows = [(writer.leader, str(confirmations))]
     errors = Counter(write.error for write in _begun_after(limit, confirmations) if write.error)
     for error, _ in errors.most_common(1):
-        rows.append(("mostly told after the limit", error))
-    attach_table(f"On the side of the cut-off {confirmations.whose}", ["figure", "value"], rows)
+        rows.append(("most frequent error after the limit", error))
+    attach_table(f"Writes to the isolated {confirmations.whose}", ["figure", "value"], rows)
 
 
 def _begun_after(limit: float, confirmations: Confirmations) -> list[Attempt]:
-    """Return the writes that certainly began more than `limit` seconds after the cut."""
+    """Return the writes that certainly began more than `limit` seconds after the network partition did."""
     return [write for write in confirmations.attempts if write.start > confirmations.cut.before + limit]
 
 
 def end_within(limit: float) -> ComplaintMatcher[Confirmations]:
-    """Match if the confirmations ended within `limit` seconds of the cut.
+    """Match if an isolated member stopped confirming writes within `limit` seconds of the network partition.
 
-    The time of the cut is known only within bounds. If the verdict depends on which bound holds, it is inconclusive.
+    The start of the partition is known only within bounds. If the verdict depends on them, it is inconclusive.
     """
 
     def complaints(confirmations: Confirmations) -> list[str]:
-        member = f"the cut-off {confirmations.whose}"
+        member = f"the isolated {confirmations.whose}"
         late_writes = _begun_after(limit, confirmations)
         if any(write.ok for write in late_writes):
-            return [*confirmations.causes, f"{member} goes on confirming writes: {confirmations}"]
+            return [*confirmations.causes, f"{member} keeps confirming writes: {confirmations}"]
         if confirmations.last and confirmations.last.end > confirmations.cut.after + limit:
-            raise Unknown(f"too close to the limit to tell: {confirmations}")
+            raise Unknown(f"the last confirmed write is too close to the limit to decide: {confirmations}")
         for write in late_writes:
             if write.error.startswith(_PROBE_CRASHED):
-                raise Unknown(f"the writer beside {member} did not work: {write.error}")
+                raise Unknown(f"the writer connected to {member} failed: {write.error}")
         if len(late_writes) < _MIN_WRITES:
-            raise Unknown(f"only {len(late_writes)} of {_MIN_WRITES} writes were tried after the limit")
+            raise Unknown(
+                f"only {len(late_writes)} of the required {_MIN_WRITES} writes were attempted after the limit"
+            )
         return []
 
-    return without_complaints(f"no confirmation later than {limit:g} s after the cut", complaints)
+    return without_complaints(f"no confirmed write later than {limit:g} s after the partition began", complaints)

@@ -29,7 +29,7 @@ _SECOND_PRIMARY_POLL_S = 1.0
 
 @dataclass(frozen=True, slots=True)
 class Leadership:
-    """Who leads at one moment, according to all members and to the records of their failover manager."""
+    """Which member is the primary at one moment, according to all members and their failover manager."""
 
     seen: str  # a summary for messages
     disputes: Sequence[str]  # why it is not certain that there is exactly one primary
@@ -53,7 +53,7 @@ class LedStore(BaseStore):
 
     @abstractmethod
     def leadership(self, deadline: Deadline) -> Leadership:
-        """Query every member for its role. Raise AccessDenied if holdfast is kept out.
+        """Query every member for its role. Raise AccessDenied if access is blocked.
 
         Report a member that does not respond as a dispute or a gap.
         """
@@ -82,7 +82,7 @@ class LedStore(BaseStore):
         return self.leading() in [pod.name for pod in pods]
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Report a disputed primary, and replicas that are missing or behind."""
+        """Describe any disagreement about who is primary, and any replicas that are missing or lagging."""
         leadership = self.leadership(deadline)
         return [*leadership.disputes, *leadership.gaps]
 
@@ -113,13 +113,13 @@ class LedStore(BaseStore):
         self.await_return(world)
 
     def demand_no_second_leader(self, seconds: float) -> None:
-        """Poll for this long, and raise Broken if the primary is ever disputed."""
+        """Poll for this long, and raise Broken if the members ever disagree about who is primary."""
         undisputed: ComplaintMatcher[Leadership] = without_complaints("one primary", lambda state: state.disputes)
-        throughout(self.leadership, undisputed, seconds, "A second leader has appeared", every=_SECOND_PRIMARY_POLL_S)
+        throughout(self.leadership, undisputed, seconds, "A second primary has appeared", every=_SECOND_PRIMARY_POLL_S)
 
 
 def store_of(system: Installation, noun: str) -> LedStore:
-    """Return the store that a step about a leader calls by this noun. Raise Skipped if it has no leader."""
+    """Return the store that a word such as "database" refers to. Raise Skipped if its kind has no primary."""
     store = any_store_of(system, noun)
     if isinstance(store, BaseStore) and not isinstance(store, LedStore):
         raise no_leader(noun)

@@ -3,7 +3,7 @@
 1. Stop the writers, once enough writes were confirmed after the fault.
 2. Read the scenario's writes, called the ledger, back from every place. A place is a member of the store, unless the
    store names other places, such as its queues.
-3. Let the store's checkers compare them with what the writers were told. That part is in `holdfast.verdicts`.
+3. Let the store's checkers compare them with the responses that the writers got. That part is in `holdfast.verdicts`.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ _READ_ERRORS = (SqlError, Unknown)  # a read that fails with one of these is tri
 
 
 def confirmed_data(world: World, noun: str = DATABASE) -> Comparison:
-    """Read the ledger from every place of the store, and return what its checkers find wrong."""
+    """Read the scenario's writes back from every replica or queue, and report those that are lost or wrong."""
     incident = incident_of(world)
     store = any_store_of(world.installation, noun)
     checkers = tuple(store.checkers)
@@ -57,7 +57,7 @@ def confirmed_data(world: World, noun: str = DATABASE) -> Comparison:
 
 
 def confirmed(noun: str) -> str:
-    """Return what features call the confirmed writes of this kind of store."""
+    """Return the phrase that steps use for this store's confirmed writes: "data that the database has confirmed"."""
     return f"data that the {noun} has confirmed"
 
 
@@ -65,17 +65,17 @@ def confirmed(noun: str) -> str:
 
 
 def read_stored(incident: Incident) -> ReadBack:
-    """Read the ledger from the database and from the application's own list, and check the stored data for damage."""
+    """Read the test writes back from the database and through the application, and check the data for corruption."""
     read = read_everywhere(incident)
     verdicts = list(read.verdicts)
-    listed_rows = _listed(incident)
+    listed_rows = _read_through_application(incident)
     if listed_rows is not None:
         verdicts.extend(read_at(incident, "the customers' own list", lambda: listed_rows).verdicts)
     return replace(read, verdicts=verdicts, damage=incident.system.damage())
 
 
 def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
-    """Read the ledger from the places that the store names, or else from every member once it has caught up.
+    """Read the test writes back from the store's queues or topics, or else from every member once it has caught up.
 
     Raise Broken if a member stays down. If an earlier step has already reported that, look for lost writes on the
     primary alone, and raise Unknown if there are none.
@@ -86,7 +86,10 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
     _stop_writers(incident, store)
     for probe in traffic.running_probes.required_writers:
         if not any(attempt.start >= incident.in_effect for attempt in traffic.attempts(probe)):
-            raise Unknown(f"there were no {traffic.all_titles[probe]} after the fault: nothing is known")
+            raise Unknown(
+                f'no requests of the kind "{traffic.all_titles[probe]}" were sent after the fault, '
+                "so data loss cannot be checked"
+            )
 
     if not comeback.overdue:
         with comeback.awaited(_REJOIN_LIMIT_S):
@@ -99,12 +102,12 @@ def read_everywhere(incident: Incident, noun: str = DATABASE) -> ReadBack:
                 read = _read_leader(incident, store)
                 if any(place.lost for place in read.verdicts):
                     return read
-        headline = f"not all of the {noun} could be read after it had not come back in time"
+        headline = f"the {noun} did not recover in time, so not all of its data could be read back"
         raise Unknown(Explanation(headline).followed_by(explanation_of(error))) from error
 
 
 def read_at_leader(incident: Incident) -> ReadBack:
-    """Read the ledger from the primary, or from the places that the store names."""
+    """Read the test writes back from the primary, or from the store's queues or topics if it has any."""
     noun = incident.noun if isinstance(incident, Failover) else DATABASE
     store = any_store_of(incident.system, noun)
     if places_to_read(store, incident.traffic):
@@ -113,20 +116,25 @@ def read_at_leader(incident: Incident) -> ReadBack:
 
 
 def read_at(incident: Incident, place: str, rows: Callable[[], Iterable[StoredRow]]) -> ReadBack:
-    """Compare the writes that went through the application with the rows that it lists at one place."""
+    """Compare the writes that went through the application with the result of `rows`, called `place` in messages."""
     return _read(incident, [ReadPlace(place, rows)], probes=(incident.traffic.leading, INSTANCES))
 
 
-def _listed(incident: Incident) -> Iterable[StoredRow] | None:
-    """Read the application's own list, with retries: an application is back a moment later than its database."""
-    headline = "The system does not list what it has confirmed"
+def _read_through_application(incident: Incident) -> Iterable[StoredRow] | None:
+    """Read the test writes back through the application, or return None if it cannot list them.
+
+    The read is retried, because an application recovers a moment later than its database.
+    """
+    headline = "The application does not return its list of confirmed records"
     anything: ComplaintMatcher[Iterable[StoredRow] | None] = without_complaints("a list", lambda _: [])
     timeout = comeback_of(incident.world).patience(_REJOIN_LIMIT_S)
     return eventually(lambda _: incident.traffic.listed(), anything, timeout, headline, retrying=(Unknown,))
 
 
 def _stop_writers(incident: Incident, store: BaseStore) -> None:
-    """Stop the writers once they have enough confirmations, or at once if the store is overdue and still down."""
+    """Stop the writers once enough writes are confirmed, or at once if the store is still down after its
+    time limit.
+    """
     traffic = incident.traffic
     comeback = comeback_of(incident.world)
     if traffic.running_probes.stopped:
@@ -146,11 +154,13 @@ def _stop_writers(incident: Incident, store: BaseStore) -> None:
 
 
 def _read_leader(incident: Incident, store: BaseStore) -> ReadBack:
+    """Read the test writes back from the primary only."""
     leader = ReadPlace("the leader", lambda: read_member(store, store.leading_pod(), incident.traffic))
     return _read(incident, [leader])
 
 
 def _read_all_places(incident: Incident, store: BaseStore, noun: str) -> ReadBack:
+    """Read the test writes back from the store's queues or topics, or else from every member."""
     places = places_to_read(store, incident.traffic)
     if places:
         return _read_named_places(incident, store, places)
@@ -158,7 +168,7 @@ def _read_all_places(incident: Incident, store: BaseStore, noun: str) -> ReadBac
 
 
 def _read_all_members(incident: Incident, store: BaseStore, noun: str) -> ReadBack:
-    """Read every member that holds data, and retry for as long as full redundancy is promised to take.
+    """Read every member that holds data, and retry until the time limit for rejoining has passed.
 
     The pods of a lost node may be evicted just as the node comes back, so a member can disappear a second time.
     """
@@ -171,20 +181,20 @@ def _read_all_members(incident: Incident, store: BaseStore, noun: str) -> ReadBa
 
     def complaints(read: ReadBack) -> list[str]:
         if len(read.verdicts) < member_count:
-            return [f"only {len(read.verdicts)} of them could be read"]
+            return [f"only {len(read.verdicts)} members could be read"]
         return []
 
-    has_every_member = without_complaints(f"the ledger of {member_count} members", complaints)
-    headline = f"Not every {noun} member is there to be read"
+    has_every_member = without_complaints(f"the test data of {member_count} members", complaints)
+    headline = f"The test data could not be read from every {noun} member"
     timeout = comeback_of(incident.world).patience(_REJOIN_LIMIT_S)
     return eventually(lambda _: read_members(), has_every_member, timeout, headline, retrying=_READ_ERRORS)
 
 
 def _read_named_places(incident: Incident, store: BaseStore, places: Sequence[ReadPlace]) -> ReadBack:
-    """Read the places that the store names, once it is healthy again. Raise Unknown if one cannot be read."""
+    """Read these queues, topics or addresses once the store is healthy. Raise Unknown if one cannot be read."""
     drains = [place.name for place in places if place.drains]
     if incident.traffic.specification.consumers and len(drains) > 1:
-        headline = f"it is not known from which of {', '.join(drains)} the consumers have taken a message"
+        headline = f"holdfast cannot determine which of {', '.join(drains)} a consumed message came from"
         remedy = "In the store's plugin, join them with ReadPlace.of_partitions, or start no consumers."
         raise Unknown(Explanation(headline, remedies=[remedy]))
     store.await_return(incident.world)
@@ -193,12 +203,13 @@ def _read_named_places(incident: Incident, store: BaseStore, places: Sequence[Re
 
 
 def _prefetch(traffic: Traffic, place: ReadPlace) -> ReadPlace:
-    """Read a place now, and return a copy of it that serves those rows."""
+    """Read a queue, topic or address now, and return a copy whose `read` returns the cached rows."""
     rows = _drain_once(traffic, place) if place.drains else _read_with_retries(place)
     return replace(place, read=lambda: rows)
 
 
 def _read_with_retries(place: ReadPlace) -> list[StoredRow]:
+    """Read the test writes from a queue, topic or address. Raise Unknown if that keeps failing."""
     anything: ComplaintMatcher[list[StoredRow]] = without_complaints("its writes", lambda _: [])
     headline = f"{place.name} cannot be read"
     try:
@@ -208,21 +219,23 @@ def _read_with_retries(place: ReadPlace) -> list[StoredRow]:
 
 
 def _drain_once(traffic: Traffic, place: ReadPlace) -> list[StoredRow]:
-    """Drain a place at most once in a scenario. A second try would miss what the first removed, and call it lost."""
+    """Drain a queue at most once in a scenario. A second try would miss what the first removed, and call it lost."""
     if traffic.running_probes.abandoned and traffic.specification.consumers:
-        raise Unknown(f"the observer was lost, so it is not known what its consumers have taken from {place.name}")
+        raise Unknown(
+            f"the observer was lost, so there is no record of the messages that it consumed from {place.name}"
+        )
     drained = traffic.step_results.drained
     if place.name not in drained:
         drained[place.name] = None  # stays if the next line raises
         drained[place.name] = list(place.read())
     rows = drained[place.name]
     if rows is None:
-        raise Unknown(f"draining {place.name} broke off, and what it had removed until then is not known")
+        raise Unknown(f"draining {place.name} was interrupted, and there is no record of the messages already removed")
     return rows
 
 
 def _read(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str] = ()) -> ReadBack:
-    """Read these places, compare them with the writes of `probes` (by default, all writers), and attach the counts."""
+    """Read the stored writes, compare them with what `probes` (by default, all) sent, and report the counts."""
     traffic = incident.traffic
     incident.stop_all()
     attempts = traffic.attempts(*(probes or traffic.writers))
@@ -246,21 +259,24 @@ def _read(incident: Incident, places: Sequence[ReadPlace], probes: Sequence[str]
 
 
 def _warn_of_unreplicated_losses(traffic: Traffic, attempts: Sequence[Attempt], rows: Sequence[StoredRow]) -> None:
-    """Add a caveat about missing writes that no replica had. They break no promise, but their clients were told OK."""
+    """Add a note to the report about lost writes that were never replicated.
+
+    They break no promise, but their clients got a successful response.
+    """
     unreplicated = {(write.probe, write.seq) for write in attempts if write.outcome == "uncopied"}
     if not unreplicated:
         return
     missing = unreplicated - {row.key for row in rows}
     for probe, count in Counter(probe for probe, _ in missing).items():
         title = traffic.all_titles.get(probe, probe)
-        attach_caveat(f"{count} writes ({title}) were accepted before a replica had them, and are gone.")
+        attach_caveat(f"{count} writes ({title}) were accepted before a replica had them, and were lost.")
 
 
 # Judging what was read.
 
 
 def judged_by(checkers: Sequence[Checker], incident: Incident, noun: str, read: ReadBack) -> Comparison:
-    """Return what these checkers find wrong, preceded by the causes that the store sees for it."""
+    """Run the checkers on the data that was read back. Return their violations, preceded by the likely causes."""
     store = any_store_of(incident.system, noun)
     if checkers != EXACTLY_ONCE:  # the step's text does not say what else was checked
         attach_text("What was checked", "\n".join(str(verdict) for _, verdict in judge(read, checkers)))
@@ -279,7 +295,7 @@ def judged_by(checkers: Sequence[Checker], incident: Incident, noun: str, read: 
 def keeps_what_was_confirmed(
     incident: Incident, noun: str = DATABASE, checkers: Sequence[Checker] = EXACTLY_ONCE
 ) -> ComplaintMatcher[ReadBack]:
-    """Match if the checkers find nothing wrong at any place of the store. Complaints use the incident's causes."""
+    """Match if every replica or queue still has all confirmed writes. A mismatch lists the incident's known causes."""
     traffic = incident.traffic
     store = any_store_of(incident.system, noun)
     return keeps_every_confirmed_write(
@@ -303,7 +319,7 @@ def keeps_every_confirmed_write(
     place_lost: Callable[[Sequence[LedgerVerdict]], Sequence[str]] = lambda _: (),
     checkers: Sequence[Checker] = EXACTLY_ONCE,
 ) -> ComplaintMatcher[ReadBack]:
-    """Match if the ledger was read at `places` places or more, and the checkers find nothing wrong.
+    """Match if the writes were read back from at least `places` replicas or queues, and pass every checker.
 
     The complaints start with `causes`. A loss reads "confirmed <what> <event>: 3", followed by the observations that
     `place_lost` returns. The matcher raises Unknown if too few writes were confirmed or too few places were read.
@@ -323,9 +339,9 @@ def keeps_every_confirmed_write(
 
         worst_place, worst_verdict = results[0]
         if read.verdicts and not worst_verdict.kept:
-            raise Unknown(f"{worst_place}: {worst_verdict}")
+            raise Unknown(f"{worst_place}: {worst_verdict.reason}")
         if len(read.verdicts) < max(places, 1):
-            raise Unknown(f"the ledger was read at {len(read.verdicts)} places instead of {places}")
+            raise Unknown(f"the test data was read back from only {len(read.verdicts)} of {places} members or queues")
         return []
 
     return without_complaints("every confirmed write stored exactly once, as confirmed, and nothing else", complaints)

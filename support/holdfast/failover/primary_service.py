@@ -10,7 +10,7 @@ from holdfast.kube import Json, policies
 from holdfast.kube.endpoints import read_endpoints
 from holdfast.scenario.platform.workloads import Workload
 
-_FOREIGN_SERVER_REMEDY = "Name only ways to its own primary in the profile (`writes_to`, `service`)."
+_FOREIGN_SERVER_REMEDY = "In the profile, `writes_to` and `service` must name only endpoints of this store's primary."
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,26 +56,28 @@ class PrimaryService:
                 continue
             foreign = sorted(pod["metadata"]["name"] for pod in self._existing_pods(pod_names - members))
             if foreign:
-                observation = f"the Service {self.service} leads to a member, and also to {', '.join(foreign)}"
+                observation = (
+                    f"the Service {self.service} routes to a member of the store, but also to {', '.join(foreign)}"
+                )
                 raise access_denied(self.store.name, observation, _FOREIGN_SERVER_REMEDY)
 
     def refuse_stranger(self) -> None:
         """Handle a response from a server that is no member: raise AccessDenied, unless a member responded earlier."""
         if not self.proven:
-            observation = f"{self.word or self.service} leads to a server that is none of its members"
+            observation = f"{self.word or self.service} routes to a server that is not a member of the store"
             raise access_denied(self.store.name, observation, _FOREIGN_SERVER_REMEDY, certain=False)
 
-    def demand_access(self, behind: ServiceBackends, error: str) -> None:
+    def demand_access(self, backends: ServiceBackends, error: str) -> None:
         """Raise AccessDenied if a NetworkPolicy explains why no query has ever got through the proxy."""
         if self.proven:
             return
         system = self.store.system
-        ports = [port["port"] for port in _from_all_subsets(behind.endpoints, "ports")]
+        ports = [port["port"] for port in _from_all_subsets(backends.endpoints, "ports")]
         for proxy in self._proxies:
             labels = proxy["metadata"].get("labels") or {}
             remedy = policies.shut_out(system.namespace, policies_of(system), labels, ports)
             if remedy:
-                observation = f"the proxy behind the Service {self.word or self.service} does not answer ({error})"
+                observation = f"the proxy behind the Service {self.word or self.service} does not respond ({error})"
                 raise access_denied(self.store.name, observation, remedy[0].upper() + remedy[1:], certain=False)
 
     def _existing_pods(self, names: set[str]) -> list[Json]:
@@ -87,6 +89,7 @@ class PrimaryService:
 
 
 def _from_all_subsets(endpoints: Json, key: str) -> list[Json]:
+    """Return the "addresses" or the "ports" of all subsets of an Endpoints object."""
     items: list[Json] = []
     for subset in endpoints.get("subsets") or []:
         items.extend(subset.get(key) or [])

@@ -46,6 +46,7 @@ class _ConsumerChecks:
 
 
 def _checks_of(world: World, incident: Incident) -> _ConsumerChecks:
+    """Return the results that the consumer steps share for this incident, creating the record on first use."""
     checks = world.things.find(_ConsumerChecks)
     if checks is None or checks.incident is not incident:
         checks = _ConsumerChecks(incident)
@@ -68,10 +69,12 @@ def begin(world: World, noun: str) -> None:
         if delivered >= _MIN_DELIVERIES:
             return []
         errors = [attempt.error for attempt in attempts if attempt.error]
-        return [f"it got {delivered}", *errors[-1:]]
+        return [f"the consumer received {delivered} messages", *errors[-1:]]
 
     enough: ComplaintMatcher[list[str]] = without_complaints(f"{_MIN_DELIVERIES} deliveries", list)
-    reason = f"holdfast's reader gets no messages from the {noun} before any fault, so nothing was stopped"
+    reason = (
+        f"holdfast's consumer receives too few messages from the {noun} even without a fault, so no fault was injected"
+    )
     try:
         eventually(problems, enough, world.suite.limits.warm_up, reason, retrying=(ObserverError,))
     except Broken as broken:
@@ -83,7 +86,9 @@ def demand_messages_again(world: World, noun: str, limit: float) -> None:
     incident = incident_of(world)
     traffic = incident.traffic
     if not traffic.specification.consumers:
-        raise Unknown(f'nobody has read: say "a reader takes the messages from the {noun}" before the failure')
+        raise Unknown(
+            f'no consumer is running: add the step "a reader takes the messages from the {noun}" before the fault'
+        )
     if traffic.fault_watch.settled_until == inf and not incident.given_up:  # no step has waited for the writers yet
         incident.settle(limit)
     _require_recovery(world, noun, limit, sent_after=incident.in_effect)
@@ -91,7 +96,10 @@ def demand_messages_again(world: World, noun: str, limit: float) -> None:
 
 
 def _require_recovery(world: World, noun: str, limit: float, *, sent_after: float, is_recheck: bool = False) -> None:
-    """Judge and publish the consumers' longest pause. Only a message from after `sent_after` shows their recovery."""
+    """Report the consumers' longest pause, and raise Broken if it exceeds `limit` seconds.
+
+    Only a message that was sent after `sent_after` counts as evidence of recovery.
+    """
     incident = incident_of(world)
     traffic = incident.traffic
     _await_deliveries(incident, limit, sent_after, within=limit + world.suite.limits.settle)
@@ -121,10 +129,10 @@ def _await_deliveries(incident: Incident, limit: float, sent_after: float, withi
 
     decided: ComplaintMatcher[list[str]] = without_complaints("deliveries of new messages", list)
     with contextlib.suppress(Broken):  # the verdict explains a timeout better
-        eventually(undecided, decided, within, "Readers", retrying=(ObserverError,))
+        eventually(undecided, decided, within, "The consumers receive no new messages", retrying=(ObserverError,))
     for run in traffic.runs:
         if run.journal.interrupted:
-            raise Unknown(f"the observer did not come to its end: {run.journal.end_reason}")
+            raise Unknown(f"the observer did not complete its measurement: {run.journal.end_reason}")
 
 
 def _longest_pause(incident: Incident, limit: float, sent_after: float) -> Pause:
@@ -147,7 +155,7 @@ def _describe_errors(traffic: Traffic, since: float) -> Sequence[str]:
     """Return the consumers' most frequent error since that moment as a cause, if they had any."""
     reads = traffic.attempts(*traffic.specification.consumers)
     errors = Counter(read.error for read in reads if read.error and read.end >= since)
-    return [f"readers were told: {error}" for error, _ in errors.most_common(1)]
+    return [f"readers got the error: {error}" for error, _ in errors.most_common(1)]
 
 
 def demand_all_delivered(world: World, noun: str) -> None:
@@ -163,18 +171,19 @@ def demand_all_delivered(world: World, noun: str) -> None:
     lost = max(len(verdict.lost) for verdict in read_back.verdicts)
     stored_twice = max(len(verdict.duplicates) for verdict in read_back.verdicts)
     repeated = max(deliveries.repeats(history), stored_twice)
-    attach_table("The messages", ["figure", "value"], [("accepted", str(accepted)), ("came again", str(repeated))])
-    problem = f"has lost {lost} of the {accepted} messages" if lost else "has other messages than those"
+    attach_table("The messages", ["figure", "value"], [("accepted", str(accepted)), ("redelivered", str(repeated))])
+    problem = f"has lost {lost} of the {accepted} messages" if lost else "has messages that differ from those"
 
     # A message that a drain has found would still be delivered. One behind the consumers' position in a log would not.
     drained = any(reading.drained for reading in read_back.readings)
     if not differences and not drained:
         skipped = deliveries.skipped(history)
         if skipped:
-            difference = f"the readers have passed over {len(skipped)} stored messages{examples(named(set(skipped)))}"
+            difference = f"the readers skipped {len(skipped)} stored messages{examples(named(set(skipped)))}"
             if history.unrecorded:
                 raise Unknown(
-                    f"{difference}, or got them in one of {history.unrecorded} attempts that were not recorded"
+                    f"{difference}, "
+                    f"or received them in one of {history.unrecorded} requests whose result was not recorded"
                 )
             differences = [difference]
             problem = f"has not delivered {len(skipped)} of the {accepted} messages"
@@ -191,7 +200,7 @@ def demand_in_order(world: World, noun: str) -> None:
     store = any_store_of(world.installation, noun)
     checkers = [checker for checker in store.checkers if isinstance(checker, InOrder)]
     if not checkers:
-        raise Skipped(f"the {noun} promises no order")
+        raise Skipped(f"the {noun} does not guarantee the order of messages")
     verdicts = [verdict for _, verdict in checkers[0].check(_read_back(world, noun))]
     worst = min(verdicts, key=lambda verdict: verdict.rank)
     judged = Judged(worst).attach("The order of the messages")

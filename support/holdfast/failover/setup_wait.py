@@ -11,7 +11,9 @@ from holdfast.base.waiting import Deadline, eventually
 
 
 def await_none(complaints: Callable[[Deadline], list[str]], within: float, reason: str, remedy: str = "") -> None:
-    """Poll until there are no complaints. On a timeout, raise Unknown with the reason and the last complaints."""
+    """Poll until `complaints` returns no problems. On a timeout, raise Unknown with the reason and the last
+    problems.
+    """
     last_complaints: list[str] = []
 
     def poll(deadline: Deadline) -> list[str]:

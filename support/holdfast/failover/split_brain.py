@@ -31,7 +31,10 @@ class SplitBrainSigns:
 
 
 def collect_signs(world: World, role: str) -> SplitBrainSigns:
-    """Collect the evidence for a role such as "leading database". Raise Unknown if too little was observed."""
+    """Collect evidence that two members held a role, such as "leading database", at once.
+
+    Raise Unknown if too little was observed.
+    """
     nouns_by_role = {f"leading {member_of(noun)}": noun for noun in world.installation.profile.nouns}
     if role not in nouns_by_role:
         raise Unknown(f"the profile names no store with a {role}")
@@ -41,7 +44,7 @@ def collect_signs(world: World, role: str) -> SplitBrainSigns:
 
 def were_held_by_one() -> ComplaintMatcher[SplitBrainSigns]:
     """Match if there is no evidence of a split brain."""
-    return without_complaints("one at a time", lambda evidence: evidence.doubled)
+    return without_complaints("only one primary at a time", lambda evidence: evidence.doubled)
 
 
 def signs(world: World) -> list[str]:
@@ -49,7 +52,7 @@ def signs(world: World) -> list[str]:
     incident = Failover.of(world)
     incident.see_through()
     judged = judge_one_at_a_time(incident)
-    evidence = list(keeps_the_promise("one member at a time").complaints(judged))
+    evidence = list(keeps_the_promise("only one member confirms writes at a time").complaints(judged))
     if incident.once:
         evidence += turns(incident)
 
@@ -60,7 +63,9 @@ def signs(world: World) -> list[str]:
         if evidence:
             return evidence
         if was_overdue:  # another step has already failed for that
-            raise Unknown(f"the {incident.noun} is not complete again, so its members cannot be watched") from timeout
+            raise Unknown(
+                f"the {incident.noun} has not fully recovered, so it cannot be checked for a second primary"
+            ) from timeout
         raise
 
     try:
@@ -92,17 +97,17 @@ def judge_one_at_a_time(incident: Failover) -> Judged:
         return bool(verdicts) and not any(verdict.lost for verdict in verdicts)
 
     judged = Judged(checker.judge(history, nothing_lost), incident.why_missing(), figures)
-    return judged.attach("Who confirmed when")
+    return judged.attach("Which member confirmed writes when")
 
 
 def _attempts_in_suite_time(run: ProbeRun, traffic: Traffic) -> ObservedAttempts:
-    """Move a run's attempts to the suite's clock, so that runs on different nodes can be compared."""
+    """Move a run's attempts to the runner's clock, so that runs on different nodes can be compared."""
     attempts = traffic.named(run.attempts())
     return ObservedAttempts([attempt.moved(run.to_suite_time(0.0)) for attempt in attempts], run.clock.uncertainty)
 
 
 def turns(incident: Failover) -> list[str]:
-    """Complain if more than one primary followed a single loss. Raise Unknown if no write was confirmed since.
+    """Report a problem if one fault led to several new primaries. Raise Unknown if no write was confirmed.
 
     The lost primary may restart in place, or another member may be promoted. After a restart, some managers promote
     the primary again, and others keep its timeline.
@@ -110,8 +115,8 @@ def turns(incident: Failover) -> list[str]:
     writes = incident.taken_over() or incident.confirmed_after()
     primaries = dict.fromkeys((write.answered_by, term_of(write)) for write in writes)
     if not primaries:
-        raise Unknown("nothing was confirmed after the leader was lost")
+        raise Unknown("no write was confirmed after the primary was lost")
     if len(primaries) == 1:
         return []
     listed = ", ".join(f"{member} on timeline {timeline}" for member, timeline in primaries)
-    return [f"more than one member or timeline confirmed: {listed}"]
+    return [f"more than one member or timeline confirmed writes after the fault: {listed}"]

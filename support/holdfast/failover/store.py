@@ -51,7 +51,7 @@ class Store(LedStore):
         return incident
 
     def second_leaders(self, world: World) -> Sequence[str]:
-        """Look for a second primary in the confirmations and their timelines, then by polling for a while."""
+        """Return any evidence of split brain, from the confirmed writes and from polling the members for a while."""
         return split_brain.signs(world)
 
 
@@ -70,7 +70,9 @@ class PartitionedStore(Store):
         return (*EXACTLY_ONCE, OneWriter(per_key=True))
 
     def leadership(self, deadline: Deadline) -> Leadership:
-        """Return the leadership of the first partition, with the disputes and gaps of all partitions."""
+        """Return the first partition's leader, together with the leadership and replication problems of all
+        partitions.
+        """
         partitions = self.leaderships(deadline)
         if not partitions:
             return Leadership("no partition", [f"{the(self.name)} reports no partition"], 0, [])
@@ -134,25 +136,33 @@ class Kind:
     leaderless: type[BaseStore] | None = None
 
     def __post_init__(self) -> None:
-        """Raise Refusal if the parts do not fit together, so that this does not first show during a fault."""
+        """Raise Refusal if the plugin's classes are inconsistent, so that the mistake does not surface
+        during a fault.
+        """
         if remedy := self._remedy_for_mismatch():
             raise Refusal(f"The plugin for {self.title} cannot be used.", remedy, ExitCode.USAGE)
 
     def _remedy_for_mismatch(self) -> str:
-        """Return what the plugin's author must change, or an empty string if the parts fit."""
+        """Return what the plugin's author must change, or an empty string if the plugin's classes are consistent."""
         store = self.store.__name__
         section = self.section.__name__
 
         reserved_nouns = Profile.model_fields.keys() - KINDS.keys()
         if not re.fullmatch("[a-z]+", self.section.noun) or self.section.noun in reserved_nouns:
-            return f'Set {section}.noun to one word in small letters that is no key of a profile, such as "queue".'
+            return f'Set {section}.noun to one lowercase word that is not a profile key, such as "queue".'
 
         has_both_shapes = isinstance(inspect.getattr_static(self.section, "has_leader"), property)
         leaderless_has_leader = self.leaderless is not None and issubclass(self.leaderless, LedStore)
         if has_both_shapes != (self.leaderless is not None) or leaderless_has_leader:
-            return f"For both shapes, make {section}.has_leader a property, and name a BaseStore as `leaderless`."
+            return (
+                "To support stores with and without a leader, "
+                f"make {section}.has_leader a property, and set `leaderless` to a BaseStore."
+            )
         if (has_both_shapes or self.section.has_leader) != issubclass(self.store, LedStore):
-            return f"With a leader, derive {store} from Store; without, from BaseStore, and set has_leader = False."
+            return (
+                f"If the store has a leader, derive {store} from Store. "
+                "Otherwise derive it from BaseStore, and set has_leader = False."
+            )
 
         for store_class in (self.store, self.leaderless):
             if store_class and not issubclass(store_class, (ReadsMembers, ReadsPlaces)):

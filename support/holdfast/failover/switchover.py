@@ -29,7 +29,7 @@ class Switchover(NothingToRevert):
     ask: Callable[[], None]
     awaited: bool
     kind: str = field(default="database-switchover", init=False)
-    why: str = field(default="every member may lead", init=False)
+    why: str = field(default="any member may be the primary", init=False)
 
     @property
     def namespace(self) -> str:
@@ -44,7 +44,7 @@ class Switchover(NothingToRevert):
 
     def precheck(self, cluster: Cluster) -> str:
         del cluster
-        return f"{self.store.leading_pod().name} leads"
+        return f"{self.store.leading_pod().name} is the primary"
 
     def inject(self, cluster: Cluster) -> None:
         del cluster
@@ -58,5 +58,5 @@ class Switchover(NothingToRevert):
             return leader.name if leader else ""
 
         if self.awaited:
-            seen(leader_name, equal_to(self.candidate.name), within, "The candidate must become the primary")
-        return f"{self.leader.name} has accepted to hand over to {self.candidate.name}"
+            seen(leader_name, equal_to(self.candidate.name), within, "The candidate did not become the primary")
+        return f"{self.leader.name} accepted the request to switch over to {self.candidate.name}"

@@ -10,7 +10,7 @@ from holdfast.profiles.stores import member_of
 
 
 def words(noun: str) -> Mapping[str, Mapping[str, object] | Iterable[str]]:
-    """Return the words for a store with this noun, such as "database", by the name of their parameter type."""
+    """Return the phrases that steps accept for a kind of store, such as "database", by step parameter type."""
     member = member_of(noun)
     return {
         "Store": [noun],

@@ -35,7 +35,7 @@ class ScenarioFaults:
         injector(self._world).once(fault, pods, alongside=alongside)
 
     def active(self) -> list[Injection]:
-        """Return the injections that have not been ended. Each has its `fault`, and its planned end in `until`."""
+        """Return the faults that are still in effect. Each entry has its `fault`, and its planned end in `until`."""
         return list(injector(self._world).open)
 
     def end(self, injection: Injection) -> None:

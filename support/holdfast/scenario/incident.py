@@ -79,11 +79,14 @@ class Incident:
     def of(cls, world: World) -> Self:
         """Return the scenario's incident. Raise Unknown if there is none, or if it is not of this class."""
         if not isinstance(world.incident, cls):
-            raise Unknown(f"what was broken tells nothing of this: {world.incident.injection.fault.target}")
+            raise Unknown(
+                f"this step does not apply to the fault that was injected: {world.incident.injection.fault.target}"
+            )
         return world.incident
 
     @property
     def system(self) -> Installation:
+        """The platform under test."""
         return self.world.installation
 
     # The When step.
@@ -91,7 +94,11 @@ class Incident:
     def strike(
         self, fault: Fault, bar: RecoveryBudget = NOT_DERIVED, hit: Sequence[Pod] = (), *, alongside: bool = False
     ) -> Self:
-        """Inject the fault under traffic. `hit` names the pods that it affects, and defaults to the primary."""
+        """Inject the fault under traffic, and return this incident.
+
+        `bar` is the recovery time that the settings allow. `hit` names the affected pods, and defaults to the primary.
+        With `alongside`, the system need not have recovered from an earlier fault.
+        """
         system = self.system
         fault_injector = injector(self.world)
         self.bar = bar
@@ -150,6 +157,7 @@ class Incident:
             self.traffic.judge_so_far()  # the ledger still needs the writes that follow the end of the fault
 
     def _judge_endpoints(self, limit: float, since: Moment | None, after: str) -> Judgement:
+        """Measure the downtime at every endpoint and compare it with the limit. Lost writes count as failures."""
         probes = self.traffic.endpoint_probes
         endpoints = [self.way(probe, limit, since) for probe in probes]
         if since is None:
@@ -158,7 +166,9 @@ class Incident:
         else:
             total_downtimes = [self.way(probe, inf) for probe in probes]  # reported, but without a limit
             after = after or "a later moment"
-        judgement = Judgement(self.traffic, limit, endpoints, total_downtimes, after, self.bar, _describe_scene(self))
+        judgement = Judgement(
+            self.traffic, limit, endpoints, total_downtimes, after, self.bar, _collect_chart_context(self)
+        )
         return judgement.without_lost()
 
     def way(self, probe: str, limit: float, since: Moment | None = None) -> MeasuredEndpoint:
@@ -187,7 +197,7 @@ class Incident:
         )
 
     def confirmed_after(self) -> list[Attempt]:
-        """Return the successful writes that started after the fault took effect and name the member that answered."""
+        """Return the successful writes that started after the fault took effect and identify the responding member."""
         writes = self.traffic.attempts(*self.traffic.writers)
         return [write for write in writes if write.ok and write.answered_by and write.start >= self.in_effect]
 
@@ -205,7 +215,7 @@ class Incident:
 
     @property
     def at(self) -> float:
-        """The time just before the fault was injected, on the suite's clock."""
+        """The time just before the fault was injected, on the runner's clock."""
         return self.traffic.run.to_suite_time(self.fault)
 
     @property
@@ -261,7 +271,7 @@ class Incident:
         self.await_end()
         observed_end = self.traffic.run.marks.get(self.injection.ended)
         if observed_end is None:
-            raise Unknown("the end of the failure was not observed")
+            raise Unknown("the end of the fault was not observed")
         return Moment(self._due_end, observed_end)
 
     # Hooks for subclasses.
@@ -281,16 +291,16 @@ class Incident:
         return False
 
     def decide(self, seen: Measurement, limit: float) -> Verdict:
-        """Return the verdict on one endpoint's downtime."""
+        """Return the verdict on `seen`, the downtime that was measured at one endpoint."""
         return seen.judge(limit, self.traffic.specification.min_successes)
 
     def other_ways(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
-        """Return further endpoints that must keep the limit, besides those of the traffic."""
+        """Return further endpoints that must meet the downtime limit, besides those already measured in `ways`."""
         del ways, limit
         return ()
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """Return the causes to show if this downtime does not keep the limit."""
+        """Return the likely causes to show if the measured downtime `seen` exceeds the limit."""
         del seen, limit
         return self.causes
 
@@ -304,7 +314,7 @@ class Incident:
         return self.causes
 
     def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
-        """Return the ledger's counts without the lost writes that the promise allows."""
+        """Return the result of the data loss check without the lost writes that the promise allows."""
         return verdict
 
 
@@ -358,7 +368,7 @@ def judge_after_end(incident: Incident, limit: float) -> Judged:
     end = incident.end()
     shortest = end.after - incident.in_effect
     longest = end.before - incident.in_effect
-    duration = ("failure over", f"{round(shortest, 1):g} to {longest:.1f} s after it had begun")
+    duration = ("fault ended", f"{round(shortest, 1):g} to {longest:.1f} s after it had begun")
     judged = incident.judge(limit, end, figures=[duration], after="it had ended")
     if judged.verdict.kept:
         return judged
@@ -366,12 +376,12 @@ def judge_after_end(incident: Incident, limit: float) -> Judged:
 
 
 def await_expiry(world: World, expires_at: float) -> None:
-    """Wait until shortly after a fault expires. `expires_at` is on the suite's clock."""
+    """Wait until shortly after a fault expires. `expires_at` is on the runner's clock."""
     wait_until(world, expires_at + _GRACE_S, "The fault does not end")
 
 
 def wait_until(world: World, moment: float, reason: str) -> None:
-    """Wait until this time on the suite's clock. Unlike a sleep, the wait ends if the run is halted."""
+    """Wait until this time on the runner's clock. Unlike a sleep, the wait ends if the run is halted."""
 
     def seconds_left() -> float:
         return max(0.0, moment - SYSTEM_CLOCK.now())
@@ -382,7 +392,7 @@ def wait_until(world: World, moment: float, reason: str) -> None:
     def pause(_: Deadline) -> None:
         SYSTEM_CLOCK.sleep(min(_HALT_POLL_INTERVAL_S, seconds_left()))
 
-    is_reached = without_complaints("that moment", complaints)
+    is_reached = without_complaints("the end of the waiting time", complaints)
     timeout = seconds_left() + _GRACE_S
     world.eventually(lambda _: SYSTEM_CLOCK.now(), is_reached, timeout, reason, pause=pause, must_take_it=True)
 
@@ -391,7 +401,7 @@ def wait_until(world: World, moment: float, reason: str) -> None:
 
 
 def _describe_client_errors(incident: Incident, measurement: Measurement, since: Moment | None) -> list[str]:
-    """Return the causes that the system sees behind the clients' errors, and then the most frequent errors."""
+    """Return messages about the clients' errors during the outage: known causes, then the most frequent errors."""
     if since:
         start = since.after
     elif measurement.bounds.worst:
@@ -405,11 +415,13 @@ def _describe_client_errors(incident: Incident, measurement: Measurement, since:
     descriptions = list(traffic.explain(set(error_counts)))
     errors = [error for error, _ in error_counts.most_common() if error]
     if errors:
-        descriptions.append(f"{traffic.specification.clients_noun} were told: {' | '.join(errors[:_MAX_ERRORS_SHOWN])}")
+        descriptions.append(
+            f"{traffic.specification.clients_noun} got the error: {' | '.join(errors[:_MAX_ERRORS_SHOWN])}"
+        )
     return descriptions
 
 
-def _describe_scene(incident: Incident) -> Scene:
+def _collect_chart_context(incident: Incident) -> Scene:
     """Collect what the chart shows of the fault and the traffic."""
     traffic = incident.traffic
     fault = incident.injection.fault
@@ -431,7 +443,7 @@ def _describe_scene(incident: Incident) -> Scene:
 def _add_report_details(
     incident: Incident, judgement: Judgement, step_figures: Sequence[Figure], since: Moment | None
 ) -> None:
-    """Give the judgement its further figures, and the name of the new primary."""
+    """Add the rows for the report's table, and the new primary's name for the chart, to `judgement`."""
     incident_figures: Sequence[Figure] = ()
     if judgement.worst.valid and since is None:
         incident_figures = incident.figures(judgement.limit)
@@ -440,7 +452,7 @@ def _add_report_details(
     warm_up_failures = incident.traffic.observed().failed_unsteady(incident.traffic.leading)
     if warm_up_failures:
         errors = "; ".join(sorted({attempt.error for attempt in warm_up_failures}))
-        figures.append(("remark", f"{len(warm_up_failures)} attempts failed while the customers warmed up: {errors}"))
+        figures.append(("remark", f"{len(warm_up_failures)} requests failed during the warm-up: {errors}"))
     judgement.more = [*figures, *step_figures, *incident_figures]
 
     # This must follow `incident.figures`, which queries the store and so learns which pod has an announced address.

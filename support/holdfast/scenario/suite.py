@@ -31,7 +31,7 @@ class Component(Protocol):
         """Return what is wrong with the component now, or an empty list if it is healthy."""
 
     def unsettled(self, deadline: Deadline) -> list[str]:
-        """Return the problems that forbid a fault now. A bad setting is not one of them: the promises judge that."""
+        """Return the transient problems that must clear before a fault. Bad settings are checked elsewhere."""
 
 
 class FaultSession(Protocol):
@@ -70,6 +70,7 @@ class Lazy(Generic[T]):
             return self.made
 
     def _make_or_remember_error(self) -> T:
+        """Create the value. Remember any failure except an API error, so that later calls raise it at once."""
         try:
             return self._make()
         except ApiError:
@@ -78,7 +79,7 @@ class Lazy(Generic[T]):
             self._error = error
             raise
         except BaseException:  # Ctrl-C: the clean-ups that follow must not wait for it again
-            self._error = Unknown("The run was stopped before this was ready.")
+            self._error = Unknown("The run was stopped while holdfast was still setting up.")
             raise
 
 
@@ -89,11 +90,11 @@ class Once:
         self._lock = threading.Lock()
         self._done: set[str] = set()
 
-    def first(self, what: str) -> bool:
+    def first(self, key: str) -> bool:
         """Return whether this is the first call with this key. It is thread-safe."""
         with self._lock:
-            is_first = what not in self._done
-            self._done.add(what)
+            is_first = key not in self._done
+            self._done.add(key)
             return is_first
 
 
@@ -133,4 +134,5 @@ class ScenarioScope(Protocol):
     subject: str
     clean_ups: CleanUps
 
-    def register(self, name: str, action: Callable[[], None], *, keepable: bool | None = None) -> None: ...
+    def register(self, name: str, action: Callable[[], None], *, keepable: bool | None = None) -> None:
+        """Register a clean-up for the end of the scenario. A `keepable` one only removes test data."""

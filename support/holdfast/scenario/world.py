@@ -32,7 +32,7 @@ from holdfast.scenario.traffic import Traffic
 T = TypeVar("T")
 Kind = TypeVar("Kind", bound=Component)
 
-# Errors that are retried: the API server, the observer or a database member did not answer this time.
+# Errors that are retried: the API server, the observer or a database member did not respond this time.
 RETRIED_ERRORS = (ApiError, ObserverError, SqlError, Unknown)
 
 
@@ -53,7 +53,7 @@ class Things:
         for thing in reversed(self._known.values()):
             if isinstance(thing, kind):
                 return thing
-        raise Unknown(f"no step has named {_describe_class(kind)} yet")
+        raise Unknown(f"this step needs {_describe_class(kind)} from an earlier step, but no step has provided it")
 
     def named(self, kind: type[T]) -> list[T]:
         """Return the objects of this class that have a name, sorted by name."""
@@ -64,7 +64,7 @@ class Things:
         """Return the object of this class and name, or without a name the latest. Raise Unknown if there is none."""
         if (kind, name) not in self._known:
             wanted = f'"{name}"' if name else _describe_class(kind)
-            raise Unknown(f"no step has named {wanted} yet")
+            raise Unknown(f"this step needs {wanted} from an earlier step, but no step has provided it")
         return cast(T, self._known[(kind, name)])
 
     def find(self, kind: type[T]) -> T | None:
@@ -110,6 +110,7 @@ class World:
 
     @property
     def components(self) -> Sequence[Component]:
+        """The parts of the platform that must be healthy, such as its workloads and stores."""
         return self.installation.components
 
     def the(self, kind: type[Kind], name: str = "") -> Kind:
@@ -120,7 +121,7 @@ class World:
     def traffic(self) -> Traffic:
         """The scenario's traffic. Raises Unknown when no step has started any."""
         if self._traffic is None:
-            raise Unknown("no step has begun any traffic yet")
+            raise Unknown("this step needs traffic: add a Given step that starts it")
         return self._traffic
 
     @traffic.setter
@@ -131,7 +132,10 @@ class World:
     def incident(self) -> IncidentView:
         """The fault that was injected under the scenario's traffic. Raises Unknown before there is one."""
         if self._incident is None:
-            raise Unknown("nothing was broken yet under traffic: a Given must start it before the When with the fault")
+            raise Unknown(
+                "no fault has been injected under traffic: "
+                "start the traffic in a Given step, then inject the fault in a When step"
+            )
         return self._incident
 
     @incident.setter
@@ -168,9 +172,10 @@ class World:
         pause: Callable[[Deadline], None] | None = None,
         must_take_it: bool = False,
     ) -> T:
-        """Poll as `waiting.eventually` does. Attach the timeline to a failing step, and remark on a slow success.
+        """Poll `observe` until its result matches, and return it. Raise Broken with `reason` after `within` seconds.
 
-        Pass `must_take_it` for a wait that is meant to be long, such as for the end of a fault, to omit that remark.
+        A failure attaches the observations to the report, and a slow success adds a remark. Pass `must_take_it` to omit
+        that remark for a wait that is meant to be long, such as for the end of a fault.
         """
 
         def remark(text: str) -> None:
@@ -187,7 +192,7 @@ class World:
             )
         except Broken as broken:
             lines = [f"{sight.at:7.2f} s  {sight.text}" for sight in broken.timeline.sights]
-            attach_text("What was seen, and when", "\n".join(lines))
+            attach_text("Timeline of observations", "\n".join(lines))
             raise
 
     def register(self, name: str, action: Callable[[], None], *, keepable: bool | None = None) -> None:
@@ -210,9 +215,9 @@ class BehaveContext(Protocol):
 
 
 def _describe_class(kind: type) -> str:
-    """Spell out a class for a message: `LoadPeak` becomes "any load peak"."""
+    """Spell out a class for a message: `LoadPeak` becomes "the load peak"."""
     words = "".join(f" {letter.lower()}" if letter.isupper() else letter for letter in kind.__name__)
-    return f"any{words}"
+    return f"the{words}"
 
 
 @dataclass(slots=True)

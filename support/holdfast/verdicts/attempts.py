@@ -28,7 +28,7 @@ _TOLERATED_PAUSE_SLOTS = 1.5  # from a punctual attempt to one that is half a sl
 # are too short to hide an outage.
 _PAUSE_THAT_HIDES_OUTAGE_S = 0.25
 _MAX_UNOBSERVED_SHARE = 0.05  # above this, the traffic did not have the requested rate
-_NO_OUTCOME = "the observer wrote no outcome"
+_NO_OUTCOME = "the observer recorded no outcome"
 
 
 @dataclass(slots=True)  # not frozen: one verdict can create a million, and freezing would double the time
@@ -71,7 +71,10 @@ class Attempt:
 
     @property
     def ok(self) -> bool:
-        """Whether the client was served. The ledger is stricter: it counts only the outcome `ok` as confirmed."""
+        """Whether the request succeeded for its client, even if no replica has the write yet.
+
+        The check for lost writes is stricter: it counts only the outcome `ok` as confirmed.
+        """
         return self.outcome in ("ok", "uncopied")
 
     @property
@@ -86,15 +89,19 @@ class Attempt:
 
     @property
     def decided_from(self) -> float:
-        """The earliest moment that the outcome is evidence of. Connecting can take longer than the write itself."""
+        """The earliest time at which the server can have handled the request.
+
+        This is the time of sending, if that is known, because connecting can take longer than the write itself.
+        """
         return max(self.start, self.sent)
 
     @property
     def seconds(self) -> float:
+        """How long the attempt took."""
         return self.end - self.start
 
     def moved(self, by: float) -> Attempt:
-        """Return the attempt on a clock that is `by` seconds ahead."""
+        """Return a copy with `by` seconds added to every timestamp, to convert it to another clock."""
         return replace(self, planned=self.planned + by, start=self.start + by, end=self.end + by, sent=self.sent + by)
 
 
@@ -110,12 +117,12 @@ def end_time(attempt: Attempt) -> float:
 
 @dataclass(frozen=True, slots=True)
 class Braked:
-    """Why the observer stopped a run before any fault: `failed` of a probe's latest `of` attempts failed or hung."""
+    """The observer's emergency stop of the traffic before any fault, because too many requests failed or hung."""
 
     at: float
     probe: str
-    failed: int
-    of: int
+    failed: int  # how many of the probe's latest attempts failed or hung
+    of: int  # how many attempts that count is based on
     error: str  # the most frequent error
     well_at_first: bool  # whether the probe's first attempts succeeded
     ever_served: bool
@@ -141,7 +148,7 @@ class Journal:
         self.end_reason = ""  # empty while the run continues
         self.doubt = ""  # why the observer itself may have caused failures and delays, which then prove nothing
         self.braked: Braked | None = None
-        self.unguarded: Sequence[str] = ()  # see ProbePlan
+        self.unguarded: Sequence[str] = ()  # probes that are allowed to fail before a fault
 
         self.marks: dict[str, float] = {}  # named moments, such as the start of a fault
         self.read_marks: set[str] = set()  # every attempt that ended before one of these marks has been read
@@ -198,6 +205,7 @@ class Journal:
 
     @property
     def ended(self) -> bool:
+        """Whether the observer has stopped sending requests for this run."""
         return bool(self.end_reason)
 
     @property
@@ -207,24 +215,24 @@ class Journal:
 
     @property
     def planned_rates(self) -> dict[str, float]:
-        """The rates that the probes have unless they are slowed down."""
+        """The requests per second that each probe sends unless it is slowed down."""
         return self._planned_rates or self.rates
 
     @property
     def lowest_rates(self) -> dict[str, float]:
-        """The planned rates, or the lowest ones that responses with status 429 have forced."""
+        """The lowest request rate that HTTP 429 responses have forced on each probe, or else its planned rate."""
         return self._lowest_rates or self.rates
 
     @property
     def is_ramping(self) -> bool:
-        """Whether the traffic is still finding its rate."""
+        """Whether the request rate is still ramping up to what the target can handle."""
         if self.ended or self.braked:
             return False
         return self.slow_start and self._rates_after_ramp.keys() != self.rates.keys()
 
     @property
     def is_slow(self) -> bool:
-        """Whether the ramp or the profile keeps the rate so low that a sample takes longer than the usual timeouts."""
+        """Whether the request rate is so low that collecting enough samples takes longer than the usual timeouts."""
         if self.safe_concurrency:
             return True
         return self.slow_start and min(self.planned_rates.values()) < SLOWEST
@@ -238,6 +246,7 @@ class Journal:
             self._apply_event(event, fields)
 
     def _apply_event(self, event: str, fields: dict[str, Any]) -> None:
+        """Update the journal's state from one parsed line."""
         if event == "intent":
             self._latest_time = max(self._latest_time, fields["start"])
             self._attempts[fields["probe"], fields["seq"]] = Attempt(**fields, end=inf, outcome="open")
@@ -271,6 +280,7 @@ class Journal:
             self.end_reason = fields["reason"]
 
     def _finish_attempt(self, fields: dict[str, Any]) -> None:
+        """Record the outcome of an attempt that was in flight."""
         self._latest_time = max(self._latest_time, fields["end"])
         key = (fields.pop("probe"), fields.pop("seq"))
         if "consumed" in fields:
@@ -278,7 +288,10 @@ class Journal:
         self._attempts[key] = replace(self._attempts[key], **fields)
 
     def _end_ramp(self, rates: dict[str, float], planned_rates: dict[str, float], concurrency: int) -> None:
-        """Take the ramp's rates as the plan. The pauses during the ramp were intended, so they count as slots."""
+        """Adopt the request rates that the ramp-up has reached as the planned rates.
+
+        The long pauses during the ramp-up were intended, so they must not count as unobserved time.
+        """
         self.rates = rates
         self._rates_after_ramp |= planned_rates
         self._planned_rates = self._planned_rates | planned_rates
@@ -297,7 +310,7 @@ class Journal:
         raised_at: float | None,
         of: Sequence[str] = (),
     ) -> None:
-        """Record new rates, and begin or end the slow phase of the agent that runs the probes `of`."""
+        """Record new request rates, and open or close the period in which the probes `of` are slowed down."""
         self.rates = rates
         open_phases = [phase for phase in self.slow_phases if phase.end == inf and phase.of == of]
         if slowed_at is None and open_phases:
@@ -308,7 +321,7 @@ class Journal:
 
 @dataclass(frozen=True, slots=True)
 class Streak:
-    """A streak of successful attempts."""
+    """A series of consecutive successful attempts."""
 
     confirmed: int
     since: float  # when its first attempt started; for an empty streak, the earliest moment at which one could
@@ -318,7 +331,7 @@ class Streak:
 
 
 def latest_streak(attempts: Sequence[Attempt], since: float = -inf) -> Streak:
-    """Return the latest streak among the attempts that started at `since` or later, up to the first open one."""
+    """Return the latest series of consecutive successes from `since` up to the first attempt still in flight."""
     recent = [attempt for attempt in attempts if attempt.start >= since]
     horizon = min((attempt.start for attempt in recent if not attempt.finished), default=inf)
     finished = [attempt for attempt in recent if attempt.start < horizon]
@@ -377,7 +390,7 @@ class UnobservedGap:
         return self.share > 1 - _LATENESS_PERCENTILE and longest > _PAUSE_THAT_HIDES_OUTAGE_S
 
     def __str__(self) -> str:
-        return f"{self.share:.1%} of the time unwatched, {self.longest * 1000:.0f} ms at worst"
+        return f"no requests were sent for {self.share:.1%} of the time (longest gap: {self.longest * 1000:.0f} ms)"
 
 
 def unwatched(attempts: Sequence[Attempt], slot: float) -> UnobservedGap:

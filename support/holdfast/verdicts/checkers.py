@@ -1,7 +1,7 @@
 """The checkers that count writes, and `judge`, which runs several checkers and sorts their verdicts.
 
 A checker is one property that a store promises. A database promises EXACTLY_ONCE, while a queue may promise only
-`AtLeastOnce`. `ledger.py` counts what is wrong at each place, and the checkers decide which counts break the promise.
+`AtLeastOnce`. `ledger.py` counts what is wrong on each replica or queue, and the checkers judge those counts.
 """
 
 from __future__ import annotations
@@ -15,12 +15,12 @@ from holdfast.verdicts.ledger import Key, LedgerVerdict, examples, named
 from holdfast.verdicts.verdict import NEEDED, Verdict
 
 EVERYWHERE = "the store"  # stands for the place in a verdict that is not about a single place
-_READ_NOWHERE = (EVERYWHERE, Verdict("unknown", "the ledger was read nowhere"))
+_NOTHING_READ = (EVERYWHERE, Verdict("unknown", "the test data was not read back from any server"))
 
 
 @dataclass(frozen=True, slots=True)
 class NothingLost(Checker):
-    """Every confirmed write is at every place as it was confirmed, and nothing is there that nobody wrote."""
+    """Checks that every replica or queue has each confirmed write unchanged, and nothing that was never written."""
 
     def check(self, read: ReadBack) -> Sequence[Checked]:
         drained_places = {reading.place for reading in read.readings if reading.drained}
@@ -30,7 +30,7 @@ class NothingLost(Checker):
             if ledger.phantom or ledger.altered:
                 verdict = Verdict("broken", ledger.complaint)
             elif ledger.lost and unrecorded and ledger.place in drained_places:
-                doubt = f"{unrecorded} attempts of consumers may have taken messages without recording them"
+                doubt = f"{unrecorded} consumer requests may have removed messages without recording them"
                 verdict = Verdict("unknown", f"{len(ledger.lost)} confirmed writes were not found, but {doubt}")
             else:
                 verdict = _judge_place(ledger, ledger.lost)
@@ -38,20 +38,20 @@ class NothingLost(Checker):
 
         delivered = read.history.delivered
         if delivered and (delivered.phantom or delivered.altered):
-            results.append(_wrong_deliveries(delivered))
-        return results or [_READ_NOWHERE]
+            results.append(_judge_wrong_deliveries(delivered))
+        return results or [_NOTHING_READ]
 
 
 @dataclass(frozen=True, slots=True)
 class Unique(Checker):
-    """No write is stored twice at one place, or delivered twice. All consumers count as one group."""
+    """Checks that no write is stored twice on one server, or delivered twice. All consumers count as one group."""
 
     def check(self, read: ReadBack) -> Sequence[Checked]:
         results = [(ledger.place, _judge_place(ledger, ledger.duplicates)) for ledger in read.verdicts]
         delivered = read.history.delivered
         if delivered and delivered.duplicates:
-            results.append(_wrong_deliveries(delivered))
-        return results or [_READ_NOWHERE]
+            results.append(_judge_wrong_deliveries(delivered))
+        return results or [_NOTHING_READ]
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +72,7 @@ class AtLeastOnce(NothingLost):
 
 @dataclass(frozen=True, slots=True)
 class Converged(Checker):
-    """All places have the same writes in the end, including the writes whose outcome no client knows."""
+    """Checks that all replicas end up with the same writes, including those whose outcome no client knows."""
 
     def check(self, read: ReadBack) -> Sequence[Checked]:
         rows_by_place = {}
@@ -81,13 +81,18 @@ class Converged(Checker):
                 rows_by_place[reading.place] = {(row.key, row.checksum) for row in reading.rows}
         all_rows = set().union(*rows_by_place.values())
         if len(rows_by_place) < 2 or not all_rows:
-            return [(EVERYWHERE, Verdict("unknown", "convergence needs two places that were read, and a write there"))]
+            return [
+                (
+                    EVERYWHERE,
+                    Verdict("unknown", "comparing replicas requires at least two of them and one stored write"),
+                )
+            ]
 
         results = []
         for place, rows in rows_by_place.items():
             missing = named({write_id for write_id, _ in all_rows - rows})
             if missing:
-                difference = f"it lacks {len(missing)} writes that others have{examples(missing)}"
+                difference = f"it lacks {len(missing)} writes that other members have{examples(missing)}"
                 verdict = Verdict("broken", f"{place} has not converged: {difference}")
             else:
                 verdict = Verdict("kept", f"{place} has the same {len(rows)} writes as the others")
@@ -112,16 +117,23 @@ def judge(
         before = ledger.confirmed_before
         after = ledger.confirmed - before
         if before < needed_before or after < needed_after:
-            counts = f"{before} of {needed_before} before, {after} of {needed_after} after the fault"
+            counts = f"{before} before the fault ({needed_before} needed) and {after} after it ({needed_after} needed)"
             results.append((ledger.place, Verdict("unknown", f"too few confirmed writes: {counts}")))
     if not any(isinstance(checker, NothingLost) for checker in checkers):
-        results.append((EVERYWHERE, Verdict("unknown", "its checkers include neither NothingLost nor AtLeastOnce")))
+        results.append(
+            (
+                EVERYWHERE,
+                Verdict(
+                    "unknown", "nothing checks for lost writes: add NothingLost or AtLeastOnce to the store's checkers"
+                ),
+            )
+        )
     for checker in checkers:
         verdicts = checker.check(read)
         if verdicts:
             results.extend(verdicts)
         else:
-            results.append((EVERYWHERE, Verdict("unknown", f"{checker} gave no verdict")))
+            results.append((EVERYWHERE, Verdict("unknown", f"the checker {checker} returned no verdict")))
 
     place_order = {ledger.place: index for index, ledger in enumerate(read.verdicts)}
 
@@ -134,6 +146,7 @@ def judge(
 
 
 def _judge_place(ledger: LedgerVerdict, wrong_writes: Sequence[str]) -> Verdict:
+    """Return the verdict on one replica or queue: broken if it has wrong writes, inconclusive without any write."""
     if wrong_writes:
         return Verdict("broken", ledger.complaint)
     if not ledger.confirmed:
@@ -141,19 +154,20 @@ def _judge_place(ledger: LedgerVerdict, wrong_writes: Sequence[str]) -> Verdict:
     return Verdict("kept", str(ledger))
 
 
-def _wrong_deliveries(delivered: LedgerVerdict) -> Checked:
+def _judge_wrong_deliveries(delivered: LedgerVerdict) -> Checked:
+    """Return the "broken" verdict for consumers that received duplicated, altered or unexpected messages."""
     without_undelivered = replace(delivered, lost=[])  # a message that was not delivered yet is not lost
     return CONSUMERS, Verdict("broken", without_undelivered.complaint)
 
 
 def _judge_final_acks(read: ReadBack) -> Verdict:
-    """Check that no message came again, to a consumer or in a drain, after its acknowledgement was confirmed."""
+    """Check that no message was redelivered or left in the queue after the broker confirmed its acknowledgement."""
     acked_at: dict[Key, float] = {}
     for operation in read.history.consumed:
         if operation.kind == "ack" and operation.outcome == "ok":
             acked_at[operation.write] = min(operation.end, acked_at.get(operation.write, inf))
     if not acked_at:
-        return Verdict("unknown", "no acknowledgement was confirmed")
+        return Verdict("unknown", "the broker confirmed no acknowledgement from a consumer")
 
     redelivered: set[Key] = set()
     for delivery in read.history.deliveries:
@@ -164,5 +178,5 @@ def _judge_final_acks(read: ReadBack) -> Verdict:
             redelivered.update(row.key for row in reading.rows if row.key in acked_at)
     if redelivered:
         names = named(redelivered)
-        return Verdict("broken", f"{len(names)} messages came again after their acknowledgement{examples(names)}")
-    return Verdict("kept", f"none of {len(acked_at)} acknowledged messages came again")
+        return Verdict("broken", f"{len(names)} messages were redelivered after their acknowledgement{examples(names)}")
+    return Verdict("kept", f"none of {len(acked_at)} acknowledged messages was redelivered")

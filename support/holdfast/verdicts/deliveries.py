@@ -23,7 +23,7 @@ class Pause:
 
     def judge(self, limit: float) -> Verdict:
         """Return "kept" only if the upper bound meets the limit, and "broken" only if the lower bound exceeds it."""
-        reason = f"no new message for {self}, promised {limit:g} s"
+        reason = f"no new message for {self} (the limit is {limit:g} s)"
         if self.lower > limit:
             return Verdict("broken", reason)
         if self.upper <= limit:
@@ -42,12 +42,12 @@ def first_deliveries(history: History) -> dict[Key, Operation]:
     return deliveries
 
 
-def pauses(history: History, back: float, seen_until: float) -> list[Pause]:
-    """Return the longest pause since the fault for each partition that delivered anything.
+def pauses(history: History, sent_after: float, observed_until: float) -> list[Pause]:
+    """Return the longest pause in deliveries since the fault, for each partition that delivered anything.
 
-    Consumers have recovered once they have received, for HOLD_S seconds, messages that were sent at `back` or later.
-    Older messages prove nothing, because the client may have prefetched them. `seen_until` is when the consumers'
-    latest finished attempt started.
+    Consumers have recovered once they have received, for HOLD_S seconds, messages that were sent at `sent_after` or
+    later. Older messages prove nothing, because the client may have prefetched them. `observed_until` is when the
+    consumers' latest finished attempt started.
     """
     writes = {operation.write: operation for operation in history.writes()}
     deliveries_by_partition: dict[str, list[Operation]] = {}
@@ -58,14 +58,14 @@ def pauses(history: History, back: float, seen_until: float) -> list[Pause]:
 
     result = []
     for partition, deliveries in deliveries_by_partition.items():
-        lower = max(0.0, seen_until - deliveries[-1].end)
-        upper = max(0.0, seen_until - deliveries[-1].start)
+        lower = max(0.0, observed_until - deliveries[-1].end)
+        upper = max(0.0, observed_until - deliveries[-1].start)
         for earlier, later in pairwise(deliveries):
             if later.end >= history.fault:
                 lower = max(lower, later.start - earlier.end)
                 upper = max(upper, later.end - earlier.start)
 
-        fresh = [delivery for delivery in deliveries if writes[delivery.write].start >= back]
+        fresh = [delivery for delivery in deliveries if writes[delivery.write].start >= sent_after]
         recovered = bool(fresh) and fresh[-1].start - fresh[0].end >= HOLD_S
         delivered_before_fault = deliveries[0].end <= history.fault  # otherwise nothing shows when the pause began
         if not (recovered and delivered_before_fault):
@@ -74,9 +74,9 @@ def pauses(history: History, back: float, seen_until: float) -> list[Pause]:
     return result
 
 
-def worst(found: Iterable[Pause], limit: float) -> Pause:
-    """Return the pause that decides the verdict."""
-    return min(found, key=lambda pause: (pause.judge(limit).rank, -pause.lower))
+def worst(candidates: Iterable[Pause], limit: float) -> Pause:
+    """Return the pause in deliveries that has the worst verdict under this limit; among equals, the longest."""
+    return min(candidates, key=lambda pause: (pause.judge(limit).rank, -pause.lower))
 
 
 def skipped(history: History) -> Sequence[Key]:

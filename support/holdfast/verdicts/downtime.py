@@ -58,6 +58,7 @@ class Outage:
 
     @property
     def recovered(self) -> bool:
+        """Whether the outage was observed to end."""
         return self.back < inf
 
 
@@ -87,7 +88,7 @@ class Downtime:
 def in_words(lower: float, upper: float | None) -> str:
     """Format the bounds of an outage as every output shows them. `upper` is None or infinite if it did not end."""
     if upper is None or upper == inf:
-        return f"at least {lower:.2f} s, and not over when the observation ended"
+        return f"at least {lower:.2f} s with no recovery observed"
     if round(lower, 2) == round(upper, 2):
         return f"{upper:.2f} s"
     if round(lower, 2) == 0:
@@ -97,7 +98,7 @@ def in_words(lower: float, upper: float | None) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Moment:
-    """The time of an event, of which we know only that it was after `after` and before `before`."""
+    """The earliest and the latest time at which an event can have happened."""
 
     after: float
     before: float
@@ -164,16 +165,18 @@ def back_since(attempts: Sequence[Attempt], moment: Moment, fault: float) -> Dow
     return Downtime(lower, upper, outages, failed_before)
 
 
-def _served_in_time(attempt: Attempt, patience: float) -> bool:
-    return attempt.ok and attempt.seconds <= patience
+def _served_in_time(attempt: Attempt, timeout: float) -> bool:
+    """Return whether the request succeeded within `timeout` seconds."""
+    return attempt.ok and attempt.seconds <= timeout
 
 
 def _without_isolated_extras(
-    failures: Sequence[Attempt], finished: Sequence[Attempt], patience: float
+    failures: Sequence[Attempt], finished: Sequence[Attempt], timeout: float
 ) -> Sequence[Attempt]:
-    """Drop each extra attempt that failed between two steady successes, unless only extra attempts failed.
+    """Drop each failed extra request that lies between two successful scheduled ones, unless only extras failed.
 
-    Extra attempts are there to narrow the bounds. Sending more of them must not make an outage longer.
+    The observer sends extra requests between the scheduled ones to measure more precisely. Sending more of them must
+    not make an outage longer.
     """
     if all(failure.extra for failure in failures):
         return failures
@@ -183,7 +186,7 @@ def _without_isolated_extras(
         index = bisect_left(steady, failure.start, key=start_time)
         if not 0 < index < len(steady):
             return False
-        return _served_in_time(steady[index - 1], patience) and _served_in_time(steady[index], patience)
+        return _served_in_time(steady[index - 1], timeout) and _served_in_time(steady[index], timeout)
 
     return [failure for failure in failures if not (failure.extra and is_between_successes(failure))]
 
@@ -264,17 +267,20 @@ class Relapses:
 
     @property
     def row_needed(self) -> int:
-        """The streak of successes that the traffic should wait for."""
+        """The number of consecutive successes to wait for before the recurring failures count as over."""
         return min(_MAX_REQUIRED_STREAK, _AWAITED_STREAK_FACTOR * self.longest_row)
 
     @property
     def go_on(self) -> bool:
-        """Whether there were many relapses, and the final streak is too short to show that they have ended."""
+        """Whether failures have recurred many times, with too few successes since to show that they have stopped."""
         required_streak = min(_MAX_REQUIRED_STREAK, _REQUIRED_STREAK_FACTOR * self.longest_row)
         return self.count >= _MIN_CONTINUING_RELAPSES and self.row < required_streak
 
     def applied(self, bounds: Downtime, since: Moment | None) -> Downtime:
-        """Return the bounds corrected for the relapses. `since` is the moment they count from, if not the fault."""
+        """Return the downtime bounds, extended to cover the failures that recurred after the first recovery.
+
+        `since` is the moment from which the downtime counts, if that is not the fault.
+        """
         # The time since a later moment runs until the last relapse, even if only an extra attempt met that relapse.
         if since and self.count and self.last - since.before > bounds.lower:
             bounds = replace(bounds, lower=self.last - since.before, upper=max(bounds.upper, self.back - since.after))
@@ -288,7 +294,7 @@ class Relapses:
 
 
 def relapses(attempts: Sequence[Attempt], fault: float, since: Moment | None = None) -> Relapses:
-    """Find the relapses among one probe's attempts.
+    """Summarise the relapses in one probe's attempts: the failures that came after the service had recovered.
 
     The first failure after the fault is the outage itself and no relapse, unless it started after `since`.
     """

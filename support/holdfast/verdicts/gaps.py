@@ -30,7 +30,7 @@ class Unserved:
 
 
 def gaps(attempts: Iterable[Attempt], since: float) -> list[Unserved]:
-    """Return one probe's gaps that end at `since` or later, in order."""
+    """Return the periods between one probe's consecutive successes that end at `since` or later, in order."""
     finished = sorted((attempt for attempt in attempts if attempt.finished), key=start_time)
     starts = [attempt.start for attempt in finished]
     successes = sorted((attempt for attempt in finished if attempt.ok), key=end_time)
@@ -54,10 +54,10 @@ def gaps(attempts: Iterable[Attempt], since: float) -> list[Unserved]:
 
 
 def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, start: float, end: float) -> Unserved:
-    """Describe a gap by the attempts that started in it.
+    """Compute the downtime bounds of a gap between two successes, from the requests that started in it.
 
-    It is certain from when the first response was due until the last failure started, or until the hanging requests
-    were answered.
+    The service was certainly down from when the first response was due until the last failure started, or until the
+    hanging requests got their responses.
     """
     hung = [attempt for attempt in attempts if attempt.ok and end - attempt.start - usual_latency >= NOTICED_S]
     failures = [attempt for attempt in attempts if not attempt.ok]
@@ -69,10 +69,14 @@ def _bound_gap(attempts: Sequence[Attempt], usual_latency: float, upper: float, 
     return Unserved(max(0.0, certain_until - certain_from), upper, start, end, failing)
 
 
-def longest(found: Sequence[Unserved]) -> Unserved:
-    """Return the gap with the highest lower bound, but with the highest upper bound of any gap."""
-    worst = max(found, key=lambda gap: (gap.lower, gap.upper))
-    return Unserved(worst.lower, max(gap.upper for gap in found), worst.start, worst.end)
+def longest(probe_gaps: Sequence[Unserved]) -> Unserved:
+    """Return the bounds of the longest time without a successful request.
+
+    The start, end and lower bound are those of the gap with the highest lower bound. The upper bound is the highest of
+    any gap.
+    """
+    worst = max(probe_gaps, key=lambda gap: (gap.lower, gap.upper))
+    return Unserved(worst.lower, max(gap.upper for gap in probe_gaps), worst.start, worst.end)
 
 
 @dataclass(slots=True)
@@ -113,6 +117,7 @@ class Interruption:
         return self.bounds.lower >= NOTICED_S or self.end == inf
 
     def overlaps(self, start: float, end: float) -> bool:
+        """Return whether the interruption overlaps this period."""
         return self.start < end and start < self.end
 
 

@@ -57,6 +57,7 @@ class History:
 
     @property
     def attempts(self) -> Iterator[Attempt]:
+        """The attempts of all observers."""
         for observer in self.observed:
             yield from observer.attempts
 
@@ -103,6 +104,7 @@ class History:
         return sum(not attempt.checksum and attempt.outcome in ("info", "open") for attempt in self.attempts)
 
     def _with_widened_times(self) -> Iterator[tuple[Attempt, float, float]]:
+        """Yield each attempt with its earliest possible start and latest possible end, allowing for clock error."""
         for observer in self.observed:
             for attempt in observer.attempts:
                 yield attempt, attempt.start - observer.uncertainty, attempt.end + observer.uncertainty
@@ -110,9 +112,9 @@ class History:
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """The rows at one place, in the store's order.
+    """The rows that were read back from one replica or queue, in the store's order.
 
-    A place is `drained` if reading removes its messages. It then has only those that no consumer has acknowledged.
+    `drained` means that reading removed the messages. The rows are then only those that no consumer had acknowledged.
     """
 
     place: str
@@ -122,7 +124,7 @@ class Reading:
 
 @dataclass(frozen=True, slots=True)
 class ReadBack:
-    """The ledger's counts at each place, with the history and the readings that they were computed from."""
+    """The test data as read back after a fault, with the counts of lost and wrong writes on each replica or queue."""
 
     verdicts: Sequence[LedgerVerdict]
     damage: Sequence[str] = ()  # what is wrong with the stored data itself
@@ -131,7 +133,7 @@ class ReadBack:
 
     @classmethod
     def of(cls, history: History, readings: Sequence[Reading]) -> ReadBack:
-        """Compare each reading with the history."""
+        """Compare the rows read from each replica or queue with what the clients wrote."""
         verdicts = []
         for reading in readings:
             rows = _rows_accounted_for(history, reading)
@@ -139,11 +141,11 @@ class ReadBack:
         return cls(verdicts, (), history, readings)
 
     def __str__(self) -> str:
-        return "; ".join(map(str, self.verdicts)) or "read nowhere"
+        return "; ".join(map(str, self.verdicts)) or "nothing was read back"
 
 
 def _rows_accounted_for(history: History, reading: Reading) -> Iterable[StoredRow]:
-    """Return the rows of a place. For a drained place, add the messages that consumers took from it earlier.
+    """Return the rows that were read back. For a drained queue, add the messages that consumers took from it earlier.
 
     A message that was delivered but never acknowledged must come again. So it counts only if the drain has it too.
     """
@@ -168,4 +170,4 @@ class Checker(ABC):
 
     @abstractmethod
     def check(self, read: ReadBack) -> Sequence[Checked]:
-        """Return at least one verdict. Without enough data to decide, it must be "unknown" and never "kept"."""
+        """Check the data, and return one or more (location, verdict) pairs. Too little data must give "unknown"."""

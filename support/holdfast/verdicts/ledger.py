@@ -1,7 +1,7 @@
-"""Compares the writes that clients attempted with the rows that one place has.
+"""Compares the writes that clients attempted with the rows that one replica or queue (a "place") has.
 
 The ledger is the set of writes of one scenario. Each write carries the ledger's name, its client, a sequence number and
-a checksum, so it can be recognised when it is read back. What the client was told decides what must be there:
+a checksum, so it can be recognised when it is read back. The response to the client decides what must be there:
 
     the write was           stored     not stored
     confirmed               correct    lost
@@ -39,12 +39,13 @@ class StoredRow:
 
     @property
     def key(self) -> Key:
+        """The write's id: its client and sequence number."""
         return self.client, self.seq
 
 
 @dataclass(frozen=True, slots=True)
 class LedgerVerdict:
-    """The comparison of one ledger with one place where it is stored."""
+    """The counts from comparing a scenario's writes with what one replica or queue has stored."""
 
     place: str  # such as "the leader" or "db-2 after its return"
     confirmed: int  # acknowledged writes
@@ -67,15 +68,15 @@ class LedgerVerdict:
         """The names of the wrong writes, by a plain description of their defect."""
         kinds = {
             "missing": self.lost,
-            "there twice": self.duplicates,
+            "duplicated": self.duplicates,
             "changed": self.altered,
-            "there although refused": self.phantom,
+            "stored although rejected or never sent": self.phantom,
         }
         return {defect: writes for defect, writes in kinds.items() if writes}
 
     @property
     def in_words(self) -> str:
-        """A summary of the defects, such as "2 are missing, 1 is there twice"."""
+        """A summary of the defects, such as "2 are missing, 1 is duplicated"."""
         parts = []
         for defect, writes in self.defects.items():
             verb = "is" if len(writes) == 1 else "are"
@@ -84,7 +85,7 @@ class LedgerVerdict:
 
     @property
     def complaint(self) -> str:
-        """The observation for a failure's message. It leaves the names of the writes to `listing`."""
+        """A one-line summary of the lost and wrong writes, for a failure message. `listing` also has their ids."""
         return f"{self.place}: {self.confirmed} confirmed, {self.in_words}"
 
     def listing(self) -> str:
@@ -97,14 +98,14 @@ class LedgerVerdict:
     def __str__(self) -> str:
         kinds = {"lost": self.lost, "phantom": self.phantom, "duplicated": self.duplicates, "altered": self.altered}
         counts = [f"{len(writes)} {defect}{examples(writes)}" for defect, writes in kinds.items()]
-        unknown = f"{self.unknown_stored + self.unknown_absent} unknown ({self.unknown_stored} stored)"
+        unknown = f"{self.unknown_stored + self.unknown_absent} with unknown outcome ({self.unknown_stored} stored)"
         return f"{self.place}: {self.confirmed} confirmed, {', '.join(counts)}, {unknown}"
 
 
 def compare(attempts: Iterable[Attempt], rows: Iterable[StoredRow], place: str, fault: float = inf) -> LedgerVerdict:
-    """Compare the attempted writes with the rows of the same ledger that were found at one place.
+    """Compare the attempted writes with the scenario's rows that were read back from one replica or queue.
 
-    Facts that only one side has are not compared. `fault` divides the confirmed writes into before and after.
+    Fields that only one side has are not compared. `fault` divides the confirmed writes into before and after.
     """
     writes = _PackedWrites()
     for attempt in attempts:
@@ -222,7 +223,7 @@ class _PackedWrites:
 def row_of_write(
     note: str, ledger: str, written_facts: Mapping[str, str], response_facts: Mapping[str, str] | None = None
 ) -> StoredRow | None:
-    """Return the write of a `WriteProbe` behind a stored record, or None if its `note` is not of this ledger.
+    """Parse a record that a `WriteProbe` wrote. Return None if its id, `note`, belongs to no write of this ledger.
 
     Pass the record's stored values for the probe's `written_facts`, in the same order, and for its `response_facts`.
     """
@@ -242,12 +243,12 @@ def row_of_write(
 
 
 def row_of_table(ledger: str, client: str, seq: int, payload: str, proof: str) -> StoredRow:
-    """Return the write behind a row of the probe's own table. `proof` is the checksum stored in that row."""
+    """Convert a row of holdfast's test table, and verify its content against the stored checksum `proof`."""
     return StoredRow(client, seq, _verify_checksum(proof, ledger, client, seq, payload))
 
 
 def row_of_note(ledger: str, client: str, seq: int, value: str) -> StoredRow:
-    """Return the write behind an entry of a key-value store. Its value must be the ledger ID that its key names."""
+    """Convert an entry of a key-value store. It counts as altered unless its value has the same id as its key."""
     note = read_note(value)
     if note is not None and (note.ledger, note.client, note.seq) == (ledger, client, seq):
         return StoredRow(client, seq, note.checksum)
@@ -276,11 +277,11 @@ def named(keys: Iterable[Key]) -> list[str]:
     return [name_of(client, seq) for client, seq in sorted(keys)]
 
 
-def examples(found: Sequence[str]) -> str:
+def examples(names: Sequence[str]) -> str:
     """Return the first few names in parentheses, to follow a count. Return an empty string if there are none."""
-    if not found:
+    if not names:
         return ""
-    shown = ", ".join(found[:_MAX_EXAMPLES])
-    if len(found) > _MAX_EXAMPLES:
-        shown += f" and {len(found) - _MAX_EXAMPLES} more"
+    shown = ", ".join(names[:_MAX_EXAMPLES])
+    if len(names) > _MAX_EXAMPLES:
+        shown += f" and {len(names) - _MAX_EXAMPLES} more"
     return f" ({shown})"

@@ -19,7 +19,7 @@ from holdfast.verdicts.history import CONSUMERS, Checked, Checker, Operation, Re
 from holdfast.verdicts.ledger import Key, examples, name_of, named
 from holdfast.verdicts.verdict import Verdict
 
-_POSITIONS = "the confirmed positions"
+_POSITIONS = "the offsets that the store confirmed"
 _MIN_PROVED_SHARE = 0.5  # of the confirmed writes, which must be listed after one that certainly came before them
 
 _Entry = tuple[str, Key]  # a write as a place lists it: the partition, if the place names one, and the write
@@ -61,9 +61,9 @@ class InOrder(Checker):
                 return [(CONSUMERS, Verdict("unknown", reason))]
 
         proved_count = sum(operation.write in proved for operation in confirmed)
-        evidence = f"the order of {proved_count} of {len(confirmed)} confirmed writes is proved"
+        evidence = f"the order could be verified for {proved_count} of {len(confirmed)} confirmed writes"
         if proved_count == 0 or proved_count < _MIN_PROVED_SHARE * len(confirmed):
-            reason = f"{evidence}, which is too few: use fewer keys, or give positions"
+            reason = f"{evidence}, which is too few: make the writer use fewer keys, or report the offset of each write"
             return [(EVERYWHERE, Verdict("unknown", reason))]
         return [(EVERYWHERE, Verdict("kept", f"{evidence}, and all of them are in order"))]
 
@@ -78,12 +78,12 @@ class InOrder(Checker):
 
         comparison = _Comparison()
         for listed in partitions.values():
-            comparison.scan(listed.values(), _by_real_time)
+            comparison.scan(listed.values(), _time_interval)
             # The confirmed position of a duplicated write may be that of any copy.
             stored_once = [write for write_id, write in listed.items() if copies[write_id] == 1]
-            comparison.scan(stored_once, _by_position)
+            comparison.scan(stored_once, _offset_interval)
             if self.pipelined:
-                comparison.scan(listed.values(), _by_writer)
+                comparison.scan(listed.values(), _sequence_interval)
         return comparison
 
 
@@ -95,16 +95,19 @@ class _Interval(NamedTuple):
     latest: float
 
 
-def _by_real_time(write: Operation) -> _Interval:
+def _time_interval(write: Operation) -> _Interval:
+    """Return the period in which the write can have taken effect."""
     return _Interval("", write.start, write.end if write.outcome == "ok" else inf)
 
 
-def _by_writer(write: Operation) -> _Interval:
+def _sequence_interval(write: Operation) -> _Interval:
+    """Return the write's possible range in the sequence of its own client's writes."""
     client, seq = write.write
     return _Interval(client, seq, seq if write.outcome == "ok" else inf)
 
 
-def _by_position(write: Operation) -> _Interval:
+def _offset_interval(write: Operation) -> _Interval:
+    """Return the write's possible range of offsets in its partition, which is unbounded if none was confirmed."""
     if write.position is None or write.outcome != "ok":
         return _Interval(write.key, -inf, inf)
     return _Interval(write.key, write.position, write.position)
@@ -153,7 +156,7 @@ def _entries_by_place(read: ReadBack, writes: Mapping[Key, Operation]) -> dict[s
 
 
 def _sort_by_position(operations: Iterable[Operation], writes: Mapping[Key, Operation]) -> list[_Entry]:
-    """List the operations that have a position. Writes that share one are listed in the order in which they started."""
+    """Return the partition and id of each operation that has an offset, sorted by offset and then by start time."""
     positioned = []
     for operation in operations:
         write = writes.get(operation.write)
@@ -187,10 +190,11 @@ def _delivered_late(entries: Sequence[_Entry], deliveries: Sequence[Operation]) 
 
 
 def _judge_violations(read: ReadBack, place: str, overtaken_by: Mapping[Key, Key]) -> Verdict:
-    pairs = [f"{name_of(*earlier)} behind {name_of(*later)}" for earlier, later in sorted(overtaken_by.items())]
+    """Return the verdict on out-of-order writes: broken, or inconclusive if an unrecorded requeue may explain them."""
+    pairs = [f"{name_of(*earlier)} after {name_of(*later)}" for earlier, later in sorted(overtaken_by.items())]
     reason = f"{place}: {len(pairs)} confirmed writes are out of order{examples(pairs)}"
     is_drained = any(reading.drained and reading.place == place for reading in read.readings)
     if is_drained and read.history.unrecorded:
-        doubt = f"{read.history.unrecorded} attempts of consumers may have had messages requeued without recording them"
+        doubt = f"{read.history.unrecorded} consumer requests may have requeued messages without recording them"
         return Verdict("unknown", f"{reason}, but {doubt}")
     return Verdict("broken", reason)

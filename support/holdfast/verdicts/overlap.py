@@ -19,7 +19,7 @@ from holdfast.verdicts.verdict import Verdict
 
 @dataclass(frozen=True, slots=True)
 class Term:
-    """One member's time as primary on one timeline, as its confirmations show. Times are on the suite's clock."""
+    """One member's time as primary on one timeline, as its confirmations show. Times are on the runner's clock."""
 
     member: str
     timeline: int
@@ -32,12 +32,12 @@ class Term:
 
     def __str__(self) -> str:
         timeline = f" on timeline {self.timeline}" if self.told else ""
-        return f"{self.member}{timeline} ({self.confirmed} confirmed)"
+        return f"{self.member}{timeline} ({self.confirmed} writes confirmed)"
 
 
 @dataclass(frozen=True, slots=True)
 class Overlap:
-    """Two terms that confirmed at the same time: certainly for `lower` seconds, possibly for `upper`."""
+    """Two primaries that confirmed writes at the same time: certainly for `lower` seconds, possibly for `upper`."""
 
     former: Term
     later: Term
@@ -59,7 +59,7 @@ class OneWriter(Checker):
         return [(EVERYWHERE, self.judge(read.history, lambda: nothing_lost))]
 
     def terms(self, history: History) -> dict[str, list[Term]]:
-        """Return the terms of each partition, or all terms under an empty key."""
+        """Return which member was primary when, by partition. Without `per_key`, the only key is an empty string."""
         if not self.per_key:
             return {"": terms(history.observed)}
         partitions = sorted({attempt.key for attempt in history.attempts if attempt.ok and attempt.answered_by})
@@ -69,7 +69,10 @@ class OneWriter(Checker):
         return terms_by_partition
 
     def judge(self, history: History, nothing_lost: Callable[[], bool]) -> Verdict:
-        """Return the verdict on the worst partition. See `judge_overlap` for `nothing_lost`."""
+        """Check every partition for split brain, and return the worst verdict.
+
+        `nothing_lost` returns whether the primary has every confirmed write. It decides if the timestamps cannot.
+        """
         verdicts = []
         for partition, partition_terms in self.terms(history).items():
             verdict = judge_overlap(partition_terms, nothing_lost)
@@ -80,37 +83,44 @@ class OneWriter(Checker):
 
 
 def _only_partition(observer: ObservedAttempts, partition: str) -> ObservedAttempts:
+    """Return only the attempts that went to this partition."""
     return ObservedAttempts(
         [attempt for attempt in observer.attempts if attempt.key == partition], observer.uncertainty
     )
 
 
-def judge_overlap(found: Sequence[Term], nothing_lost: Callable[[], bool] = lambda: False) -> Verdict:
-    """Return "kept" if no two of these terms can have overlapped, and "broken" if two certainly did.
+def judge_overlap(primary_terms: Sequence[Term], nothing_lost: Callable[[], bool] = lambda: False) -> Verdict:
+    """Return "kept" if no two members can have been primary at once, and "broken" if two certainly were.
 
     If the clocks are too uncertain to decide, the data does, and only then is `nothing_lost` called. A member that
     starts a timeline replicates nothing from others afterwards. So if the current primary has every confirmed write,
     the former primary's writes all came before the new one's first.
     """
-    if not found:
-        return Verdict("unknown", "no confirmation names the member that gave it")
-    possible_overlaps = overlaps(found)
+    if not primary_terms:
+        return Verdict(
+            "unknown",
+            "split brain cannot be checked, because no response identifies the member that confirmed the write",
+        )
+    possible_overlaps = overlaps(primary_terms)
     for overlap in possible_overlaps:
         if overlap.lower > 0:
-            return Verdict("broken", f"two members confirmed at the same time: {overlap}")
-    succession = "one member after the other: " + ", then ".join(str(term) for term in found)
+            return Verdict("broken", f"two members confirmed writes at the same time: {overlap}")
+    succession = "only one member confirmed writes at a time: " + ", then ".join(str(term) for term in primary_terms)
     if not possible_overlaps:
         return Verdict("kept", succession)
     overlap = possible_overlaps[0]
     if nothing_lost():
-        return Verdict("kept", f"{succession}; the clocks leave {overlap.upper:.3f} s open, what is stored does not")
-    return Verdict("inconclusive", f"the clocks are not exact enough: {overlap}")
+        return Verdict(
+            "kept",
+            f"{succession}; the timestamps allow an overlap of {overlap.upper:.3f} s, but the stored data rules it out",
+        )
+    return Verdict("inconclusive", f"the timestamps are not precise enough to rule out two primaries: {overlap}")
 
 
-def overlaps(found: Sequence[Term]) -> list[Overlap]:
-    """Return the pairs of terms in which the former may have confirmed after the later one had begun to."""
+def overlaps(primary_terms: Sequence[Term]) -> list[Overlap]:
+    """Return each pair of primaries where the earlier may still have confirmed writes after the later took over."""
     result = []
-    for former, later in combinations(found, 2):
+    for former, later in combinations(primary_terms, 2):
         if former.timeline == later.timeline:
             # A member that takes over starts a new timeline. So two members on one timeline overlap whatever the
             # clocks say, and the lower bound must be above zero.
@@ -131,11 +141,11 @@ class _Confirmation(NamedTuple):
     latest: float
 
 
-def terms(seen: Iterable[ObservedAttempts]) -> list[Term]:
-    """Return the terms in the order of their timelines, or in the order of time if the store reports no timeline."""
+def terms(observers: Iterable[ObservedAttempts]) -> list[Term]:
+    """Derive which member was primary when from the confirmed writes. Sort by timeline, or else by time."""
     by_timeline_and_member: dict[tuple[int, str], list[_Confirmation]] = {}
     by_member: dict[str, list[_Confirmation]] = {}
-    for observer in seen:
+    for observer in observers:
         for attempt in observer.attempts:
             if not attempt.ok:
                 continue
@@ -155,7 +165,10 @@ def terms(seen: Iterable[ObservedAttempts]) -> list[Term]:
 
 
 def _terms_by_time(by_member: Mapping[str, Sequence[_Confirmation]]) -> list[Term]:
-    """Infer the terms without timelines. A long pause starts a new term: the member may have regained the role."""
+    """Infer each member's periods as primary from the times of its confirmed writes.
+
+    A long pause starts a new period, because the member may have lost and regained the role.
+    """
     unnumbered: list[Term] = []
     for member, confirmations in by_member.items():
         groups: list[list[_Confirmation]] = []
@@ -169,6 +182,7 @@ def _terms_by_time(by_member: Mapping[str, Sequence[_Confirmation]]) -> list[Ter
 
 
 def _make_term(member: str, timeline: int, confirmations: Sequence[_Confirmation]) -> Term:
+    """Summarise the writes that one member confirmed during one period as primary."""
     starts = [confirmation.earliest for confirmation in confirmations]
     ends = [confirmation.latest for confirmation in confirmations]
     return Term(

@@ -52,24 +52,24 @@ def own_failures(journal: Journal, since: float, until: float = inf) -> set[tupl
         if attempt.finished and since <= attempt.start < until and attempt.probe not in journal.unguarded:
             attempts.append(attempt)
     attempts.sort(key=start_time)
-    suspects = _collisions(attempts)
+    suspects = _find_write_collisions(attempts)
 
     # The probes of one agent slow down together, so they are judged together.
     phases = [phase for phase in journal.slow_phases if since <= phase.start < until]
     slowed = [attempt for attempt in attempts if _was_slowed(attempt.probe, phases)]
-    for start, end in _overloads(slowed, _common_phases(phases)):
+    for start, end in _find_overloads(slowed, _common_phases(phases)):
         suspects.extend(_started_between(slowed, start, end))
 
     for probe in {attempt.probe for attempt in attempts if attempt.extra == "hurried"}:
         probe_attempts = [attempt for attempt in attempts if attempt.probe == probe]
-        for start, end in _bursts(probe_attempts, journal.marks.values()):
+        for start, end in _find_failure_bursts(probe_attempts, journal.marks.values()):
             suspects.extend(_started_between(probe_attempts, start, end))
 
     return {(attempt.probe, attempt.seq) for attempt in suspects if not attempt.ok}
 
 
 def has_certain_failure(journal: Journal, since: float) -> bool:
-    """Return whether a request has failed since this time, and more traffic would not blame the observer's load."""
+    """Return whether a request has failed since this time for a reason that cannot be holdfast's own load."""
     attempts = [attempt for attempt in journal.attempts() if attempt.finished and attempt.start >= since]
     attempts.sort(key=start_time)
     failures = [attempt for attempt in attempts if not attempt.ok and attempt.status != HTTPStatus.CONFLICT]
@@ -83,7 +83,10 @@ def has_certain_failure(journal: Journal, since: float) -> bool:
 
 
 def latency_at_lowest_rate(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> float:
-    """Return the usual latency at the lowest rate, after the full rate brought trouble back. Infinite if it did not."""
+    """Return the median latency under minimal load, for a target that degraded again when the rate was raised.
+
+    Return infinity if raising the request rate never brought errors or delays back.
+    """
     successes = sorted((attempt for attempt in attempts if attempt.ok), key=start_time)
     lowest = inf
     for phase in phases:
@@ -94,11 +97,15 @@ def latency_at_lowest_rate(attempts: Sequence[Attempt], phases: Sequence[SlowPha
 
 
 def _was_slowed(probe: str, phases: Sequence[SlowPhase]) -> bool:
+    """Return whether this probe's request rate was lowered in any of these periods."""
     return any(not phase.of or probe in phase.of for phase in phases)
 
 
 def _common_phases(phases: Sequence[SlowPhase]) -> list[SlowPhase]:
-    """Return the periods in which every agent that met trouble was slow. At other times, one still loads the target."""
+    """Return the periods in which all observers that backed off were at their lowest rate at once.
+
+    At other times, one of them still loads the target.
+    """
     if not phases:
         return []
     phases_by_agent: dict[tuple[str, ...], list[SlowPhase]] = {}
@@ -115,8 +122,8 @@ def _common_phases(phases: Sequence[SlowPhase]) -> list[SlowPhase]:
 
 
 @dataclass(frozen=True, slots=True)
-class _Experiment:
-    """What one slow phase has shown."""
+class _BackoffExperiment:
+    """How the target behaved during one period at the lowest request rate."""
 
     phase: SlowPhase
     is_outage: bool  # whether requests failed in a way that overload cannot explain
@@ -126,16 +133,18 @@ class _Experiment:
 
     @property
     def helped(self) -> bool:
-        """Whether lowering the rate ended the trouble."""
+        """Whether lowering the request rate ended the failures."""
         return not self.is_outage and self.final_streak >= _CLEAN_STREAK
 
 
-def _evaluate_phases(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> list[_Experiment]:
+def _evaluate_phases(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> list[_BackoffExperiment]:
+    """Evaluate, for each period at the lowest request rate, whether the lower load ended the failures."""
     best_latency = min((attempt.seconds for attempt in attempts if attempt.ok), default=inf)
     return [_evaluate_phase(attempts, phase, late_after(best_latency)) for phase in phases]
 
 
-def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s: float) -> _Experiment:
+def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s: float) -> _BackoffExperiment:
+    """Evaluate whether the failures ended during one period at the lowest request rate, as an overload's would."""
     relapsed = False
     last_failure = phase.start
     streak = punctual_streak = 0
@@ -160,7 +169,7 @@ def _evaluate_phase(attempts: Sequence[Attempt], phase: SlowPhase, late_after_s:
     trouble_at_full_rate = 0.0
     if phase.raised is not None:
         trouble_at_full_rate = _trouble_share(_started_between(attempts, phase.raised, phase.start), late_after_s)
-    return _Experiment(phase, is_outage, relapsed, streak, trouble_at_full_rate)
+    return _BackoffExperiment(phase, is_outage, relapsed, streak, trouble_at_full_rate)
 
 
 def _trouble_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
@@ -171,7 +180,7 @@ def _trouble_share(attempts: Sequence[Attempt], late_after_s: float) -> float:
     return sum(troubled) / (len(troubled) - troubled.index(True))
 
 
-def _overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iterator[Span]:
+def _find_overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iterator[Span]:
     """Yield the periods in which our rate overloaded the target.
 
     That takes proof: trouble came back with the full rate, ended with it again, and never began at the lowest rate.
@@ -196,7 +205,7 @@ def _overloads(attempts: Sequence[Attempt], phases: Sequence[SlowPhase]) -> Iter
 
 
 def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
-    """Return when the overload began that led to this phase. An outage just before it is not part of it."""
+    """Return the start of the overload that made the observer back off. An outage just before it is excluded."""
     if phase.raised is not None:
         return phase.raised
     earliest = phase.start - _NOTICED_S
@@ -209,7 +218,7 @@ def _overload_start(attempts: Sequence[Attempt], phase: SlowPhase) -> float:
     return phase.start
 
 
-def _bursts(attempts: Sequence[Attempt], marks: Collection[float]) -> Iterator[Span]:
+def _find_failure_bursts(attempts: Sequence[Attempt], marks: Collection[float]) -> Iterator[Span]:
     """Yield the short periods of partial failure that began when the observer sped up, and ended as it slowed down."""
     groups: list[list[Attempt]] = []
     for attempt in attempts:
@@ -231,9 +240,9 @@ def _bursts(attempts: Sequence[Attempt], marks: Collection[float]) -> Iterator[S
 
 
 def _failed_at_raised_rate(attempts: Sequence[Attempt], marks: Collection[float]) -> bool:
-    """Return whether the rate was raised during these attempts, with no mark between that and the first failure.
+    """Return whether these requests began to fail after a rise in their rate, with no other event in between.
 
-    Such a mark may be a fault, which cuts off the slow requests that are left from the warm-up.
+    `marks` are the times of such events. One may be a fault, which aborts the slow requests left from the warm-up.
     """
     hurried = [attempt for attempt in attempts if attempt.extra == "hurried"]
     if not hurried:
@@ -242,8 +251,10 @@ def _failed_at_raised_rate(attempts: Sequence[Attempt], marks: Collection[float]
     return not any(hurried[-1].start <= mark <= first_failure for mark in marks)
 
 
-def _collisions(attempts: Sequence[Attempt]) -> list[Attempt]:
-    """Return the conflicts that overlapped one of our successful requests, provided that conflicts are rare."""
+def _find_write_collisions(attempts: Sequence[Attempt]) -> list[Attempt]:
+    """Return the HTTP 409 failures that overlapped another, successful request of ours, provided that 409s
+    are rare.
+    """
     conflicts = [attempt for attempt in attempts if not attempt.ok and attempt.status == HTTPStatus.CONFLICT]
     if len(conflicts) >= _MAX_COLLISION_SHARE * len(attempts):
         return []

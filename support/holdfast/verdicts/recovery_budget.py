@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from holdfast.base.explanation import SlowSettings
 from holdfast.base.inferred import mark_inferred
 
-_DELIVERED = "delivered"  # the title of a fixed allowance, for which no setting is to blame
+_DELIVERED = "startup of all pods"  # the title of a fixed allowance, for which no setting is to blame
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,17 +36,20 @@ class RecoveryBudget:
         return mark_inferred(f"{self.title}: {self.formula} = {self.seconds:g} s", "settings and fixed allowances")
 
     def cause(self, limit: float) -> str:
-        """Describe the settings as a cause if they alone exceed the limit. Otherwise, return an empty string."""
+        """Return a message that blames the settings if they allow more than `limit` seconds, or else an
+        empty string.
+        """
         if self.seconds <= limit or self.title == _DELIVERED:
             return ""
         largest = max(self.terms, key=lambda term: term.seconds)
         return SlowSettings(
-            f"the settings allow {self.seconds:g} s, the promise is {limit:g} s; "
+            f"the settings allow {self.seconds:g} s for recovery, but the limit is {limit:g} s; "
             f"the largest part is {largest.name} {largest.seconds:g} s ({self.formula})"
         )
 
 
-NOT_DERIVED = RecoveryBudget("", (), "no setting decides it", float("inf"))  # for a recovery without a known formula
+# For a recovery without a known formula.
+NOT_DERIVED = RecoveryBudget("", (), "not determined by any setting", float("inf"))
 
 KUBELET_S = 15.0  # the most that the kubelet's metrics lag behind; a fixed allowance and not a setting
 
@@ -54,7 +57,7 @@ KUBELET_S = 15.0  # the most that the kubelet's metrics lag behind; a fixed allo
 def growth(
     metrics: float, hpa_sync: float, pod_ready: float, kubelet: float = KUBELET_S, start_delay: float = 0.0
 ) -> RecoveryBudget:
-    """Return the budget for the autoscaler to scale up under load."""
+    """Return the time that the autoscaler may take to scale up under load."""
     terms = [
         ("kubelet's metrics", kubelet),
         ("metrics-server", metrics),
@@ -63,16 +66,16 @@ def growth(
     ]
     if start_delay:
         terms.append(("start delay", start_delay))
-    return budget("growth", *terms)
+    return budget("scale-up", *terms)
 
 
 def shrinking(
     window: float, steps: int, metrics: float, hpa_sync: float, kubelet: float = KUBELET_S, period: float = 15.0
 ) -> RecoveryBudget:
-    """Return the budget for the autoscaler to scale down after load, at one step every `period` seconds."""
+    """Return the time that the autoscaler may take to scale down after load, at one step every `period` seconds."""
     return budget(
-        "shrinking",
-        ("window", window),
+        "scale-down",
+        ("stabilization window", window),
         ("kubelet's metrics", kubelet),
         ("metrics-server", metrics),
         ("autoscaler", hpa_sync),
@@ -81,7 +84,7 @@ def shrinking(
 
 
 def delivered(start_delay: float = 0.0) -> RecoveryBudget:
-    """Return the budget for every pod to be ready after a deployment or a cold start."""
+    """Return the time that all pods may take to become ready after a deployment or a cold start."""
     terms = [("all Ready", 180.0)]
     if start_delay:
         terms.append(("start delay", start_delay))
@@ -89,7 +92,7 @@ def delivered(start_delay: float = 0.0) -> RecoveryBudget:
 
 
 def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
-    """Return the budget for the pods of a lost node to be rescheduled."""
+    """Return the time that Kubernetes may take to reschedule the pods of a lost node."""
     return budget(
         "pods of a lost node replaced",
         ("not-ready detection", not_ready_after),
@@ -99,7 +102,7 @@ def parts_replaced(not_ready_after: float, toleration: float) -> RecoveryBudget:
 
 
 def budget(title: str, *terms: tuple[str, float]) -> RecoveryBudget:
-    """Return the budget that is the sum of these terms, each a name and its seconds."""
+    """Build an expected recovery time by adding up named durations, such as ("lease timeout", 30)."""
     addends = tuple(Addend(name, float(seconds)) for name, seconds in terms)
     formula = " + ".join(f"{term.name} {term.seconds:g}" for term in addends)
     return RecoveryBudget(title, addends, formula, sum(term.seconds for term in addends))

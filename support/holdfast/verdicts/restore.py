@@ -53,7 +53,7 @@ class Bounds:
 
 @dataclass(frozen=True, slots=True)
 class Archived:
-    """Which writes the archive held at the pinned moment, by their sequence numbers."""
+    """Which writes the backup archive held at the time of the simulated disaster, by their sequence numbers."""
 
     surely: float = -inf  # it held every write up to this number
     possibly: float = inf  # it held no write above this number
@@ -62,7 +62,7 @@ class Archived:
 
 @dataclass(frozen=True, slots=True)
 class Loss:
-    """What became of the writes that were confirmed before the pinned moment."""
+    """How many of the writes confirmed before the simulated disaster a restored backup lacks, and their age."""
 
     confirmed: int
     lost: int
@@ -73,9 +73,9 @@ class Loss:
 
 
 def loss(attempts: Sequence[Attempt], stored: Collection[int], moment: tuple[float, float], archived: Archived) -> Loss:
-    """Compare one writer's attempts with the sequence numbers that are `stored` in the restored copy.
+    """Measure the data loss of a restore, by comparing one writer's attempts with the sequence numbers `stored`.
 
-    `moment` is the earliest and the latest time at which the pin can have been taken.
+    `moment` is the earliest and the latest possible time of the simulated disaster.
     """
     earliest_pin, latest_pin = moment
     if archived.enforced:  # whatever the copy has was archived in time

@@ -41,11 +41,12 @@ class Verdict:
 
     @property
     def kept(self) -> bool:
+        """Whether the promise was kept."""
         return self.kind == "kept"
 
     @property
     def rank(self) -> int:
-        """A key that sorts the worst verdict first: broken, then anything undecided, then kept."""
+        """A key that sorts the worst verdict first: broken, then inconclusive, then kept."""
         if self.kind == "broken":
             return 0
         if self.kept:
@@ -53,7 +54,8 @@ class Verdict:
         return 1
 
     def __str__(self) -> str:
-        return f"{self.kind}: {self.reason}"
+        label = self.kind if self.kind in ("kept", "broken") else "inconclusive"
+        return f"{label}: {self.reason}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +90,7 @@ class Measurement:
         if verdict.kind in ("broken", "inconclusive") and may_be_own_load:
             return Verdict("invalid", describe_own_failures(self.own_failures))
         if verdict.kind in ("unknown", "inconclusive") and self.evidence.slowed:
-            return replace(verdict, reason=f"{verdict.reason}; holdfast had to slow down: {REMEDY}")
+            return replace(verdict, reason=f"{verdict.reason}; holdfast had to lower its request rate: {REMEDY}")
         return verdict
 
 
@@ -134,7 +136,7 @@ def measure(
         slowed=bool(attempts and attempts[-1].slot),
     )
 
-    self_inflicted = {seq for name, seq in own_failures(journal, fault, until) if name == probe}
+    self_inflicted = {seq for failed_probe, seq in own_failures(journal, fault, until) if failed_probe == probe}
     if not self_inflicted:
         return Measurement(probe, bounds, evidence)
     other_attempts = [attempt for attempt in attempts if attempt.seq not in self_inflicted]
@@ -147,37 +149,44 @@ def judge(bounds: Downtime, limit: float, evidence: Evidence, needed: int = NEED
     if rejection:
         return rejection
 
-    summary = f"away for {bounds}, promised {limit:g} s"
+    summary = f"down for {bounds} (the limit is {limit:g} s)"
     if bounds.lower > limit:
         if evidence.relapses.count > 1:
             counts = f"{evidence.relapses.failed} of {evidence.relapses.of}"
-            return Verdict("broken", f"requests go on failing: {counts} failed after the return; {summary}")
+            return Verdict("broken", f"requests keep failing: {counts} failed after the first recovery; {summary}")
         return Verdict("broken", summary)
     if not bounds.recovered:
-        return Verdict("inconclusive", f"not seen to be back for good; away for {bounds}: observe longer")
+        return Verdict("inconclusive", f"down for {bounds}: the traffic must run longer to show a lasting recovery")
     if bounds.upper > limit:
-        return Verdict("inconclusive", f"{summary}: ask at a higher rate")
+        return Verdict("inconclusive", f"{summary}: a higher request rate is needed to measure this more precisely")
     if evidence.confirmed_after < needed:
-        return Verdict("unknown", f"only {evidence.confirmed_after} of {needed} writes confirmed after the fault")
+        return Verdict(
+            "unknown", f"only {evidence.confirmed_after} of the required {needed} requests succeeded after the fault"
+        )
     return Verdict("kept", summary)
 
 
 def _reject_weak_evidence(evidence: Evidence, needed: int) -> Verdict | None:
-    """Return a verdict if the observer did not finish, or did not see a healthy service before the fault."""
+    """Return an inconclusive verdict if the observer stopped early or saw no healthy service before the fault.
+
+    Return None if the measurement can be used.
+    """
     if evidence.interrupted:
-        return Verdict("invalid", f"the observer did not come to its end: {evidence.interrupted}")
+        return Verdict("invalid", f"the observer did not complete its measurement: {evidence.interrupted}")
     if evidence.failed_before:
-        reason = f"{evidence.failed_before} attempts had failed before the fault already"
+        reason = f"{evidence.failed_before} requests had already failed before the fault"
         if evidence.told_before:
             reason += f": {'; '.join(evidence.told_before)}"
         return Verdict("invalid", reason)
     if evidence.confirmed_before < needed:
-        return Verdict("unknown", f"only {evidence.confirmed_before} of {needed} writes confirmed before the fault")
+        return Verdict(
+            "unknown", f"only {evidence.confirmed_before} of the required {needed} requests succeeded before the fault"
+        )
     return None
 
 
 def _reject_late_observer(bounds: Downtime, limit: float, evidence: Evidence) -> Verdict | None:
-    """Return a verdict if the observer was so late that it may have changed the result.
+    """Return an inconclusive verdict if the observer's own delays may have changed the result, or else None.
 
     It cannot have missed more than its worst delay. So the measurement stands if the bounds, widened by that delay,
     are still on one side of the limit.
@@ -188,9 +197,11 @@ def _reject_late_observer(bounds: Downtime, limit: float, evidence: Evidence) ->
     is_clear_anyway = bounds.lower - late.worst > limit or bounds.upper + late.worst <= limit
     if is_clear_anyway and late.p99 <= _MAX_LATE_SLOTS * evidence.slot:
         return None
-    delay = f"{late.p99 * 1000:.0f} ms late (99 %; at worst {late.worst * 1000:.0f} ms)"
+    delay = f"{late.p99 * 1000:.0f} ms late (p99; maximum {late.worst * 1000:.0f} ms)"
     slot = f"{evidence.slot * 1000:.0f} ms"
-    return Verdict("invalid", f"the observer itself was {delay}, more than half a slot of {slot}")
+    return Verdict(
+        "invalid", f"the observer sent its requests {delay}, more than half of the {slot} between two requests"
+    )
 
 
 def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:
@@ -201,7 +212,7 @@ def errors_before(attempts: Sequence[Attempt], fault: float) -> list[str]:
 
 def describe_own_failures(failures: int) -> str:
     """Describe failures that holdfast's own load has caused, with the remedy."""
-    return f"{failures} failures came and went with holdfast's own rate, or were its requests' conflicts: {REMEDY}"
+    return f"{failures} failures were caused by holdfast's own load or by conflicts between its requests: {REMEDY}"
 
 
 @dataclass(frozen=True, slots=True)

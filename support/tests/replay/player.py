@@ -33,7 +33,7 @@ from holdfast.verdicts.recovery_budget import NOT_DERIVED
 
 RECORDINGS = Path(__file__).with_name("recordings")
 
-_TRAFFIC_CLASSES = {kind.__name__: kind for kind in (Traffic, Visitors, WayWriters, CacheWriters)}
+_TRAFFIC_CLASSES = {"Traffic": Traffic, "Visitors": Visitors, "WayWriters": WayWriters, "CacheWriters": CacheWriters}
 _READ_S = 0.4  # the fake time that each read of the journal takes, so an additional read shows in the results
 _TIME_FIELDS = ("at", "planned", "start", "sent", "end")
 

@@ -1,4 +1,4 @@
-"""The steps and the clean-up share one watch of a store's return: real steps over a fake cluster, on a fake clock."""
+"""The steps and the clean-up share one wait for a store's recovery: real steps on a fake cluster and clock."""
 
 from __future__ import annotations
 
@@ -99,8 +99,8 @@ class Story(Members):
     def _stored(self, _: object, host: str, traffic: Writers) -> list[Any]:
         if self.apart and host == "10.0.0.2":
             raise SqlError(host, "refused", "")
-        kept = [one for one in traffic.attempts(DIRECT) if one.ok][self.lost :]
-        return [StoredRow(DIRECT, one.seq, one.checksum) for one in kept]
+        kept = [write for write in traffic.attempts(DIRECT) if write.ok][self.lost :]
+        return [StoredRow(DIRECT, write.seq, write.checksum) for write in kept]
 
     @property
     def apart(self) -> str:  # type: ignore[override]
@@ -145,7 +145,7 @@ def green(story: Story) -> float:
     return story.time
 
 
-def test_the_calm_is_watched_while_the_writes_must_hold(story: Story) -> None:
+def test_health_checks_during_a_step_count_towards_the_stable_period(story: Story) -> None:
     ended = green(story)
     story.clean_up()
     assert story.time == ended
@@ -154,14 +154,14 @@ def test_the_calm_is_watched_while_the_writes_must_hold(story: Story) -> None:
 
 
 @pytest.mark.parametrize("bad", [(22.0, 23.0), (4.0, 21.0)], ids=["a relapse", "a late member"])
-def test_only_the_time_since_the_last_bad_look_is_calm(story: Story, bad: tuple[float, float]) -> None:
+def test_the_stable_period_starts_after_the_last_failed_health_check(story: Story, bad: tuple[float, float]) -> None:
     story.missing = lambda at: bad[0] <= at < bad[1]
     ended = green(story)
     story.clean_up()
     assert bad[1] + 5 <= story.time < ended + 5
 
 
-def test_a_bad_look_in_the_clean_up_voids_the_earlier_ones(story: Story) -> None:
+def test_a_failed_health_check_in_the_clean_up_resets_the_stable_period(story: Story) -> None:
     ended = green(story)
     story.missing = lambda at: at < ended + 1
     story.clean_up()
@@ -178,7 +178,7 @@ def test_a_bad_look_in_the_clean_up_voids_the_earlier_ones(story: Story) -> None
     ],
     ids=["a pause", "a clean-up", "a change", "a fault"],
 )
-def test_the_calm_begins_anew_after(story: Story, meanwhile: Callable[[Story], None]) -> None:
+def test_the_stable_period_restarts_after(story: Story, meanwhile: Callable[[Story], None]) -> None:
     green(story)
     meanwhile(story)
     begun = story.time
@@ -186,7 +186,7 @@ def test_the_calm_begins_anew_after(story: Story, meanwhile: Callable[[Story], N
     assert story.time >= begun + 5
 
 
-def test_a_system_s_own_check_of_its_health_is_not_made_between_its_steps(story: Story) -> None:
+def test_a_plugins_health_check_is_not_run_between_steps(story: Story) -> None:
     story.world.installation.subject = ""
     ended = green(story)
     assert story.looks == []
@@ -203,19 +203,19 @@ def test_a_store_that_never_recovers_takes_its_longest_limit(story: Story, write
     with raises_explained(Broken, headline=r"not follow again.*waited .*began \d+ s after"):
         story.complete(whole)
     assert story.time >= whole
-    with raises_explained(Unknown, headline="not all.*database.*read"):
+    with raises_explained(Unknown, headline="database.*not all.*read"):
         story.data()
-    with raises_explained(Broken, headline="returned.*full strength"):
+    with raises_explained(Broken, headline="not fully recovered"):
         story.clean_up()
     assert story.time <= whole + 20
 
 
-def test_with_the_ledger_as_its_only_step_too(story: Story) -> None:
+def test_a_data_check_alone_also_waits_only_for_the_longest_limit(story: Story) -> None:
     story.away, story.missing = inf, lambda at: at > 0
     story.strike()
     with pytest.raises(Unknown):
         story.data()
-    with raises_explained(Broken, headline="returned.*full strength"):
+    with raises_explained(Broken, headline="not fully recovered"):
         story.clean_up()
     assert 120 <= story.time <= 140
 
@@ -253,23 +253,23 @@ def test_a_shortened_wait_adds_the_earlier_time_and_keeps_the_observations(story
     assert explanation.remedies == ("Wait.",)
 
 
-def test_a_loss_is_found_although_a_member_stays_away(story: Story) -> None:
+def test_data_loss_is_found_although_a_member_stays_down(story: Story) -> None:
     story.lost = 3
     without_a_member(story)
     assert "confirmed writes missing after failover: 3" in story.data()
     assert story.time <= 140
 
 
-def test_what_cannot_be_seen_without_that_member_is_neither_kept_nor_broken(story: Story) -> None:
+def test_checks_that_need_a_missing_member_are_inconclusive(story: Story) -> None:
     without_a_member(story)
-    with raises_explained(Unknown, headline="not all.*database.*read"):
+    with raises_explained(Unknown, headline="database.*not all.*read"):
         story.data()
-    with raises_explained(Unknown, headline="cannot be watched"):
+    with raises_explained(Unknown, headline="cannot be checked for a second primary"):
         split_brain.signs(story.world)
     assert story.time <= 140
 
 
-def test_a_store_that_is_late_is_still_read_and_seen_calm(story: Story) -> None:
+def test_a_store_that_recovers_late_is_still_read_back_and_checked_for_stability(story: Story) -> None:
     story.away, story.missing = 100.0, lambda at: 0 < at < 110
     story.strike()
     with pytest.raises(Broken):

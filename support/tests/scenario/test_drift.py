@@ -1,4 +1,4 @@
-"""What counts as another arrangement of the shop after a fault."""
+"""What counts as configuration drift after a fault."""
 
 from __future__ import annotations
 
@@ -48,37 +48,40 @@ def read(objects: Objects) -> Arrangement:
     ],
     ids=["nothing", "size of what is scaled", "status", "notes of the platform"],
 )
-def test_what_nobody_sets_is_not_compared(change: Callable[[Objects], object]) -> None:
+def test_fields_that_kubernetes_manages_are_not_compared(change: Callable[[Objects], object]) -> None:
     assert told(change) == []
 
 
 @pytest.mark.parametrize(
     ("change", "said"),
     [
-        (lambda shop: shop["deployments"][1]["spec"].update(replicas=1), "deployments nginx has another spec.replicas"),
+        (
+            lambda shop: shop["deployments"][1]["spec"].update(replicas=1),
+            "deployments nginx: spec.replicas has changed",
+        ),
         (
             lambda shop: shop["deployments"][0]["spec"]["template"]["containers"][0].update(image="shop:2"),
-            "deployments django has another spec.template.containers[0].image",
+            "deployments django: spec.template.containers[0].image has changed",
         ),
         (
             lambda shop: shop["deployments"][0]["metadata"]["labels"].update(app="other"),
-            "deployments django has another labels.app",
+            "deployments django: labels.app has changed",
         ),
-        (lambda shop: shop["configmaps"][0]["data"].update(MODE="b"), "configmaps redis-config has another data.MODE"),
-        (lambda shop: shop["configmaps"].clear(), "configmaps redis-config is gone"),
+        (lambda shop: shop["configmaps"][0]["data"].update(MODE="b"), "configmaps redis-config: data.MODE has changed"),
+        (lambda shop: shop["configmaps"].clear(), "configmaps redis-config was deleted"),
         (
             lambda shop: shop.update(networkpolicies=[{"metadata": {"name": "cut"}, "spec": {}}]),
-            "networkpolicies cut was not there before",
+            "networkpolicies cut was added",
         ),
     ],
     ids=["size", "image", "label", "configuration", "gone", "new"],
 )
-def test_what_is_set_differently_is_named_without_its_value(change: Callable[[Objects], object], said: str) -> None:
+def test_a_changed_setting_is_named_without_its_value(change: Callable[[Objects], object], said: str) -> None:
     assert told(change) == [said]
 
 
 @pytest.mark.parametrize("kind", ["poddisruptionbudgets", "ingresses", "resourcequotas", "secrets"])
-def test_what_was_mended_around_a_system_is_a_change_and_what_the_platform_notes_is_none(kind: str) -> None:
+def test_a_fix_to_a_related_object_counts_as_a_change_but_a_status_update_does_not(kind: str) -> None:
     def seen(version: str, **body: Any) -> list[object]:
         objects = {kind: [{"metadata": {"name": "a", "resourceVersion": version}, **body}]}
         return surroundings(MagicMock(cluster=MagicMock(list=lambda asked, _: objects.get(asked, []))))

@@ -56,6 +56,8 @@ def test_the_end_of_a_scenario_keeps_a_stated_duration(waited, up_to, waits):
 def test_only_a_member_that_had_confirmed_nothing_before_has_taken_over():
     world, _ = frozen(up_to=True)
     assert not world.incident.is_spent()
-    later = [replace(one, answered_by="db-2") if one.start > 50 else one for one in attempts("sales", 20)]
+    later = [
+        replace(attempt, answered_by="db-2") if attempt.start > 50 else attempt for attempt in attempts("sales", 20)
+    ]
     world.incident.traffic = customers(later)
     assert world.incident.succeeded() == pytest.approx(50.15)

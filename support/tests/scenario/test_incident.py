@@ -1,4 +1,4 @@
-"""One incident after another: judged against its limit, with the causes that were seen beside the customers."""
+"""An incident's downtime is judged against its limit, and reported with the observed causes."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def seen_by(incident: Any) -> Any:
         (20.0, 15.0, "kept", ""),
         (44.0, 15.0, "broken", "pods confirm no write although the leader does"),
         (0.0, 44.0, "broken", ""),  # new connections to the leader are what shows it
-        (44.0, 44.0, "broken", "customers were told: "),
+        (44.0, 44.0, "broken", "customers got the error: "),
     ],
 )
 def test_sales_and_new_connections_must_be_served_in_time(
@@ -67,21 +67,21 @@ def test_sales_and_new_connections_must_be_served_in_time(
 
 
 @pytest.mark.parametrize(("away", "verdict"), [(20.0, "kept"), (44.0, "broken")])
-def test_a_database_without_customers_is_judged_by_the_writers_of_the_suite(away: float, verdict: str) -> None:
+def test_a_database_without_customers_is_judged_by_holdfasts_writers(away: float, verdict: str) -> None:
     run = ended(attempts(DIRECT, away))
     traffic = Traffic(run, "l", DIRECT, run.journal, who="programs", written="writes")
     judged = seen_by(happened(PostgresFailover(NO_WORLD, traffic, POD, DATABASE, SETTINGS))).judge(30)
     assert judged.verdict.kind == verdict
-    assert "programs were told" in "\n".join(judged.causes)
+    assert "programs got the error" in "\n".join(judged.causes)
     assert "pods confirm" not in "\n".join(judged.causes), "there is no application that could be late"
-    assert "programs away" in dict(judged.figures)
+    assert "downtime of programs" in dict(judged.figures)
 
 
-def test_a_second_failure_is_counted_from_itself() -> None:
+def test_recovery_from_a_second_failure_is_timed_from_that_failure() -> None:
     second = SecondFailure(POD, INJECTION, Moment(FAULT + 10, FAULT + 10.5))
     judged = judge_second(seen_by(failover(attempts(SALES, 35.0))), second, 30)
     assert judged.verdict.kept
-    assert dict(judged.figures)["customers away"] == "24.40 to 25.05 s"
+    assert dict(judged.figures)["downtime of customers"] == "24.40 to 25.05 s"
 
 
 def test_enough_customers_must_be_served_after_the_moment_that_counts(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -91,7 +91,7 @@ def test_enough_customers_must_be_served_after_the_moment_that_counts(monkeypatc
     assert awaited == [FAULT + 10.5]
 
 
-def test_a_master_that_stays_away_is_explained_by_its_redis() -> None:
+def test_a_redis_primary_that_stays_down_is_explained_by_the_store() -> None:
     lost = seen_by(happened(MasterFailover(NO_WORLD, customers(attempts(SALES, 44.0)), POD, CACHE)))
     judged = lost.judge(30)
     assert judged.verdict.kind == "broken"
@@ -101,22 +101,25 @@ def test_a_master_that_stays_away_is_explained_by_its_redis() -> None:
 def test_the_list_of_sales_is_read_when_the_application_is_back() -> None:
     traffic = MagicMock()
     traffic.listed.side_effect = [Unknown("no application instance answers"), []]
-    assert ledger._listed(fake(traffic=traffic, world=fake(things=Things()))) == []
+    assert ledger._read_through_application(fake(traffic=traffic, world=fake(things=Things()))) == []
 
 
-def test_what_nobody_broke_cannot_be_judged() -> None:
+def test_a_verdict_without_a_fault_is_inconclusive() -> None:
     world = World(MagicMock(), "js503")
-    with raises_explained(Unknown, headline="nothing was broken yet"):
+    with raises_explained(Unknown, headline="no fault has been injected"):
         PostgresFailover.of(world)
     world.incident = happened(MasterFailover(world, customers([]), POD, watched()))
     assert Incident.of(world) is world.incident
-    with raises_explained(Unknown, headline="tells nothing.*db-0"):
+    with raises_explained(Unknown, headline="does not apply.*db-0"):
         PostgresFailover.of(world)
 
 
 @pytest.mark.parametrize(("longer", "kept"), [(0.5, True), (0.1, False), (1.0, False)])
-def test_customers_who_wait_longer_are_told_from_those_of_before(longer: float, kept: bool) -> None:
-    slow = [replace(one, end=one.end + longer) if one.start >= IN_EFFECT else one for one in attempts(SALES)]
+def test_added_latency_is_measured_against_the_latency_before_the_fault(longer: float, kept: bool) -> None:
+    slow = [
+        replace(attempt, end=attempt.end + longer) if attempt.start >= IN_EFFECT else attempt
+        for attempt in attempts(SALES)
+    ]
     incident = happened(Incident(NO_WORLD, customers(slow), None))
     incident.world = fake(things=fake(get=lambda _: fake(open=[])))  # the failure is over
     assert served.grew_by(0.45, 0.75).matches(served.waits(incident)) is kept
@@ -126,24 +129,32 @@ def test_customers_who_wait_longer_are_told_from_those_of_before(longer: float, 
 
 
 @pytest.mark.parametrize(("longer", "kept"), [(0.5, True), (0.9, False)])
-def test_answers_that_were_slow_just_before_the_fault_are_not_the_usual_ones(longer: float, kept: bool) -> None:
+def test_slow_responses_just_before_the_fault_are_not_the_baseline(longer: float, kept: bool) -> None:
     ends = IN_EFFECT + 20
-    added = [(one, 0.3 if one.start < FAULT else longer if one.start <= ends else 0) for one in attempts(SALES)]
-    incident = happened(Incident(NO_WORLD, customers([replace(one, end=one.end + more) for one, more in added]), None))
+    added = [
+        (attempt, 0.3 if attempt.start < FAULT else longer if attempt.start <= ends else 0)
+        for attempt in attempts(SALES)
+    ]
+    incident = happened(
+        Incident(NO_WORLD, customers([replace(attempt, end=attempt.end + more) for attempt, more in added]), None)
+    )
     incident.injection = fake(fault=fake(seconds=20), before=INJECTION.before, after=INJECTION.after)
     incident.world = fake(things=fake(get=lambda _: fake(open=[])))
     assert served.grew_by(0.45, 0.75).matches(served.waits(incident)) is kept
 
 
-def test_customers_who_get_nothing_while_others_should_only_wait_are_told_of() -> None:
-    away = [replace(one, outcome="fail", error="504") if one.start >= IN_EFFECT else one for one in attempts(SALES)]
+def test_failed_requests_are_reported_when_only_a_delay_is_expected() -> None:
+    away = [
+        replace(attempt, outcome="fail", error="504") if attempt.start >= IN_EFFECT else attempt
+        for attempt in attempts(SALES)
+    ]
     incident = happened(Incident(NO_WORLD, customers(away), None))
     incident.world = fake(things=fake(get=lambda _: fake(open=[])))
     assert "customers got nothing: 504" in mismatch(served.grew_by(0.45, 0.75), served.waits(incident))
 
 
-def test_customers_are_back_only_when_the_last_of_their_kinds_is() -> None:
+def test_the_slowest_kind_of_traffic_decides_the_recovery_time() -> None:
     traffic = customers([*attempts(SALES, 1.0), *attempts("pages", 40.0)])
     traffic.beside, traffic.titles = ["pages"], {"pages": "pages"}
     verdict = seen_by(happened(Incident(NO_WORLD, traffic, None))).judge(30).verdict
-    assert (verdict.kind, verdict.reason) == ("broken", "pages: away for 39.85 to 40.15 s, promised 30 s")
+    assert (verdict.kind, verdict.reason) == ("broken", "pages: down for 39.85 to 40.15 s (the limit is 30 s)")

@@ -71,6 +71,6 @@ def test_without_a_shell_the_specification_decides(answer: Answer, folder: str, 
     assert found(folder, answer) == point
 
 
-def test_a_missing_right_is_not_taken_for_a_missing_shell() -> None:
+def test_a_missing_permission_is_not_mistaken_for_a_missing_shell() -> None:
     with pytest.raises(Forbidden):
         found("/data", raising(Forbidden(403, "Forbidden", "pods/exec")))

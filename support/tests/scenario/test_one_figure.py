@@ -1,4 +1,4 @@
-"""One outage has one figure in verdict, table and chart; an invalid one has none; a lost write is no success."""
+"""Verdict, table and chart show the same downtime, or none if it is invalid. Lost writes count as failures."""
 
 from dataclasses import replace
 from math import inf
@@ -30,7 +30,7 @@ def report(monkeypatch):
     made = SimpleNamespace(rows=[], charts=[], figures=[])
 
     def attach(_, told):
-        made.rows += [PublishedOutage(**one) for one in (told if isinstance(told, list) else [told])]
+        made.rows += [PublishedOutage(**fields) for fields in (told if isinstance(told, list) else [told])]
 
     monkeypatch.setattr(published, "attach_json", attach)
     monkeypatch.setattr(judgement, "failover_chart", lambda chart: made.charts.append(chart) or "")
@@ -44,7 +44,7 @@ def report(monkeypatch):
 
 
 def crash(sales, **ways):
-    traffic = customers([*sales, *(one for own in ways.values() for one in own)])
+    traffic = customers([*sales, *(attempt for endpoint_attempts in ways.values() for attempt in endpoint_attempts)])
     traffic.beside, traffic.titles = list(ways), {SALES: "sales", **{name: f"by {name}" for name in ways}}
     traffic.journal.marks["before"] = FAULT
     return seen_by(happened(Incident(NO_WORLD, traffic, None), injection=CRASH))
@@ -52,7 +52,10 @@ def crash(sales, **ways):
 
 def slow(found, since, seconds):
     """Requests that hang for so long, and then succeed."""
-    return [replace(one, end=since + seconds) if since <= one.start < since + seconds else one for one in found]
+    return [
+        replace(attempt, end=since + seconds) if since <= attempt.start < since + seconds else attempt
+        for attempt in found
+    ]
 
 
 def failed_early(found):
@@ -75,7 +78,7 @@ def test_verdict_table_and_chart_have_the_same_figure(report, sales):
     told = report(incident)
     (row,), (chart,) = told.rows, told.charts
     (drawn,) = chart.bounds
-    assert f"away for {length_of(row)}" in verdict.reason
+    assert f"down for {length_of(row)}" in verdict.reason
     assert (chart.title, drawn.words) == (f"Sales: {verdict.reason}", length_of(row))
     assert (drawn.lower.length, drawn.upper.length) == pytest.approx((row.least, row.most or inf))
 
@@ -90,9 +93,9 @@ def test_an_outage_knows_how_many_requests_failed(report, judged, away, failed):
     assert (row.failed, row.is_pause) == (failed, not failed)
 
 
-def test_answers_that_only_hang_are_not_told_as_failures(report):
+def test_requests_that_only_hang_are_not_reported_as_failures(report):
     rows = report(crash(slow(slow(attempts(SALES), FAULT, 3), FAULT + 20, 2))).rows
-    told = [(one.another, published.figure_of(one).partition(" for ")[0]) for one in rows]
+    told = [(row.another, published.figure_of(row).partition(" for ")[0]) for row in rows]
     assert told == [(False, "no request failed, but answers hung"), (True, "no request failed, but answers hung")]
 
 
@@ -100,12 +103,12 @@ def test_a_time_from_a_later_moment_has_its_own_limit_beside_the_whole_outage(re
     incident = crash(attempts(SALES, 35))
     incident.judge(10, Moment(FAULT + 30, FAULT + 30.5), after="it had ended")
     told = report(incident)
-    rows = [(one.after, length_of(one), one.promised) for one in told.rows]
+    rows = [(row.after, length_of(row), row.promised) for row in told.rows]
     assert rows == [("it had ended", "4.40 to 5.05 s", 10), ("", "34.85 to 35.15 s", None)]
     drawn = {name: (span.start, words) for name, _, span, words in _brackets(told.charts[0])}
     assert drawn == {
-        "away after it had ended": (30, "4.40 to 5.05 s"),
-        "away in all": (pytest.approx(-0.1), "34.85 to 35.15 s"),
+        "down after it had ended": (30, "4.40 to 5.05 s"),
+        "down in total": (pytest.approx(-0.1), "34.85 to 35.15 s"),
         "promised at most": (30, "10 s"),
     }
 
@@ -120,23 +123,23 @@ def test_a_time_from_a_later_moment_has_its_own_limit_beside_the_whole_outage(re
         (attempts("proxy", 1)[200:], "unknown"),
     ],
 )
-def test_the_worst_way_decides_and_is_named(report, other, kind):
+def test_the_worst_endpoint_decides_and_is_named(report, other, kind):
     incident = crash(attempts(SALES, 20), proxy=other)
     verdict = incident.judge(30).verdict
     assert (verdict.kind, verdict.reason.partition(":")[0]) == (kind, "by proxy")
     told, ways = report(incident), [] if kind in ("invalid", "unknown") else ["by proxy", "sales"]
-    assert [one.who for one in told.rows] == [one.name for one in told.charts[0].bounds] == ways
+    assert [row.who for row in told.rows] == [row.name for row in told.charts[0].bounds] == ways
 
 
-def test_a_way_that_is_certainly_late_counts_beside_one_that_was_not_measured(report):
+def test_an_endpoint_over_the_limit_breaks_the_promise_even_if_another_was_not_measured(report):
     incident = crash(attempts(SALES, 44), proxy=failed_early(attempts("proxy", 50)))
     judged = incident.judge(30)
-    assert (judged.verdict.kind, dict(judged.figures)["by proxy away"][:12]) == ("broken", "not measured")
-    assert [one.who for one in report(incident).rows] == ["sales"]
+    assert (judged.verdict.kind, dict(judged.figures)["downtime of by proxy"][:12]) == ("broken", "not measured")
+    assert [row.who for row in report(incident).rows] == ["sales"]
 
 
 @pytest.mark.parametrize("how", ["failed before", "too few", "found faulty afterwards"])
-def test_an_invalid_figure_stands_nowhere(report, how):
+def test_an_invalid_measurement_is_never_shown(report, how):
     sales = attempts(SALES, 44)
     incident = crash({"failed before": failed_early(sales), "too few": sales[200:]}.get(how, sales))
     incident.judge(30)
@@ -146,7 +149,7 @@ def test_an_invalid_figure_stands_nowhere(report, how):
     assert "43.8" not in f"{told.charts[0].title} {told.figures}"
 
 
-def test_a_green_result_tells_its_last_streak(report):
+def test_a_passing_result_reports_its_final_streak(report):
     incident = crash(attempts(SALES, 20))
     incident.judge(30)
     (row,) = report(incident).rows
@@ -156,7 +159,7 @@ def test_a_green_result_tells_its_last_streak(report):
 def test_an_error_is_a_failure_on_the_chart_although_its_write_may_be_stored(report):
     incident = crash(attempts(SALES, 20, outcome="info", status=500))
     incident.judge(30)
-    assert sum(one.outcome == FAIL for one in report(incident).charts[0].series[0].points) == 200
+    assert sum(point.outcome == FAIL for point in report(incident).charts[0].series[0].points) == 200
 
 
 @pytest.mark.parametrize("judged_first", [True, False])
@@ -169,27 +172,27 @@ def test_lost_writes_count_into_the_outage_and_are_marked(report, judged_first):
     if not judged_first:
         assert "18.85 to 19.15 s" in incident.judge(30).verdict.reason
     told = report(incident)
-    assert [(length_of(one), one.lost) for one in told.rows] == [("18.85 to 19.15 s", 160)]
+    assert [(length_of(row), row.lost) for row in told.rows] == [("18.85 to 19.15 s", 160)]
     assert "18.85 to 19.15 s" in told.charts[0].title
-    assert sum(one.outcome == LOST for one in told.charts[0].series[0].points) == 165
+    assert sum(point.outcome == LOST for point in told.charts[0].series[0].points) == 165
 
 
-def test_lost_writes_are_placed_in_time_with_one_answer():
+def test_lost_writes_are_reported_with_their_timing_and_a_sample_response():
     incident = crash(attempts(SALES, 3))
     assert lose(incident, 20, 20.5) == [
         "lost writes were confirmed: 5 before the fault (-9.9 to -9.6 s)",
-        "for example, one was answered by db-1 with status 200",
+        "for example, one lost write was confirmed by db-1 with status 200",
     ]
-    some = [one for one in attempts(SALES) if one.seq in (310, 600)]
+    some = [attempt for attempt in attempts(SALES) if attempt.seq in (310, 600)]
     assert "1 during the fault (at +1.1 s), 1 after the fault (at +30." in lost_writes.describe_timing(some, FAULT, 33)
 
 
-def test_the_answer_to_a_lost_write_is_short_and_has_no_secret():
+def test_the_response_to_a_lost_write_is_shortened_and_redacted():
     told = lost_writes.describe_response("w", attempts(SALES)[0], "status 200: password=hunter" + "22 " + "x" * 900)
     assert ("hunter" in told, len(told) < 250) == (False, True)
 
 
-def test_one_slow_answer_among_quick_ones_is_no_outage():
+def test_one_slow_response_among_fast_ones_is_not_an_outage():
     found = attempts(SALES)
     found[400] = replace(found[400], end=found[400].start + 1.1)
     seen = longest(gaps(found, FAULT))
@@ -218,11 +221,14 @@ def test_the_budget_of_a_store_does_not_cover_a_proxy(report, proxied, covered):
     incident.traffic.proxied = proxied
     figures = dict(incident.judge(60).figures)
     assert ("remark" in figures, report(incident).charts[0].bar is not None) == (covered, covered)
-    assert ("for the store alone" in figures["bar"]) == bool(proxied)
+    assert ("for the store alone" in figures["recovery budget"]) == bool(proxied)
 
 
-def test_a_failure_says_each_thing_once():
-    sales = [replace(one, error=f"error {one.seq % 2}") if not one.ok else one for one in attempts(SALES, 44)]
+def test_a_failure_message_has_no_repetitions():
+    sales = [
+        replace(attempt, error=f"error {attempt.seq % 2}") if not attempt.ok else attempt
+        for attempt in attempts(SALES, 44)
+    ]
     with pytest.raises(Broken) as broken:
         demand_writes(crash(sales), "cache", 30)
     explanation = broken.value.explanation
@@ -234,7 +240,7 @@ def test_a_failure_says_each_thing_once():
 
 @pytest.mark.parametrize(("learned", "shown"), [({"192.0.2.7": "db-1"}, "db-1"), ({}, "")])
 def test_a_chart_names_the_new_primary_and_no_address(report, monkeypatch, learned, shown):
-    incident = crash([replace(one, answered_by="192.0.2.7") for one in attempts(SALES, 3)])
+    incident = crash([replace(attempt, answered_by="192.0.2.7") for attempt in attempts(SALES, 3)])
     incident.leader = SimpleNamespace(name="db-0")
     store = incident.traffic.members = SimpleNamespace(aliases={}, pods=list)
     monkeypatch.setattr(Incident, "figures", lambda *_: store.aliases.update(learned) or ())

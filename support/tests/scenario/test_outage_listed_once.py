@@ -33,7 +33,7 @@ def test_a_release_and_its_rollback_are_two_outages() -> None:
     release, rollback = outages_of(traffic_with({"looks": [*FLAPPING, (110, 112), (113, 120)]}))
     assert (length_of(release), release.successes_between) == ("12.85 to 13.15 s", 35)
     assert "failed, on and off for 12.85" in figure_of(release)
-    assert length_of(rollback) == "at least 9.85 s, and not over when the observation ended"
+    assert length_of(rollback) == "at least 9.85 s with no recovery observed"
 
 
 @pytest.mark.parametrize(("success_s", "count"), [(4.5, 1), (5.5, 2)])

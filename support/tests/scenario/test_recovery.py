@@ -1,4 +1,4 @@
-"""When the shop counts as whole again after a fault."""
+"""When a system counts as fully recovered after a fault."""
 
 from __future__ import annotations
 
@@ -36,23 +36,23 @@ def problems(state: PartState, before: int = 3, **others: Sequence[str]) -> Sequ
     return recovery.is_fully_recovered().complaints(seen)
 
 
-def test_everything_complete_is_whole() -> None:
+def test_a_system_with_all_pods_ready_has_recovered() -> None:
     assert problems(APPLICATION, customers=[]) == []
 
 
 @pytest.mark.parametrize(
     ("application", "why"),
     [
-        (replace(APPLICATION, pods=[POD, POD, POD, replace(POD, name="d", leaving=True)]), "d is leaving still"),
-        (replace(APPLICATION, desired=5, pods=[POD] * 5), "django is set to 5 replicas, 3 before the fault"),
+        (replace(APPLICATION, pods=[POD, POD, POD, replace(POD, name="d", leaving=True)]), "d is still terminating"),
+        (replace(APPLICATION, desired=5, pods=[POD] * 5), "django is set to 5 replicas, but had 3 before the fault"),
     ],
     ids=["an instance leaves", "it has grown"],
 )
-def test_a_shop_that_is_still_changing_is_not_whole(application: PartState, why: str) -> None:
+def test_a_system_that_is_still_changing_has_not_recovered(application: PartState, why: str) -> None:
     assert problems(application) == [why]
 
 
-def test_a_part_may_become_smaller() -> None:
+def test_an_autoscaled_workload_may_scale_down() -> None:
     assert problems(APPLICATION, before=5) == []
 
 
@@ -83,11 +83,13 @@ def test_an_unexplained_restart_says_how_the_container_ended() -> None:
         ([], "Error, exit code 137"),
     ],
 )
-def test_an_instance_that_was_restarted_for_its_liveness_probe_is_told_as_that(events: list[str], why: str) -> None:
+def test_a_restart_by_the_liveness_probe_is_reported_with_that_cause(events: list[str], why: str) -> None:
     restarted = replace(POD, name="django-1", uid="u1", restarts=1, last_end="Error, exit code 137")
     parts = MagicMock(pods=lambda word: [restarted] if word == "application" else [])
     system = MagicMock(profile=SHOP, parts=parts)
-    system.cluster.list.return_value = [{"message": one, "lastTimestamp": "2026-01-01T10:00:05Z"} for one in events]
+    system.cluster.list.return_value = [
+        {"message": message, "lastTimestamp": "2026-01-01T10:00:05Z"} for message in events
+    ]
     before = {"u0": ("database", "db-0", 0), "u1": ("application", "django-1", 0)}
     seen = recovery.Restarts(before, {"db-0"}, since="2026-01-01T10:00:00").unexpected(system)
     assert seen == [f"django-1 has restarted once ({why})"]
@@ -98,7 +100,7 @@ def test_an_instance_that_was_restarted_for_its_liveness_probe_is_told_as_that(e
 def test_a_proper_name_that_was_hit_has_no_article() -> None:
     restarted = replace(POD, name="django-1", uid="u1", restarts=2)
     system = MagicMock(profile=SHOP, parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []))
-    system.cluster.list.return_value = [{"message": one, "lastTimestamp": "2026"} for one in (FAILED, KILLED)]
+    system.cluster.list.return_value = [{"message": message, "lastTimestamp": "2026"} for message in (FAILED, KILLED)]
     (told,) = recovery.Restarts({"u0": ("dash", "dash-0", 0)}, {"dash-0"}).unexpected(system)
     assert told.startswith("django-1 has restarted 2 times (its liveness probe failed after dash was hit")
 
@@ -111,7 +113,7 @@ def test_a_restart_that_no_fault_explains_is_the_cause_of_a_red_scenario(
         monkeypatch.setattr(lifecycle, name, lambda *_: [])
     restarted = replace(POD, name="django-1", uid="u1", restarts=1)
     system = MagicMock(profile=SHOP, parts=MagicMock(pods=lambda word: [restarted] if word == "application" else []))
-    system.cluster.list.return_value = [{"message": one, "lastTimestamp": "2026"} for one in (FAILED, KILLED)]
+    system.cluster.list.return_value = [{"message": message, "lastTimestamp": "2026"} for message in (FAILED, KILLED)]
     world = MagicMock(things=Things(), installation=system, contradiction="")
     restarts = recovery.Restarts({"u0": ("database", "db-0", 0)}, {"db-0"})
     world.things.put(Injector(world, MagicMock(), restarts, {}, {}, lasting))
@@ -120,7 +122,7 @@ def test_a_restart_that_no_fault_explains_is_the_cause_of_a_red_scenario(
     assert capfd.readouterr().out.split() == labelled(CAUSE, why).split()
 
 
-def test_restarts_of_a_sidecar_count_wherever_it_is_listed_and_those_of_a_preparation_do_not() -> None:
+def test_sidecar_restarts_count_but_init_container_restarts_do_not() -> None:
     ended = {"terminated": {"reason": "OOMKilled", "exitCode": 137}}
     early = [{"name": "migrate", "restartCount": 5}, {"name": "proxy", "restartCount": 2, "lastState": ended}]
     spec = {"initContainers": [{"name": "migrate"}, {"name": "proxy", "restartPolicy": "Always"}]}

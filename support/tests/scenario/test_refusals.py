@@ -1,4 +1,4 @@
-"""What must be refused: done, refused for another reason, or with a trace, it is named."""
+"""A request that must be rejected is reported if it succeeds, fails for another reason, or has side effects."""
 
 from __future__ import annotations
 
@@ -42,14 +42,14 @@ def attempt(status: int, text: str = '{"error": "taken"}', path: str = "/x", con
         (InvalidRequests("Taking a name", []), "not attempted"),
     ],
 )
-def test_what_is_not_refused_for_its_reason_is_named(seen: InvalidRequests, words: str) -> None:
+def test_a_request_that_is_not_rejected_for_the_expected_reason_is_reported(seen: InvalidRequests, words: str) -> None:
     matcher = is_refused_because(TAKEN)
     assert matcher.matches(attempt(409))
     assert matcher.matches(attempt(400, path="/sale"))
     assert words in mismatch(matcher, seen)
 
 
-def test_a_trace_is_named_and_nobody_who_looked_is_unknown() -> None:
+def test_side_effects_are_reported_and_unchecked_ones_are_inconclusive() -> None:
     demand_unchanged(InvalidRequests("Taking a name", [], list))
     with raises_explained(Broken, headline="Taking a name.*changed"):
         demand_unchanged(InvalidRequests("Taking a name", [], lambda: ["1 row is new"]))
@@ -58,7 +58,7 @@ def test_a_trace_is_named_and_nobody_who_looked_is_unknown() -> None:
 
 
 @pytest.mark.parametrize("table", [None, [], [{"mistake": "something else"}]])
-def test_a_table_of_mistakes_has_known_ones_only(table: Any) -> None:
+def test_a_table_may_list_only_known_mistakes(table: Any) -> None:
     with raises_explained(Unknown, headline="table of mistakes"):
         mistakes_of(table, ["a quantity of zero"])
 

@@ -52,36 +52,42 @@ def both(ips: Sequence[str]) -> dict[str, str]:
 @pytest.mark.parametrize("ips", [V4, V6])
 def test_a_dual_stack_service_is_read_in_the_family_of_the_pods(ips: Sequence[str]) -> None:
     assert told("workload", ALL, both(V4), both(V6), ips=ips) == []
-    lost = [both(one[:1] if one == ips else one) for one in (V4, V6)]
-    assert told("workload", ALL, *lost, ips=ips) == [f"db does not lead to the ready {ips[1]}"]
+    lost = [both(family_ips[:1] if family_ips == ips else family_ips) for family_ips in (V4, V6)]
+    assert told("workload", ALL, *lost, ips=ips) == [f"db does not route to the ready pods at {ips[1]}"]
 
 
 @pytest.mark.parametrize("section", ["database", "versions"])
 @pytest.mark.parametrize("selector", [PRIMARY, None], ids=["by a label", "by a controller"])
 def test_a_service_may_have_the_pods_of_one_role_or_version(section: str, selector: Json | None) -> None:
     assert told(section, selector, {V4[0]: "db-0"}) == []
-    assert told(section, selector)[0] == "db leads nowhere"
+    assert told(section, selector)[0] == "db has no ready endpoints"
 
 
 def test_a_service_of_a_plain_workload_must_have_all_its_pods() -> None:
-    assert told("workload", PRIMARY, {V4[0]: "db-0"}) == [f"db does not lead to the ready {V4[1]}"]
+    assert told("workload", PRIMARY, {V4[0]: "db-0"}) == [f"db does not route to the ready pods at {V4[1]}"]
 
 
 def test_a_member_that_the_selector_has_must_be_behind_the_service() -> None:
-    assert told("database", ALL, {V4[0]: "db-0"}) == [f"db does not lead to the ready {V4[1]}"]
+    assert told("database", ALL, {V4[0]: "db-0"}) == [f"db does not route to the ready pods at {V4[1]}"]
 
 
-def test_the_way_into_a_store_may_be_a_proxy_but_not_that_of_a_workload() -> None:
+def test_a_stores_service_may_route_to_a_proxy_but_a_workloads_may_not() -> None:
     pooler = {"10.0.9.9": "pooler-1"}
     assert told("database", {"app": "pooler"}, pooler) == []
-    assert "db leads to 10.0.9.9, where no ready part of it is" in told("workload", {"app": "pooler"}, pooler)
+    assert "db has endpoints that are not ready pods of its workload: 10.0.9.9" in told(
+        "workload", {"app": "pooler"}, pooler
+    )
 
 
 def test_a_former_member_is_no_proxy() -> None:
-    assert "db leads to 10.0.9.9, where no ready part of it is" in told("database", None, {"10.0.9.9": "db-7"})
-    assert "db leads to 10.0.9.9, where no ready part of it is" in told("database", None, {"10.0.9.9": "db-0"})
+    assert "db has endpoints that are not ready pods of its workload: 10.0.9.9" in told(
+        "database", None, {"10.0.9.9": "db-7"}
+    )
+    assert "db has endpoints that are not ready pods of its workload: 10.0.9.9" in told(
+        "database", None, {"10.0.9.9": "db-0"}
+    )
 
 
-def test_a_stranger_beside_the_members_is_no_proxy() -> None:
+def test_a_foreign_pod_beside_the_members_is_not_a_proxy() -> None:
     (found,) = told("database", ALL, both(V4) | {"10.0.9.9": "backup-1"})
     assert found.startswith("the Service db also leads to pod backup-1")

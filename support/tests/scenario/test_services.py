@@ -1,4 +1,4 @@
-"""Whoever is behind a Service is asked where its callers arrive, whatever the profile says of the instances."""
+"""A Service's pods are checked at its target port, whichever port the profile gives for them."""
 
 from __future__ import annotations
 
@@ -57,37 +57,37 @@ def system_of(listening: Collection[int], spec: Json, ports: Any) -> Any:
         ({"ports": [{"port": 80}]}, [{"port": 8000}]),
     ],
 )
-def test_callers_of_a_service_arrive_where_it_leads(spec: Json, ports: Any) -> None:
+def test_pods_are_checked_at_the_services_target_port(spec: Json, ports: Any) -> None:
     seen = readiness.look_up(system_of([8000], spec, ports))
-    assert [one.complaints() for one in seen.addresses] == [[]]
+    assert [service.complaints() for service in seen.addresses] == [[]]
     assert seen.late_or_failed(5) == []
 
 
-def test_a_port_where_nobody_listens_is_named_although_the_instances_answer_at_their_own() -> None:
+def test_a_target_port_without_a_listener_is_reported_although_the_pods_are_healthy() -> None:
     seen = readiness.look_up(system_of([8000], {"ports": [HTTP]}, [{"name": "http", "port": 8001}]))
     assert seen.late_or_failed(5) == [
-        "till leads to port 8001, where no process listens: 10.0.0.0, 10.0.0.1",
+        "till routes to port 8001, where no process listens: 10.0.0.0, 10.0.0.1",
         "till: 10.0.0.0:8001 answers not connected",
         "till: 10.0.0.1:8001 answers not connected",
     ]
 
 
-def test_it_is_named_also_of_a_part_that_has_no_health_page() -> None:
+def test_a_missing_listener_is_also_reported_without_a_health_page() -> None:
     system = system_of([8000], {"ports": [HTTP]}, [{"name": "http", "port": 8001}])
     system.profile = fake(entry=lambda _: fake(health="", grpc=0))
     system.the = lambda _, name: Workload(system, name)
     assert readiness.look_up(system).late_or_failed(5) == [
-        "till leads to port 8001, where no process listens: 10.0.0.0, 10.0.0.1"
+        "till routes to port 8001, where no process listens: 10.0.0.0, 10.0.0.1"
     ]
 
 
-def test_a_port_that_no_instance_has_is_named() -> None:
+def test_a_target_port_that_no_pod_has_is_reported() -> None:
     seen = readiness.look_up(system_of([8000], {"ports": [HTTP]}, None))
-    assert seen.addresses[0].complaints() == ["till leads from 80 to a port that no pod has"]
+    assert seen.addresses[0].complaints() == ["till maps 80 to a targetPort that no pod has"]
     assert seen.late_or_failed(5) == ["no Service has an endpoint"]
 
 
-def test_a_name_without_an_address_of_its_own_leads_to_the_port_that_is_called() -> None:
+def test_a_headless_service_is_checked_at_the_service_port() -> None:
     spec = {"clusterIP": "None", "ports": [HTTP]}
     seen = readiness.look_up(system_of([8000], spec, [{"name": "http", "port": 8000}]))
-    assert seen.late_or_failed(5)[0] == "till leads to port 80, where no process listens: 10.0.0.0, 10.0.0.1"
+    assert seen.late_or_failed(5)[0] == "till routes to port 80, where no process listens: 10.0.0.0, 10.0.0.1"

@@ -1,4 +1,4 @@
-"""What can be hit on purpose: every pair in a feature is possible, and one that is not is refused with what is."""
+"""Features use only supported faults, and an unsupported fault is rejected with the alternatives."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from holdfast.runner.vocabulary import all_victims
 from holdfast.scenario.injection.victim import IN_THE_NETWORK, Victim
 from support.tests.explained import raises_explained
 
-VICTIMS = sorted(all_victims(), key=lambda one: len(one.name), reverse=True)
+VICTIMS = sorted(all_victims(), key=lambda candidate: len(candidate.name), reverse=True)
 FOR_SOME_TIME = re.compile(r" for (up to )?\d+ \w+$")
 OWN_SENTENCE = re.compile(r" answers \d+ \w+ late for |^the application gets | by its provider$")
 NO_WORLD: Any = None  # nobody may touch it
@@ -24,7 +24,7 @@ def happenings() -> Iterator[tuple[str, Victim, str]]:
     for file in sorted((project_dir() / "features").rglob("*.feature")):
         feature: Any = read(file)
         for step in (step for scenario in feature.walk_scenarios() for step in scenario.steps):
-            hit = next((one for one in VICTIMS if step.name.startswith(f"{one.name} ")), None)
+            hit = next((candidate for candidate in VICTIMS if step.name.startswith(f"{candidate.name} ")), None)
             if step.step_type == "when" and hit and not OWN_SENTENCE.search(step.name):
                 yield step.name, hit, step.name.removeprefix(f"{hit.name} ")
 
@@ -33,7 +33,7 @@ def trouble(what: str) -> str:
     return IN_THE_NETWORK if " its packets" in what else FOR_SOME_TIME.sub("", what)
 
 
-def test_every_feature_lets_only_possible_things_happen() -> None:
+def test_every_feature_uses_only_supported_faults() -> None:
     found = list(happenings())
     wrong = [
         name
@@ -44,9 +44,9 @@ def test_every_feature_lets_only_possible_things_happen() -> None:
     assert wrong == []
 
 
-def test_what_is_not_possible_is_refused_with_what_is() -> None:
-    machine = next(one for one in VICTIMS if one.name == "every machine")
-    with raises_explained(Unknown, headline="every machine is full.*possible.*without power"):
+def test_an_unsupported_fault_is_rejected_with_the_alternatives() -> None:
+    machine = next(candidate for candidate in VICTIMS if candidate.name == "every machine")
+    with raises_explained(Unknown, headline="is full.*not supported for every machine.*Use.*without power"):
         machine.suffer(NO_WORLD, "is full", 5)
-    with raises_explained(Unknown, headline="every machine crashes"):
+    with raises_explained(Unknown, headline="crashes.*not supported for every machine"):
         machine.lose(NO_WORLD, "crashes")

@@ -1,4 +1,4 @@
-"""The state of a scenario, and how it is undone."""
+"""The state of a scenario, and its clean-ups."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ class BrassRing:
 
 
 def test_a_thing_is_found_by_kind_and_name() -> None:
-    things, one, other = Things(), BrassRing(), BrassRing()
-    things.put(one, "mine")
-    things.put(other, "yours")
-    assert things.get(BrassRing, "mine") is one
-    assert things.get(BrassRing) is other
-    assert things.named(BrassRing) == [one, other]
+    things, first, second = Things(), BrassRing(), BrassRing()
+    things.put(first, "mine")
+    things.put(second, "yours")
+    assert things.get(BrassRing, "mine") is first
+    assert things.get(BrassRing) is second
+    assert things.named(BrassRing) == [first, second]
 
 
 class CopperRing(BrassRing):
@@ -41,14 +41,14 @@ def test_the_latest_of_several_kinds_is_found() -> None:
         assert things.latest(BrassRing) is thing
     things.put(brass)
     assert things.latest(BrassRing) is brass
-    with raises_explained(Unknown, headline="named any"):
+    with raises_explained(Unknown, headline="needs the brass ring"):
         Things().latest(BrassRing)
 
 
-def test_a_thing_that_nobody_named_is_told_in_a_sentence() -> None:
-    with raises_explained(Unknown, headline="named any brass ring"):
+def test_a_missing_object_is_named_in_the_error() -> None:
+    with raises_explained(Unknown, headline="needs the brass ring"):
         Things().get(BrassRing)
-    with raises_explained(Unknown, headline='named "mine"'):
+    with raises_explained(Unknown, headline='needs "mine"'):
         Things().get(BrassRing, "mine")
 
 
@@ -56,7 +56,7 @@ def fail(error: Exception) -> None:
     raise error
 
 
-def test_the_last_is_undone_first_and_a_failure_stops_nobody() -> None:
+def test_clean_ups_run_in_reverse_order_and_continue_after_a_failure() -> None:
     order: list[str] = []
     clean_ups = CleanUps()
     clean_ups.add("first", lambda: order.append("first"))
@@ -70,7 +70,7 @@ def test_the_last_is_undone_first_and_a_failure_stops_nobody() -> None:
     assert clean_ups.run() == []
 
 
-def test_what_is_renewed_comes_first() -> None:
+def test_a_renewed_clean_up_runs_first() -> None:
     order: list[str] = []
     clean_ups = CleanUps()
     clean_ups.renew("end the fault", lambda: order.append("old"))
@@ -80,7 +80,7 @@ def test_what_is_renewed_comes_first() -> None:
     assert order == ["new", "shop"]
 
 
-def test_a_broken_promise_found_on_the_way_is_raised_as_it_is() -> None:
+def test_a_promise_broken_during_clean_up_is_raised_unchanged() -> None:
     clean_ups = CleanUps()
     clean_ups.add("close", lambda: fail(OSError("stuck")))
     clean_ups.add("read the books", lambda: fail(Broken("stock is off")))
@@ -88,7 +88,7 @@ def test_a_broken_promise_found_on_the_way_is_raised_as_it_is() -> None:
         raise_first(clean_ups.run())
 
 
-def test_what_the_user_wants_to_see_is_kept_and_faults_are_ended_all_the_same() -> None:
+def test_keeping_test_data_still_ends_the_faults() -> None:
     order: list[str] = []
     clean_ups = CleanUps()
     clean_ups.add("remove the shop", lambda: order.append("shop"), keepable=True)
@@ -97,18 +97,18 @@ def test_what_the_user_wants_to_see_is_kept_and_faults_are_ended_all_the_same() 
     assert order == ["fault"]
 
 
-def test_names_of_shops_are_short_and_their_own() -> None:
+def test_shop_names_are_short_and_unique() -> None:
     names = {Naming("run123", "js205").slug() for _ in range(50)}
     assert all(name.startswith("e2e-run123-js205-") and len(name) <= 60 for name in names)
     assert len(names) > 45
 
 
-def test_a_duration_is_told_as_it_was_written() -> None:
+def test_a_duration_prints_as_it_was_written() -> None:
     assert f"{Duration(120, '2 minutes')}" == "2 minutes"
     assert float(Duration(120, "2 minutes")) == 120.0
 
 
-def test_what_features_call_by_name_is_what_profiles_call_so(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_features_and_profiles_use_the_same_names(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     assert {"application", "front", "cache watcher"} <= set(SHOP.entries) <= set(vocabulary.parts())
     file = tmp_path / "own.yaml"
     web, workloads = '{site: {url: "http://site"}}', "{kitchen: {deployment: kitchen}}"
@@ -117,7 +117,7 @@ def test_what_features_call_by_name_is_what_profiles_call_so(tmp_path: Path, mon
     assert vocabulary.parts()["kitchen"] == "kitchen"
 
 
-def test_the_argument_decides_what_is_kept_and_the_name_only_without_it() -> None:
+def test_the_keepable_argument_takes_precedence_over_the_clean_ups_name() -> None:
     world = World(mock.Mock(), "test")
     world.register("remove the fence", mock.Mock(), keepable=False)
     world.register("delete the notes", mock.Mock(), keepable=True)

@@ -1,9 +1,11 @@
-"""The verdict about a ledger at one place."""
+"""A test helper that judges the writes that were read back from one member."""
 
 from holdfast.verdicts.checkers import EXACTLY_ONCE, judge
 from holdfast.verdicts.history import ReadBack
 
 
 def verdict_of(ledger, *needed):
-    """By the checkers that every shipped store has. `needed`: confirmed writes before and after the fault."""
+    """Return the verdict of the default checkers. `needed` is the confirmed writes required before and
+    after a fault.
+    """
     return judge(ReadBack([ledger]), EXACTLY_ONCE, *needed)[0][1]

@@ -79,7 +79,7 @@ def test_no_verdict_contradicts_the_truth_however_early_the_observation_ends(ser
 def test_neither_the_order_of_attempts_nor_the_clock_changes_the_bounds(
     service: Service, chance: random.Random, shift: float
 ) -> None:
-    moved = [one.moved(shift) for one in service.attempts]
+    moved = [attempt.moved(shift) for attempt in service.attempts]
     random.Random(chance.random()).shuffle(moved)
     seen, other = downtime(service.attempts, FAULT), downtime(moved, FAULT + shift)
     assert abs(seen.lower - other.lower) + abs(seen.upper - other.upper) < 1e-6
@@ -91,7 +91,9 @@ def test_the_time_from_a_later_moment_lies_between_its_bounds(service: Service, 
     moment = service.down + part * service.away
     seen = back_since(service.attempts, Moment(max(FAULT, moment - blur), moment + blur), FAULT)
     assert seen.lower - ROUNDING <= service.up - moment
-    if any(one.last_failed >= service.down for one in seen.outages):  # only a failure that began in it bounds its end
+    if any(
+        outage.last_failed >= service.down for outage in seen.outages
+    ):  # only a failure that began in it bounds its end
         assert service.up - moment <= seen.upper + ROUNDING
 
 
@@ -103,14 +105,14 @@ def test_requests_that_hang_and_then_succeed_count_from_a_later_moment() -> None
 
 @seeded
 @given(services())
-def test_the_longest_gap_is_the_downtime_but_for_pace_and_slowness(service: Service) -> None:
+def test_the_longest_gap_equals_the_downtime_within_request_interval_and_latency(service: Service) -> None:
     gap = longest_gap(service.attempts, FAULT, service.up + 5).seconds
     assert service.away - service.slowest - ROUNDING <= gap <= service.away + 2 * (service.slot + service.slowest)
 
 
 @seeded
 @given(services())
-def test_the_first_page_never_tells_a_longer_outage_than_there_was_nor_a_shorter(service: Service) -> None:
+def test_the_reported_bounds_contain_the_true_outage(service: Service) -> None:
     seen = longest(gaps(service.attempts, FAULT))
     assert seen.lower - ROUNDING <= service.away + service.slowest  # a customer also waits for the answer itself
     assert service.away <= seen.upper + ROUNDING < inf
@@ -143,30 +145,30 @@ def test_the_ledger_names_exactly_the_writes_that_are_wrong(
     truth: dict[tuple[str, int], Write], fault: int, chance: random.Random
 ) -> None:
     attempts = [
-        Attempt(client, seq, seq, seq, seq + 0.5, one.outcome, checksum=f"{client}{seq}", facts={"total": "5"})
-        for (client, seq), one in truth.items()
-        if one.outcome
+        Attempt(client, seq, seq, seq, seq + 0.5, write.outcome, checksum=f"{client}{seq}", facts={"total": "5"})
+        for (client, seq), write in truth.items()
+        if write.outcome
     ]
     rows = [
-        StoredRow(client, seq, f"{client}{seq}" + "x" * (one.spoilt == "checksum"), {"total": total})
-        for (client, seq), one in truth.items()
-        for total in ["6" if one.spoilt == "fact" else "5"] * one.copies
+        StoredRow(client, seq, f"{client}{seq}" + "x" * (write.spoilt == "checksum"), {"total": total})
+        for (client, seq), write in truth.items()
+        for total in ["6" if write.spoilt == "fact" else "5"] * write.copies
     ]
     chance.shuffle(rows)
     seen, names = compare(attempts, rows, "here", fault), {key: f"{key[0]}-{key[1]:06d}" for key in sorted(truth)}
     told = [(name, truth[key]) for key, name in names.items()]
-    stored = [(name, one) for name, one in told if one.copies]
-    assert seen.lost == [name for name, one in told if one.outcome == "ok" and not one.copies]
-    assert seen.phantom == [name for name, one in stored if one.outcome in ("fail", None)]
-    assert seen.duplicates == [name for name, one in stored if one.copies > 1]
+    stored = [(name, write) for name, write in told if write.copies]
+    assert seen.lost == [name for name, write in told if write.outcome == "ok" and not write.copies]
+    assert seen.phantom == [name for name, write in stored if write.outcome in ("fail", None)]
+    assert seen.duplicates == [name for name, write in stored if write.copies > 1]
     assert seen.altered == [
         name
-        for name, one in stored
-        if one.outcome and (one.spoilt == "checksum" or (one.spoilt and one.outcome == "ok"))
+        for name, write in stored
+        if write.outcome and (write.spoilt == "checksum" or (write.spoilt and write.outcome == "ok"))
     ]
-    counts = Counter(one.outcome for one in attempts)
+    counts = Counter(write.outcome for write in attempts)
     assert (seen.confirmed, seen.stored) == (counts["ok"], len(stored))
-    assert seen.confirmed_before == sum(one.outcome == "ok" and one.seq < fault for one in attempts)
+    assert seen.confirmed_before == sum(write.outcome == "ok" and write.seq < fault for write in attempts)
     assert seen.unknown_stored + seen.unknown_absent == len(attempts) - counts["ok"] - counts["fail"]
     wrong, enough = seen.lost + seen.phantom + seen.duplicates + seen.altered, 0 < seen.confirmed_before < counts["ok"]
     assert verdict_of(seen, 1, 1).kind == ("broken" if wrong else "kept" if enough else "unknown")
@@ -186,6 +188,8 @@ results = st.builds(
 @given(st.lists(results, max_size=6))
 def test_no_red_result_is_ever_part_of_a_green_run(told: list[Result]) -> None:
     verdict = judge({"A-1": "a", "A-2": "a", "B-1": "b"}, {"A-1": 1, "A-2": 2}, told)
-    statuses = Counter(one.status for one in told)
-    assert sum(one.status in RED for one in (*verdict.checks, *verdict.around)) == sum(statuses[one] for one in RED)
+    statuses = Counter(result.status for result in told)
+    assert sum(check.status in RED for check in (*verdict.checks, *verdict.around)) == sum(
+        statuses[status] for status in RED
+    )
     assert not verdict.green or (statuses["passed"] and statuses.keys().isdisjoint(RED))

@@ -66,7 +66,7 @@ def logs(draw, *, positions=True):
 
 
 @pytest.mark.parametrize("checker", EVERY, ids=str)
-def test_without_data_every_checker_says_unknown(checker):
+def test_every_checker_is_inconclusive_without_data(checker):
     for empty in (ReadBack([]), read([], []), read([write(0, 0, 1, "fail")], [], []), read([write(0, 0, 1)])):
         assert verdict(checker, empty).kind == "unknown"
 
@@ -117,14 +117,14 @@ def test_a_reversed_log_is_broken_unless_its_writes_all_overlap():
     apart = [write(seq, seq, seq + 0.5) for seq in range(500)]
     assert verdict(InOrder(), read(apart, apart)).kept
     reason = verdict(InOrder(), read(apart, apart[::-1])).reason
-    assert reason.startswith("db-0: 499 confirmed writes are out of order (a-000000 behind a-000499, ")
+    assert reason.startswith("db-0: 499 confirmed writes are out of order (a-000000 after a-000499, ")
     assert verdict(InOrder(), read(apart, apart[::-1], uncertainty=500)).kind == "unknown"
     assert verdict(InOrder(pipelined=True), read(apart, apart[::-1], uncertainty=500)).kind == "broken"
 
 
 def test_positions_that_run_backwards_are_broken_and_good_ones_alone_prove_nothing():
     backwards = [write(seq, seq, seq + 0.5, position=-seq) for seq in range(4)]
-    assert verdict(InOrder(), read(backwards)).reason.startswith("the confirmed positions: 3")
+    assert verdict(InOrder(), read(backwards)).reason.startswith("the offsets that the store confirmed: 3")
     assert verdict(InOrder(), read([replace(made, position=made.seq) for made in backwards])).kind == "unknown"
 
 
@@ -145,7 +145,8 @@ def test_a_queue_that_delivers_backwards_is_not_kept(step):
     assert order(replace(fetch(10, sent[3:]), end=12), fetch(11, sent[:3])).kept, "fetches that overlap"
     assert order(fetch(10, sent[::-1])).kind == "unknown"
     swapped = order(fetch(10, [*sent[:4], sent[5]]), fetch(11, [sent[4]]))
-    assert str(swapped).startswith("unknown: 1 messages were first delivered after a later one (a-000004)")
+    assert swapped.kind == "unknown"
+    assert str(swapped).startswith("inconclusive: 1 messages were first delivered after a later one (a-000004)")
 
 
 def test_a_position_orders_only_writes_of_its_key_that_do_not_share_it():
@@ -156,7 +157,7 @@ def test_a_position_orders_only_writes_of_its_key_that_do_not_share_it():
     assert verdict(InOrder(), ReadBack.of(History([ObservedAttempts(keyed, 0)]), [log])).kept
 
 
-def test_what_may_be_a_second_copy_or_a_redelivery_breaks_no_order():
+def test_a_possible_duplicate_or_redelivery_does_not_violate_the_order():
     first, *rest = sent = [write(seq, seq, seq + 0.5, position=seq) for seq in range(6)]
     later_copy = [*sent, fetch(10, rest), fetch(11, [first], position=6)]
     assert verdict(InOrder(), read(later_copy, [*sent, first])).kept
@@ -214,7 +215,7 @@ def test_a_delivery_does_not_stand_in_for_a_log_and_must_be_of_a_write():
     assert verdict(NothingLost(), read([sent, consume(2, ("deliver", sent), ("ack", sent))], [])).kind == "broken"
     garbage = replace(consume(2), consumed=[Consumed("deliver", "garbage")])
     assert (
-        "the consumers: 1 confirmed, 1 is there although refused"
+        "the consumers: 1 confirmed, 1 is stored although rejected or never sent"
         in verdict(NothingLost(), read([sent, garbage], [sent])).reason
     )
 
@@ -235,7 +236,7 @@ def test_each_partition_may_have_a_leader_of_its_own_but_not_two(takeovers, stal
     assert verdict(OneWriter(), read_back).kind == "broken"
 
 
-def test_the_worst_verdict_decides_and_kept_needs_a_look_for_lost_writes():
+def test_the_worst_verdict_decides_and_kept_requires_a_check_for_lost_writes():
     made = [write(seq, seq, seq + 0.5) for seq in range(3)]
 
     def decisive(checkers, needed, *places):

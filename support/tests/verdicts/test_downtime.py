@@ -108,7 +108,7 @@ def test_without_any_failure_the_longest_silence_is_the_upper_bound() -> None:
     assert found.upper == pytest.approx(0.06)  # one slot and one answer
 
 
-def test_a_service_that_never_returns_is_away_until_the_observation_ends() -> None:
+def test_a_service_that_never_recovers_is_down_until_the_observation_ends() -> None:
     short = downtime(steady(20.0, 0.0, 40.0, (20.0, 1e9)), 20.0)
     long = downtime(steady(20.0, 0.0, 80.0, (20.0, 1e9)), 20.0)
     assert not short.recovered
@@ -117,10 +117,10 @@ def test_a_service_that_never_returns_is_away_until_the_observation_ends() -> No
     assert long.lower == pytest.approx(60.0, abs=0.1)
 
 
-def test_a_success_that_does_not_hold_is_no_return() -> None:
+def test_a_brief_success_is_not_a_recovery() -> None:
     flapping = steady(20.0, 0.0, 60.0, (20.0, 25.0))
     again = [
-        replace(one, outcome="fail") if 28.0 <= one.start < 30.0 else one for one in flapping
+        replace(attempt, outcome="fail") if 28.0 <= attempt.start < 30.0 else attempt for attempt in flapping
     ]  # three good seconds in between are fewer than must hold
     found = downtime(again, 20.0)
     assert len(found.outages) == 1
@@ -129,25 +129,29 @@ def test_a_success_that_does_not_hold_is_no_return() -> None:
 
 def test_two_outages_with_lasting_success_between_are_two() -> None:
     attempts = steady(20.0, 0.0, 80.0, (20.0, 24.0))
-    attempts = [replace(one, outcome="fail") if 40.0 <= one.start < 42.0 else one for one in attempts]
+    attempts = [replace(attempt, outcome="fail") if 40.0 <= attempt.start < 42.0 else attempt for attempt in attempts]
     found = downtime(attempts, 20.0)
     assert [round(outage.lower) for outage in found.outages] == [4, 2]
     assert found.worst == found.outages[0]
 
 
-def test_a_return_shortly_before_the_end_was_not_seen_to_hold() -> None:
+def test_a_recovery_just_before_the_end_does_not_count_as_lasting() -> None:
     found = downtime(steady(20.0, 0.0, 30.0 + HOLD_S - 1.0, (20.0, 30.0)), 20.0)
     assert not found.recovered
 
 
 def test_unknown_outcomes_are_no_successes() -> None:
-    attempts = [replace(one, outcome="info") if 20.0 <= one.start < 26.0 else one for one in steady(20.0, 0.0, 50.0)]
+    attempts = [
+        replace(attempt, outcome="info") if 20.0 <= attempt.start < 26.0 else attempt
+        for attempt in steady(20.0, 0.0, 50.0)
+    ]
     assert downtime(attempts, 20.0).lower == pytest.approx(6.0, abs=0.1)
 
 
-def test_an_answer_that_comes_too_late_for_the_customer_counts_as_failed() -> None:
+def test_a_response_after_the_clients_timeout_counts_as_failed() -> None:
     attempts = [
-        replace(one, end=one.start + 4.0) if 20.0 <= one.start < 26.0 else one for one in steady(20.0, 0.0, 50.0)
+        replace(attempt, end=attempt.start + 4.0) if 20.0 <= attempt.start < 26.0 else attempt
+        for attempt in steady(20.0, 0.0, 50.0)
     ]
     assert downtime(attempts, 20.0).lower == 0.0
     assert downtime(attempts, 20.0, patience=2.0).lower == pytest.approx(2.0, abs=0.1)
@@ -176,7 +180,7 @@ def starts(*moments: float) -> list[Attempt]:
 
 
 @pytest.mark.parametrize(("pauses", "too_much"), [(5, False), (20, True)])
-def test_many_short_pauses_are_too_much_from_a_twentieth_of_the_time_on(pauses: int, too_much: bool) -> None:
+def test_short_pauses_invalidate_a_measurement_above_five_percent_of_the_time(pauses: int, too_much: bool) -> None:
     late = range(50, 50 + 20 * pauses, 20)  # now and then two attempts in a row begin with the third one
     moments = [(seq + next((first + 2 - seq for first in late if 0 <= seq - first < 2), 0)) / 50 for seq in range(500)]
     seen = unwatched(starts(*moments), 1 / 50)
@@ -185,7 +189,7 @@ def test_many_short_pauses_are_too_much_from_a_twentieth_of_the_time_on(pauses: 
     assert seen.too_much is too_much
 
 
-def test_time_is_unwatched_where_neighbours_are_further_apart_than_half_a_slot_of_lateness_explains() -> None:
+def test_a_pause_above_one_and_a_half_intervals_counts_as_unobserved() -> None:
     even = [seq / 50 for seq in range(500)]
     assert unwatched(starts(*even), 1 / 50).share == 0
     assert not unwatched(starts(*(at + 0.3 for at in even)), 1 / 50).too_much  # all late alike: as dense as punctual
@@ -200,16 +204,16 @@ def test_time_is_unwatched_where_neighbours_are_further_apart_than_half_a_slot_o
 
 
 def test_the_time_to_connect_does_not_widen_the_bounds() -> None:
-    slow = [replace(one, start=one.start - 0.15) for one in steady(100, 0, 30, (10, 14))]
-    told = [replace(one, sent=one.start + 0.15) if one.start > 11 else one for one in slow]
+    slow = [replace(attempt, start=attempt.start - 0.15) for attempt in steady(100, 0, 30, (10, 14))]
+    told = [replace(attempt, sent=attempt.start + 0.15) if attempt.start > 11 else attempt for attempt in slow]
     wide, narrow = downtime(slow, 9.0), downtime(told, 9.0)
     assert wide.lower < narrow.lower <= 4 <= narrow.upper
     assert narrow.lower == pytest.approx(3.98)
 
 
-def test_the_wait_for_a_row_counts_no_success_that_the_verdict_leaves_out() -> None:
+def test_a_streak_counts_no_success_that_the_verdict_leaves_out() -> None:
     made = steady(100, 0, 30, (10, 14))
-    last = max((one for one in made if not one.ok), key=lambda one: one.start)
+    last = max((attempt for attempt in made if not attempt.ok), key=lambda attempt: attempt.start)
     made[made.index(last)] = replace(last, sent=last.start + 0.5, end=last.start + 0.6)  # it was slow to connect
     journal = Journal()
     journal.rates, journal.attempts = {last.probe: 100.0}, lambda *_: made
@@ -217,8 +221,11 @@ def test_the_wait_for_a_row_counts_no_success_that_the_verdict_leaves_out() -> N
 
 
 def test_extra_attempts_narrow_an_outage_and_a_stray_one_does_not_lengthen_it() -> None:
-    made = [replace(one, extra="dense") if one.seq % 10 else one for one in steady(100, 0, 30, (10.03, 14.05))]
-    stray = [replace(one, outcome="fail") if one.seq == 1705 else one for one in made]
+    made = [
+        replace(attempt, extra="dense") if attempt.seq % 10 else attempt
+        for attempt in steady(100, 0, 30, (10.03, 14.05))
+    ]
+    stray = [replace(attempt, outcome="fail") if attempt.seq == 1705 else attempt for attempt in made]
     assert downtime(stray, 9.0).lower == downtime(made, 9.0).lower == pytest.approx(4.0, abs=0.011)
-    again = [replace(one, outcome="fail") if one.seq == 1700 else one for one in made]
+    again = [replace(attempt, outcome="fail") if attempt.seq == 1700 else attempt for attempt in made]
     assert downtime(again, 9.0).lower > 6.9, "a steady one does: success has not held"

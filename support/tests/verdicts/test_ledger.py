@@ -1,4 +1,4 @@
-"""The ledger finds every planted loss, double, alteration and phantom."""
+"""The ledger finds every planted loss, duplicate, alteration and phantom."""
 
 from __future__ import annotations
 
@@ -32,8 +32,8 @@ def attempts(number: int, outcome: Outcome = "ok", begin: int = 0) -> list[Attem
 
 def stored(found: list[Attempt]) -> list[StoredRow]:
     rows = [
-        row_of_item(str(note(LEDGER, "sale", one.seq, "ring", "1")), LEDGER, "ring", 1, {"total": "825.00"})
-        for one in found
+        row_of_item(str(note(LEDGER, "sale", attempt.seq, "ring", "1")), LEDGER, "ring", 1, {"total": "825.00"})
+        for attempt in found
     ]
     return [row for row in rows if row]
 
@@ -77,13 +77,13 @@ def test_one_lost_write_breaks_the_promise_even_with_few_writes() -> None:
     assert verdict_of(compare(made, stored(made[:2]), "db-1")).kind == "broken"
 
 
-def test_too_few_confirmed_writes_say_nothing() -> None:
+def test_too_few_confirmed_writes_are_inconclusive() -> None:
     made = attempts(399)
     assert verdict_of(compare(made, stored(made), "db-1", fault=199.5)).kind == "unknown"
     assert verdict_of(compare([], [], "db-1")).kind == "unknown"
 
 
-def test_a_double_of_an_unknown_write_is_a_double() -> None:
+def test_an_indeterminate_write_that_is_stored_twice_is_a_duplicate() -> None:
     made = attempts(1, "info")
     assert compare(made, stored(made) * 2, "db-1").duplicates == ["sale-000000"]
 
@@ -107,7 +107,7 @@ def test_keys_of_the_cache_are_checked_against_their_content() -> None:
     assert compare(made, [other], "redis-1").altered == ["cache-000007"]
 
 
-def test_notes_come_back_as_they_went() -> None:
+def test_ledger_ids_survive_a_round_trip() -> None:
     made = note("r7", "c2", 117, "ring", "1")
     assert str(made).startswith("lg:r7:c2:000117:")
     assert read_note(str(made)) == made

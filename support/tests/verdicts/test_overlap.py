@@ -1,4 +1,4 @@
-"""Two members that confirm at the same time are seen, and clocks that are not exact make a doubt, not a verdict."""
+"""Two members that confirm writes at once are detected. Imprecise clocks make the result inconclusive."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ def acks(member: str, timeline: str, begin: float, end: float, every: float = 0.
 def test_one_leader_after_the_other() -> None:
     found = terms([ObservedAttempts(acks("db-0", "00000001", 0, 10) + acks("db-1", "00000002", 33, 60), 0.0)])
     assert judge_overlap(found).kept
-    assert "db-0 on timeline 1 (200 confirmed), then db-1 on timeline 2" in judge_overlap(found).reason
+    assert "db-0 on timeline 1 (200 writes confirmed), then db-1 on timeline 2" in judge_overlap(found).reason
 
 
 def test_two_leaders_at_once_seen_by_two_observers() -> None:
@@ -31,7 +31,7 @@ def test_two_leaders_at_once_seen_by_two_observers() -> None:
     assert 4.9 < overlaps(found)[0].lower < 4.95 < overlaps(found)[0].upper < 5.0  # the last is confirmed at 24.95 s
 
 
-def test_clocks_that_are_not_exact_enough_leave_a_doubt() -> None:
+def test_imprecise_clocks_make_the_result_inconclusive() -> None:
     found = terms(
         [
             ObservedAttempts(acks("db-0", "00000001", 0, 10), 0.5),
@@ -41,7 +41,7 @@ def test_clocks_that_are_not_exact_enough_leave_a_doubt() -> None:
     assert judge_overlap(found).kind == "inconclusive"
 
 
-def test_what_the_clocks_leave_open_is_decided_by_what_is_stored() -> None:
+def test_stored_data_decides_when_the_clocks_cannot() -> None:
     """The first write of the new leader was asked for while the last one of the old was still being confirmed."""
     found = terms([ObservedAttempts(acks("db-0", "00000001", 0, 10) + acks("db-1", "00000002", 9.955, 20), 0.0)])
     assert 0 < overlaps(found)[0].upper < 0.006
@@ -49,10 +49,10 @@ def test_what_the_clocks_leave_open_is_decided_by_what_is_stored() -> None:
     assert judge_overlap(found, lambda: False).kind == "inconclusive"
     verdict = judge_overlap(found, lambda: True)
     assert verdict.kept
-    assert "the clocks leave 0.005 s open" in verdict.reason
+    assert "the timestamps allow an overlap of 0.005 s" in verdict.reason
 
 
-def test_nothing_that_is_stored_excuses_two_members_at_once() -> None:
+def test_intact_data_does_not_excuse_a_certain_overlap() -> None:
     there = acks("db-0", "00000001", 0, 25) + acks("db-1", "00000002", 20, 60)
     assert judge_overlap(terms([ObservedAttempts(there, 0.0)]), lambda: True).kind == "broken"
 
@@ -67,11 +67,11 @@ def test_a_leader_that_comes_back_later_is_no_second_one() -> None:
     assert judge_overlap(terms([ObservedAttempts(there, 0.0)])).kept
 
 
-def test_without_names_nothing_is_known() -> None:
+def test_the_result_is_inconclusive_without_member_names() -> None:
     assert judge_overlap(terms([ObservedAttempts(acks("", "", 0, 10), 0.0)])).kind == "unknown"
 
 
-def test_clocks_are_compared_by_the_quickest_answer() -> None:
+def test_clocks_are_compared_by_the_fastest_round_trip() -> None:
     ours = iter([0.0, 4.0, 10.0, 10.2, 20.0, 23.0])
     theirs = iter([102.5, 110.06, 121.0])
     reading = read_clock(lambda: next(theirs), lambda: next(ours), samples=3)
@@ -88,11 +88,13 @@ def test_two_readings_cover_the_drift_between_them() -> None:
 
 def test_without_timelines_the_times_decide() -> None:
     def judged(*stretches: tuple[str, float, float]) -> str:
-        found = [one for member, begin, end in stretches for one in acks(member, "", begin, end)]
+        found = [attempt for member, begin, end in stretches for attempt in acks(member, "", begin, end)]
         return str(judge_overlap(terms([ObservedAttempts(found, 0.0)])))
 
     back_again = judged(("db-1", 0, 10), ("db-0", 20, 30), ("db-1", 31, 40))
-    assert back_again.startswith("kept: one member after the other: db-1 (200 confirmed), then db-0")
+    assert back_again.startswith(
+        "kept: only one member confirmed writes at a time: db-1 (200 writes confirmed), then db-0"
+    )
     assert judged(("db-0", 0, 25), ("db-1", 20, 60)).startswith("broken")
     assert judged(("db-0", 0, 10), ("db-1", 20, 60), ("db-0", 40, 41)).startswith("broken")
-    assert judged(("", 0, 10)).startswith("unknown")
+    assert judged(("", 0, 10)).startswith("inconclusive: split brain cannot be checked")

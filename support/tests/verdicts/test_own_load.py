@@ -1,4 +1,4 @@
-"""The observer spares a target that strains, and failures that come and go with its rate break no promise."""
+"""The observer backs off from an overloaded target, and failures that its own load causes break no promise."""
 
 import itertools
 import random
@@ -36,7 +36,7 @@ def verdict(journal, limit, since=None):
 
 
 def rate(journal, start, end):
-    return sum(start <= one.start < end for one in journal.attempts()) / (end - start)
+    return sum(start <= attempt.start < end for attempt in journal.attempts()) / (end - start)
 
 
 def statistics(journal, needed=100):
@@ -50,7 +50,7 @@ def down(*spans, result=(0.002, REFUSED)):
     return lambda now: result if any(start <= now < end for start, end in spans) else (0.005, OK)
 
 
-def test_a_healthy_target_is_never_spared():
+def test_the_rate_is_never_lowered_for_a_healthy_target():
     journal = simulate(down(), 30)
     assert not journal.slow_phases
     assert rate(journal, 0, 30) == pytest.approx(50, abs=0.1)
@@ -59,17 +59,17 @@ def test_a_healthy_target_is_never_spared():
 @pytest.mark.parametrize(("capacity", "planned", "most"), [(30, 50, 0), (12, 50, 0), (100, 50, 300), (6, 10, 0)])
 def test_a_target_that_a_fault_has_weakened_fails_no_request(capacity, planned, most):
     journal = simulate(Queue(from_the_fault(capacity)), 60, planned, most)
-    assert all(one.ok for one in journal.attempts())
+    assert all(attempt.ok for attempt in journal.attempts())
     assert rate(journal, 40, 60) <= capacity
 
 
-def test_a_starved_target_is_spared_before_any_fault():
+def test_the_rate_is_lowered_for_a_starved_target_before_any_fault():
     journal = simulate(queue := Queue(lambda _: 35), 9.9)
     assert not journal.braked
     assert queue.longest < 1.5  # and growing by 0.4 s a second without it
 
 
-def test_the_rate_returns_when_the_strain_has_ceased():
+def test_the_rate_is_restored_when_the_overload_ends():
     journal = simulate(Queue(from_the_fault(15, until=35)), 90)
     assert rate(journal, 20, 30) < 25
     assert rate(journal, 80, 90) == pytest.approx(50, abs=1)
@@ -83,7 +83,7 @@ def test_429_lowers_the_rate_during_a_fault_and_only_while_it_lasts():
 
 
 @pytest.mark.parametrize(("capacity", "planned"), [(35, 50), (10, 50), (5, 10)])
-def test_failures_that_come_and_go_with_the_rate_are_not_judged(capacity, planned):
+def test_failures_that_depend_on_the_rate_are_inconclusive(capacity, planned):
     journal = simulate(Shedding(from_the_fault(capacity)), 70, planned)
     for found in (verdict(journal, 1), verdict(journal, 1, Moment(FAULT, FAULT + 0.1))):
         assert found.kind == "invalid"
@@ -113,13 +113,13 @@ def test_no_failure_of_an_overload_is_left_to_blame_on_the_target(kind, capacity
 def test_two_outages_in_a_row_are_no_overload(first, pause, second, result):
     again = FAULT + first + pause
     journal = simulate(down((FAULT, FAULT + first), (again, again + second), result=result), 36)
-    assert any(one.raised for one in journal.slow_phases)
+    assert any(phase.raised for phase in journal.slow_phases)
     assert not served.turned_away_at_most(0).matches(statistics(journal))
 
 
 @pytest.mark.parametrize("result", [(0.002, REFUSED), (60, OK)], ids=["refused", "silent"])
 @pytest.mark.parametrize("seconds", [2.5, 4, 8, 40])
-def test_an_outage_that_ends_while_the_observer_is_slow_stays_what_it_is(seconds, result):
+def test_an_outage_that_ends_during_a_backoff_still_counts(seconds, result):
     journal = simulate(down((FAULT, FAULT + seconds), result=result), FAULT + seconds + 25)
     seen = measure(journal, PAGE, FAULT)
     assert journal.slow_phases
@@ -158,18 +158,18 @@ def test_a_share_that_fails_at_any_rate_is_red(share, planned):
     assert verdict(journal, 30).kind == "broken"
 
 
-def test_a_target_that_is_slow_at_any_rate_is_asked_at_the_full_one():
+def test_a_target_that_is_slow_at_any_rate_gets_the_full_rate():
     journal = simulate(lambda now: (0.8 if now >= FAULT else 0.005, OK), 70)
     assert rate(journal, 10, 70) > 30
     assert not served.were_served_within(95, 0.5).matches(statistics(journal))
 
 
-def test_late_answers_that_come_with_the_rate_are_not_judged():
+def test_slow_responses_that_depend_on_the_rate_are_inconclusive():
     with raises_explained(Unknown, headline="most_per_second"):
         served.were_served_within(95, 0.1).matches(statistics(simulate(Queue(from_the_fault(15)), 40)))
 
 
-def test_answers_that_are_late_at_the_lowest_rate_too_are_judged():
+def test_responses_that_are_slow_even_at_the_lowest_rate_are_judged():
     shedding = Shedding(from_the_fault(20))
     journal = simulate(lambda now: (0.2, shedding(now)[1]), 30)
     assert not served.were_served_within(95, 0.1).matches(statistics(journal))
@@ -184,10 +184,10 @@ def test_a_promise_about_a_load_returns_to_its_rate_after_a_slow_warm_up():
 @pytest.mark.parametrize(
     ("spares", "before", "during"), [("never", False, False), ("until_fault", True, False), ("always", True, True)]
 )
-def test_a_run_that_counts_a_429_may_still_spare_its_target(spares, before, during):
+def test_a_run_that_counts_429_as_a_failure_may_still_back_off(spares, before, during):
     journal = simulate(Queue(lambda now: 35 if 2 <= now < 5 or now >= FAULT else 1000), FAULT + 20, spares=spares)
-    assert any(one.start < FAULT for one in journal.slow_phases) == before
-    assert any(one.end > FAULT + 1 for one in journal.slow_phases) == during
+    assert any(phase.start < FAULT for phase in journal.slow_phases) == before
+    assert any(phase.end > FAULT + 1 for phase in journal.slow_phases) == during
 
 
 def test_a_promise_about_a_load_keeps_its_rate():
@@ -195,7 +195,7 @@ def test_a_promise_about_a_load_keeps_its_rate():
 
 
 @pytest.mark.parametrize(("failing", "ours"), [({300, 302, 304, 305}, 4), ({300}, 0), ({300, 301, 302, 303}, 0)])
-def test_a_burst_among_hurried_requests_is_ours_but_no_single_failure_and_no_outage(failing, ours):
+def test_only_a_burst_of_failures_at_a_raised_rate_is_blamed_on_our_load(failing, ours):
     kinds = itertools.cycle(["", *["hurried"] * 9])
     attempts = [
         Attempt(PAGE, seq, seq / 100, seq / 100, seq / 100, "fail" if seq in failing else "ok", extra=next(kinds))
@@ -208,22 +208,22 @@ def test_a_burst_among_hurried_requests_is_ours_but_no_single_failure_and_no_out
 def test_slow_requests_of_the_warm_up_that_a_fault_cuts_off_are_no_burst_of_ours(fault, ours):
     attempts = [Attempt(PAGE, seq, seq / 100, seq / 100, seq / 100 + 0.5, "ok") for seq in range(1000)]
     attempts[303].extra = "hurried"
-    for one in attempts[300:330:2]:
-        one.outcome, one.end = "fail", 3.3
+    for attempt in attempts[300:330:2]:
+        attempt.outcome, attempt.end = "fail", 3.3
     journal = customers.journal(attempts)
     journal.marks["before"] = fault
     assert len(own_failures(journal, 0.0)) == ours
 
 
 def test_a_result_that_was_earned_at_a_lower_rate_says_so():
-    assert "times a second, not 50" in describe_lowered_rate(simulate(Queue(from_the_fault(20)), 120).attempts(), 50)
+    assert "per second instead of 50" in describe_lowered_rate(simulate(Queue(from_the_fault(20)), 120).attempts(), 50)
     assert not describe_lowered_rate(simulate(down((FAULT, FAULT + 20)), 45).attempts(), 50)
 
 
 @pytest.mark.parametrize(
     ("seconds", "every", "kind"), [(0.15, 200, "invalid"), (0.005, 200, "broken"), (0.15, 3, "broken")]
 )
-def test_a_rare_conflict_between_two_of_our_own_writes_is_not_judged(seconds, every, kind):
+def test_a_rare_conflict_between_our_own_writes_is_not_blamed_on_the_target(seconds, every, kind):
     turns, conflict = itertools.count(1), Result("fail", "conflict", 409)
     journal = simulate(lambda now: (seconds, conflict if now > FAULT and next(turns) % every == 0 else OK), 70, 10)
     assert verdict(journal, 30, Moment(FAULT, FAULT + 0.1)).kind == kind

@@ -1,4 +1,4 @@
-"""The recovery budgets give the contract's figures with the reference's settings, and say how."""
+"""Recovery budgets have the documented values for the reference settings, and print their formulas."""
 
 from __future__ import annotations
 
@@ -23,11 +23,13 @@ from holdfast.verdicts import recovery_budget
     ],
     ids=lambda value: value.title if isinstance(value, recovery_budget.RecoveryBudget) else "",
 )
-def test_the_contracts_figures(bar: recovery_budget.RecoveryBudget, seconds: float) -> None:
+def test_the_reference_settings_give_the_documented_budgets(
+    bar: recovery_budget.RecoveryBudget, seconds: float
+) -> None:
     assert bar.seconds == seconds
 
 
-def test_a_bar_prints_its_formula() -> None:
+def test_a_budget_prints_its_formula() -> None:
     told = str(budgets.takeover(20, 2))
     assert told == (
         "takeover: ttl 20 + loop_wait 2 + promotion 3 + reconnect 2 + readiness period 2 = 29 s "

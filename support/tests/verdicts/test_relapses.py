@@ -1,4 +1,4 @@
-"""A service has recovered when it stays so: a lone failure keeps the watch open, and a lasting outage ends it."""
+"""A recovery must last: a single later failure extends the observation, and a long outage ends it."""
 
 import random
 from dataclasses import replace
@@ -53,7 +53,7 @@ def watch(fails, since=BACK, kind=Traffic):
 
 
 @pytest.mark.parametrize("since", [BACK, None])
-def test_a_clean_return_is_not_watched_until_the_limit(since):
+def test_a_clean_recovery_is_not_observed_until_the_limit(since):
     way, seconds = watch(lambda _: False, since)
     assert way.verdict.kept
     assert not way.relapses
@@ -64,22 +64,22 @@ def test_a_lone_failure_keeps_the_watch_open_until_the_limit_is_over():
     way, seconds = watch(lambda at: at == 33)
     assert way.verdict.kept
     assert way.relapses == (
-        "pages: 1 more failed after the service had returned, the last 8 s after the fault (status 500). "
-        "The time after the return counts until that one."
+        "pages: 1 more requests failed after the service had recovered, the last 8 s after the fault (status 500). "
+        "The recovery time is measured up to that last failure."
     )
     assert LIMIT <= seconds <= LIMIT + 2
 
 
 def test_requests_that_hung_until_after_a_failure_show_no_return_before_it():
     found = attempts(PAGE, 5, since=FAULT)
-    hung = [replace(one, outcome="ok", end=31.0) if 27 <= one.start < 29.5 else one for one in found]
+    hung = [replace(attempt, outcome="ok", end=31.0) if 27 <= attempt.start < 29.5 else attempt for attempt in found]
     assert not measure(journal(hung), PAGE, FAULT).evidence.relapses.count
 
 
-def test_a_row_after_a_lone_failure_does_not_hide_the_next_ones():
+def test_a_streak_after_a_single_failure_does_not_hide_later_failures():
     way, _ = watch(lambda at: at in (44.3, 66, 77, 108))
     assert way.verdict.kind == "broken"
-    assert way.verdict.reason.startswith("requests go on failing")
+    assert way.verdict.reason.startswith("requests keep failing")
 
 
 @pytest.mark.parametrize(("failing", "kind"), [(5005, "kept"), (6205, "broken")])
@@ -114,4 +114,4 @@ def test_a_website_that_never_recovers_is_red_soon_after_its_limit(since):
 
 def test_a_late_store_is_watched_until_it_is_back():
     way, _ = watch(lambda at: at < 85, None, Writers)
-    assert way.verdict.reason == "away for 59.89 to 60.11 s, promised 30 s"
+    assert way.verdict.reason == "down for 59.89 to 60.11 s (the limit is 30 s)"

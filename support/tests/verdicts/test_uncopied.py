@@ -25,24 +25,29 @@ from support.tests.verdicts.test_ledger import attempts, stored
 
 @pytest.mark.parametrize(("outcome", "seconds"), [("uncopied", 5), ("info", 15)])
 def test_an_outage_ends_with_the_first_write_that_is_accepted(outcome: Outcome, seconds: float) -> None:
-    made = [replace(one, outcome=outcome) if 15 <= one.start < 25 else one for one in steady(10, 0, 40, (10, 15))]
+    made = [
+        replace(attempt, outcome=outcome) if 15 <= attempt.start < 25 else attempt
+        for attempt in steady(10, 0, 40, (10, 15))
+    ]
     seen = downtime(made, 9.0)
     assert (seen.lower, seen.upper) == pytest.approx((seconds, seconds), abs=0.2)
 
 
-def test_it_does_not_break_a_row_of_served_clients() -> None:
+def test_an_unreplicated_write_does_not_end_a_streak_of_successes() -> None:
     assert latest_streak([*attempts(10), *attempts(5, "uncopied", 10), *attempts(10, begin=15)]).confirmed == 25
 
 
 @pytest.mark.parametrize("survives", [True, False])
-def test_the_ledger_neither_misses_it_nor_takes_it_for_a_phantom(survives: bool) -> None:
+def test_an_unreplicated_write_is_neither_lost_nor_a_phantom(survives: bool) -> None:
     copied, alone = attempts(10), attempts(5, "uncopied", 10)
     verdict = compare([*copied, *alone], stored([*copied, *alone] if survives else copied), "the leader", fault=4.5)
     assert verdict.clean
     assert verdict.confirmed == 10
 
 
-def test_the_wait_for_a_replica_is_not_booked_on_the_client(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_wait_for_a_replica_does_not_count_as_client_latency(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     async def accepted_at_once(*_: object) -> Result:
         accepted = now()
         await asyncio.sleep(0.3)
@@ -58,8 +63,8 @@ def test_the_wait_for_a_replica_is_not_booked_on_the_client(tmp_path: Path, monk
 
     monkeypatch.setattr(Probe, "attempt", accepted_at_once)
     made = asyncio.run(story()).attempts("cache")
-    assert {(one.outcome, one.ok) for one in made} == {("uncopied", True)}
-    assert min(one.seconds for one in made) < 0.3
+    assert {(attempt.outcome, attempt.ok) for attempt in made} == {("uncopied", True)}
+    assert min(attempt.seconds for attempt in made) < 0.3
 
 
 @pytest.mark.parametrize("last", ["ok", "uncopied", "fail"])

@@ -1,4 +1,4 @@
-"""From bounds to verdicts: kept, broken, and the three ways of not knowing."""
+"""From downtime bounds to verdicts: kept, broken, and the three kinds of inconclusive result."""
 
 from __future__ import annotations
 
@@ -46,14 +46,14 @@ def away(lower: float, upper: float) -> Downtime:
         (Downtime(0, float("inf"), [], 0), replace(GOOD, confirmed_before=0), "unknown"),
     ],
 )
-def test_the_judgement(bounds: Downtime, evidence: Evidence, kind: str) -> None:
+def test_bounds_and_evidence_decide_the_verdict(bounds: Downtime, evidence: Evidence, kind: str) -> None:
     assert judge(bounds, 30, evidence).kind == kind
 
 
-def test_a_verdict_says_its_figures() -> None:
-    assert str(judge(away(31, 32), 30, GOOD)) == "broken: away for 31.00 to 32.00 s, promised 30 s"
-    assert "higher rate" in judge(away(29, 32), 30, GOOD).reason
-    assert "not over" in judge(away(31, float("inf")), 30, GOOD).reason
+def test_a_verdict_states_the_downtime_and_the_limit() -> None:
+    assert str(judge(away(31, 32), 30, GOOD)) == "broken: down for 31.00 to 32.00 s (the limit is 30 s)"
+    assert "higher request rate" in judge(away(29, 32), 30, GOOD).reason
+    assert "no recovery observed" in judge(away(31, float("inf")), 30, GOOD).reason
 
 
 def lines(*, late: float = 0.0, rate: float = 20.0, seconds: int = 40, end: str = "over", cold: int = -1) -> bytes:
@@ -76,7 +76,7 @@ def journal(data: bytes) -> Journal:
     return found
 
 
-def test_a_measurement_from_lines() -> None:
+def test_downtime_is_measured_from_journal_lines() -> None:
     measured = measure(journal(lines()), "sale", 14.9)
     assert measured.bounds.lower <= 5.0 <= measured.bounds.upper
     assert measured.evidence.confirmed_before == 298  # 20 per second until 14.9 s
@@ -85,15 +85,15 @@ def test_a_measurement_from_lines() -> None:
     assert measured.judge(4.0).kind == "broken"
 
 
-def test_what_failed_before_the_fault_is_told_and_what_failed_while_warming_up_is_left_out() -> None:
+def test_failures_before_the_fault_are_reported_except_during_the_warm_up() -> None:
     found = journal(lines(cold=3))
     verdict = measure(found, "sale", 14.9).judge(6.0)
-    assert str(verdict) == "invalid: 1 attempts had failed before the fault already: busy"
+    assert (verdict.kind, verdict.reason) == ("invalid", "1 requests had already failed before the fault: busy")
     found.steady_since = 0.2  # the attempt after the one that failed
     measured = measure(found, "sale", 14.9)
     assert measured.judge(6.0).kept
     assert measured.evidence.confirmed_before == 298 - 4
-    assert [one.seq for one in found.failed_unsteady("sale")] == [3]
+    assert [attempt.seq for attempt in found.failed_unsteady("sale")] == [3]
 
 
 @pytest.mark.parametrize(
@@ -109,7 +109,7 @@ def test_an_observer_that_was_lost_is_invalid() -> None:
     assert "restarted" in verdict.reason
 
 
-def test_the_service_of_a_window() -> None:
+def test_statistics_cover_the_requests_in_a_time_window() -> None:
     attempts = journal(lines()).attempts("sale")
     seen = service(attempts, 10.0, 30.0)
     assert seen.attempts == 401
@@ -126,9 +126,9 @@ def test_an_attempt_without_outcome_is_unknown_once_the_run_has_ended() -> None:
     assert found.attempts()[0].outcome == "open"
     found.feed(b'{"event":"end","at":9.0,"reason":"over"}\n')
     attempt: Attempt = found.attempts()[0]
-    assert (attempt.outcome, attempt.error) == ("info", "the observer wrote no outcome")
+    assert (attempt.outcome, attempt.error) == ("info", "the observer recorded no outcome")
 
 
-def test_a_late_observer_says_how_late_it_was_at_worst() -> None:
+def test_a_late_observer_reports_its_maximum_delay() -> None:
     reason = judge(away(20, 29.5), 30, replace(GOOD, late=Lateness(0.026, 0.64))).reason
-    assert "26 ms late (99 %; at worst 640 ms)" in reason
+    assert "26 ms late (p99; maximum 640 ms)" in reason

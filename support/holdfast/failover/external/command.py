@@ -29,18 +29,18 @@ _PARTS = re.compile(r"""=([^\s&;'"]+)|:([^\s:/@]+)(?:@|$)|^-\w(\S+)|'([^']+)'|"(
 _QUERY = re.compile(r"""(\bhttps?://[^\s?"']+\?)[^\s"']+""")
 
 
-def program_of(words: Sequence[str]) -> str:
+def program_of(argv: Sequence[str]) -> str:
     """Return the program's name. Nothing else of a command is ever shown, because any argument may be a secret."""
-    if not words[0].strip():
+    if not argv[0].strip():
         return '""'
-    first_word = words[0].split()[0]
+    first_word = argv[0].split()[0]
     return Path(first_word.partition("=")[0]).name
 
 
-def without_secrets(text: str, words: Sequence[str], environment: Mapping[str, str]) -> str:
-    """Replace the value of each argument and variable by its name, because any of them may be a secret."""
+def without_secrets(text: str, argv: Sequence[str], environment: Mapping[str, str]) -> str:
+    """Mask the command's arguments and environment variables in its output, because any of them may be a secret."""
     placeholders: dict[str, str] = {}
-    for placeholder, value in _possible_secrets(words, environment).items():
+    for placeholder, value in _possible_secrets(argv, environment).items():
         for spelling in _spellings_of_parts(value):
             if spelling in text:
                 placeholders[spelling] = placeholder
@@ -52,7 +52,7 @@ def without_secrets(text: str, words: Sequence[str], environment: Mapping[str, s
     return readable(redact(text))
 
 
-def _possible_secrets(words: Sequence[str], environment: Mapping[str, str]) -> dict[str, str]:
+def _possible_secrets(argv: Sequence[str], environment: Mapping[str, str]) -> dict[str, str]:
     """Return the values to mask, by the placeholder that replaces each."""
     values = {}
     for name, value in environment.items():
@@ -60,7 +60,7 @@ def _possible_secrets(words: Sequence[str], environment: Mapping[str, str]) -> d
             continue
         if len(value) >= _SHORTEST_VALUE or _SECRET_NAME.search(name):
             values[f"${name}"] = value
-    for position, argument in enumerate(words[1:], start=1):
+    for position, argument in enumerate(argv[1:], start=1):
         if not _OPTION.fullmatch(argument):
             values[f"<argument {position}>"] = argument
     return values
@@ -79,8 +79,8 @@ def _spellings_of_parts(value: str) -> Iterator[str]:
 class Command:
     """A running command, in its own process group and without input. Raises FaultFailed if it cannot be started."""
 
-    def __init__(self, words: Sequence[str], folder: Path) -> None:
-        self._words = words
+    def __init__(self, argv: Sequence[str], folder: Path) -> None:
+        self._argv = argv
         self._environment = dict(os.environ)
         self._output = b""
         self._truncated = False
@@ -89,7 +89,7 @@ class Command:
         self._watchdog.stdout.readline()  # from now on the watchdog survives a SIGTERM to the group
         try:
             self._process = subprocess.Popen(
-                words,
+                argv,
                 cwd=folder,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.PIPE,
@@ -99,10 +99,10 @@ class Command:
         except (OSError, ValueError) as error:
             self._stop_watchdog()
             reason = error.strerror if isinstance(error, OSError) else error
-            headline = f"the command `fail_over` ({program_of(words)}) could not be started: {reason}"
-            remedy = "Install it where holdfast runs, and give each argument as a list item: no shell reads it."
+            headline = f"the command `fail_over` ({program_of(argv)}) could not be started: {reason}"
+            remedy = "Install it where holdfast runs, and give each argument as a list item, because no shell is used."
             raise FaultFailed(Explanation(headline, remedies=[remedy])) from None
-        self._reader = threading.Thread(target=self._read, name="fail-over", daemon=True)
+        self._reader = threading.Thread(target=self._collect_output, name="fail-over", daemon=True)
         self._reader.start()
 
     @property
@@ -127,9 +127,10 @@ class Command:
         text = self._output.decode("utf-8", "replace")
         if self._truncated:  # drop the partial first line, because half a secret would not be recognised
             text = text.partition("\n")[2]
-        return without_secrets(text, self._words, self._environment).strip()
+        return without_secrets(text, self._argv, self._environment).strip()
 
-    def _read(self) -> None:
+    def _collect_output(self) -> None:
+        """Read the command's output until it closes, and keep only the last part."""
         assert self._process.stdout
         with self._process.stdout as pipe:
             while chunk := os.read(pipe.fileno(), _OUTPUT_TAIL_BYTES):
@@ -137,6 +138,7 @@ class Command:
                 self._output = (self._output + chunk)[-_OUTPUT_TAIL_BYTES:]
 
     def _stop_watchdog(self) -> None:
+        """Stop the helper process that would kill the command if holdfast died."""
         self._watchdog.kill()
         with self._watchdog:  # leaving the block closes its pipes and waits for it
             pass

@@ -11,13 +11,13 @@ from holdfast.failover.external.command import program_of
 from holdfast.profiles import Profile
 from holdfast.profiles.stores import StoreSection
 
-UNSTOPPABLE = "a provider's failover cannot be taken back"
+UNSTOPPABLE = "a provider's failover cannot be undone"
 
 
 def why_run_cannot_fail_over(profile: Profile) -> str:
     """Return why this run cannot ask any provider for a failover, or an empty string if it can."""
     if os.environ.get(IN_CLUSTER_VARIABLE):
-        return "with --in-cluster the suite's pod has neither the command `fail_over` nor its credentials"
+        return "with --in-cluster holdfast's pod has neither the command `fail_over` nor its credentials"
     if profile.stop_when:
         return f"`stop_when` could not end this fault early: {UNSTOPPABLE}"
     return ""
@@ -26,15 +26,18 @@ def why_run_cannot_fail_over(profile: Profile) -> str:
 def why_store_cannot_fail_over(profile: Profile, entry: StoreSection) -> str:
     """Return why this store must not be failed over, or an empty string if it may be."""
     if not entry.fail_over:
-        return "the profile names no `fail_over` for it"
+        return "the profile has no `fail_over` command for this store"
     return profile.allow.why_no_fail_over(entry.name) or why_run_cannot_fail_over(profile)
 
 
 def warning(entry: StoreSection) -> str:
-    """Return the warning that the store's owner must see before a run."""
+    """Return the warning that a run will trigger a real failover of this external store."""
     program = entry.fail_over[0]
     is_installed = shutil.which(workspace_dir() / program if os.sep in program else program)
     command = f"`{program_of(entry.fail_over)}`"
     if not is_installed:
         command += " (which is missing on this machine)"
-    return f"A run would fail {entry.name} over with {command}. That hits all its users, and cannot be taken back."
+    return (
+        f"A run would trigger a failover of {entry.name} with {command}. "
+        "That affects all its users, and cannot be undone."
+    )

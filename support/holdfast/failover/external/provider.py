@@ -44,7 +44,7 @@ from holdfast.verdicts.ledger import LedgerVerdict, name_of
 from holdfast.verdicts.verdict import Measurement
 
 _HIGH_RATE_S = 30.0  # then the writers slow down: a provider may take minutes to begin, and every write is read back
-_MISSING = "are missing after the takeover (copies are asynchronous)"
+_MISSING = "are missing after the failover (replication is asynchronous)"
 _POLL_INTERVAL_S = 0.4
 # This many polls in a row must agree, because a name that alternates between servers proves nothing.
 _POLLS_BEFORE = 10
@@ -55,11 +55,11 @@ PollResult = Identity | str  # the result of one poll: the server that responded
 
 
 def fail_over(world: World, noun: str) -> ProviderFailover:
-    """Run the owner's command under the scenario's traffic. Raise FaultFailed unless a failover is observed."""
+    """Run the profile's `fail_over` command under traffic. Raise FaultFailed unless a failover is observed."""
     store = admit(world, noun)
     traffic = world.traffic
     lock_host(world, store.address.host)
-    store.identity()  # raises AccessDenied if holdfast is kept out
+    store.identity()  # raises AccessDenied if access is blocked
     refuse_loss(world, store)
     warm_up(world)
 
@@ -87,7 +87,7 @@ def hit_of(system: Installation, name: str) -> Hit:
 
 
 def admit(world: World, noun: str) -> OutsideStore:
-    """Return the store. Raise Skipped unless it may be failed over."""
+    """Return the external store that `noun` refers to. Raise Skipped unless the profile allows its failover."""
     store = outside_store_of(world, noun)
     if reason := why_store_cannot_fail_over(world.installation.profile, store.entry):
         raise Skipped(reason)
@@ -95,7 +95,7 @@ def admit(world: World, noun: str) -> OutsideStore:
 
 
 def lock_host(world: World, host: str) -> None:
-    """Lock the host until the scenario ends.
+    """Take a file lock that keeps other runs from failing this host over until the scenario ends.
 
     A cluster admits one run at a time. This lock is for runs on one machine against several clusters.
     """
@@ -103,28 +103,31 @@ def lock_host(world: World, host: str) -> None:
         return  # this scenario has the lock already
 
     def refuse(holder: str) -> None:
-        raise Refusal(f"{host} is being failed over by {holder}.", "Wait until that is over.", ExitCode.IN_THE_WAY)
+        raise Refusal(f"{host} is being failed over by {holder}.", "Wait until it has finished.", ExitCode.IN_THE_WAY)
 
     digest = hashlib.sha256(host.rstrip(".").encode()).hexdigest()[:16]
     lock = contextlib.ExitStack()
     lock.enter_context(alone(cache_dir() / f"fail-over-{digest}.lock", f"the run {world.suite.run}", refuse))
-    world.clean_ups.add(f"let other runs fail {host} over", lock.close)
+    world.clean_ups.add(f"release the failover lock for {host}", lock.close)
 
 
 def poll_address(store: OutsideStore) -> PollResult:
-    """Poll the store's address. The term is left out, because Redis also renews it when its first replica attaches."""
+    """Return the identity of the server at the store's address, or the error message if none responds.
+
+    The replication id is left out, because Redis also renews it when its first replica attaches.
+    """
     try:
         return replace(store.identity(), term="")
     except NoAnswer as error:
         return explanation_of(error).headline
 
 
-def describe_poll(sight: PollResult) -> str:
-    """Describe the result of a poll."""
-    if isinstance(sight, str):
-        return f"no answer ({sight})"
-    role = "the primary" if sight.primary else "a replica"
-    return f"{role} ({sight.server})"
+def describe_poll(result: PollResult) -> str:
+    """Describe which server responded at the store's address and in which role, or why none did."""
+    if isinstance(result, str):
+        return f"no response ({result})"
+    role = "the primary" if result.primary else "a replica"
+    return f"{role} ({result.server})"
 
 
 # The fault.
@@ -147,9 +150,9 @@ class ProviderFailoverFault(NothingToRevert):
     meanwhile: Callable[[float], None] = lambda _: None  # gets the elapsed seconds before each poll; may raise
     clock: Clock = SYSTEM_CLOCK
     kind: str = field(default=means.PROVIDER.kinds[0], init=False)
-    why: str = field(default="either server may lead; a failover is not taken back", init=False)
+    why: str = field(default="either server may be the primary, so a failover is not reverted", init=False)
     unstoppable: str = field(default=UNSTOPPABLE, init=False)
-    effect: _Effect = field(init=False)  # set by `precheck`
+    effect: _FailoverEvidence = field(init=False)  # set by `precheck`
 
     @property
     def target(self) -> str:
@@ -159,33 +162,36 @@ class ProviderFailoverFault(NothingToRevert):
         return []
 
     def precheck(self, cluster: Cluster) -> str:
-        """Raise Refusal unless the address steadily leads to one primary."""
+        """Raise Refusal unless repeated connections all reach the same primary. Return a description of
+        that server.
+        """
         del cluster
         first = self.look()
         if isinstance(first, str):
-            raise self._no_steady_primary(first)
+            raise self._unstable_primary_error(first)
         for _ in range(_POLLS_BEFORE - 1):
             self.clock.sleep(_POLL_INTERVAL_S)
             latest = self.look()
             if describe_poll(latest) != describe_poll(first):
-                raise self._no_steady_primary(first, latest)
+                raise self._unstable_primary_error(first, latest)
         if not first.primary:
-            raise self._no_steady_primary(first)
-        self.effect = _Effect(first, self.back_within, self.clock.now())
-        return f"{self.host} leads to {describe_poll(first)}"
+            raise self._unstable_primary_error(first)
+        self.effect = _FailoverEvidence(first, self.back_within, self.clock.now())
+        return f"{self.host} points to {describe_poll(first)}"
 
-    def _no_steady_primary(self, *polls: PollResult) -> Refusal:
+    def _unstable_primary_error(self, *polls: PollResult) -> Refusal:
+        """Build the error for an address that does not consistently point to one primary."""
         sequence = ", then ".join(describe_poll(poll) for poll in polls)
         return unsafe_target(
-            f"{self.host} does not lead to one and the same primary, so it was not failed over: {sequence}.",
-            "Name the endpoint for writes under `external`, and wait until an earlier failover is over.",
+            f"{self.host} does not consistently point to one primary, so it was not failed over: {sequence}.",
+            "Set `external` to the writer endpoint, and wait until any earlier failover has finished.",
         )
 
     def inject(self, cluster: Cluster) -> None:
         del cluster
         command = Command(self.words, self.folder)
         try:
-            waited = self._watch(command)
+            waited = self._poll_for_failover(command)
             exit_code = command.code
         finally:
             command.end()
@@ -195,14 +201,15 @@ class ProviderFailoverFault(NothingToRevert):
             raise FaultFailed(self._explain_failure(exit_code, waited, output))
         if exit_code is None:
             attach_caveat(
-                f"{self.host} has failed over, but {self._command_title} still ran after {waited:.0f} s, and was ended."
+                f"{self.host} has failed over, "
+                f"but {self._command_title} was still running after {waited:.0f} s and was killed."
             )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         del cluster, within
-        return f"at {self.host}: before, {describe_poll(self.effect.before)}; after, {self.effect.proof}"
+        return f"{self.host} changed from {describe_poll(self.effect.before)} to {self.effect.proof}"
 
-    def _watch(self, command: Command) -> float:
+    def _poll_for_failover(self, command: Command) -> float:
         """Poll until the command fails, the failover is proved, or time runs out. Return the elapsed seconds."""
         start = self.clock.now()
         usual = Deadline(self.begins_within + self.back_within, self.clock)
@@ -220,15 +227,19 @@ class ProviderFailoverFault(NothingToRevert):
 
     @property
     def _command_title(self) -> str:
+        """The command's name for messages, without its arguments."""
         return f"the command `fail_over` ({program_of(self.words)})"
 
     def _explain_failure(self, exit_code: int | None, waited: float, output: str) -> Explanation:
+        """Explain that the failover command hung, failed or had no effect, and what to do about it."""
         if exit_code is None:
-            outcome = f"hangs: it was ended after {waited:.0f} s"
-            remedy = "It gets no input: add its option that asks no questions."
+            outcome = f"hung and was killed after {waited:.0f} s"
+            remedy = "The command cannot prompt for input: add its non-interactive option."
         elif exit_code == 0:
             outcome = f"changed nothing in {waited:.0f} s"
-            remedy = "See that it names this store. If the provider is slow to begin, raise HOLDFAST_PATIENCE."
+            remedy = (
+                "Check that the command targets this store. If the provider is slow to begin, raise HOLDFAST_PATIENCE."
+            )
         else:
             outcome = f"failed with exit code {exit_code}" if exit_code > 0 else f"failed with signal {-exit_code}"
             remedy = "Make it work in a terminal without input, as the user who runs holdfast."
@@ -236,16 +247,18 @@ class ProviderFailoverFault(NothingToRevert):
         adverb = "still" if latest == self.effect.before else "now"
         output_tail = " | ".join(output[-_OUTPUT_TAIL_CHARS:].splitlines())
         return Explanation(
-            f"{self._command_title} {outcome}, so nothing is known of a failover",
+            f"{self._command_title} {outcome}, so the failover could not be tested",
             context=[Detail("Output", output_tail or "(none)")],
-            observations=[f"at {self.host} {adverb} {describe_poll(latest)}"],
-            remedies=[f"{remedy} A failover that the provider has accepted may still come."],
+            observations=[f"the result of connecting to {self.host} is {adverb}: {describe_poll(latest)}"],
+            remedies=[f"{remedy} If the provider has accepted the request, the failover may still happen."],
         )
 
 
 @dataclass(slots=True)
-class _Effect:
-    """What the polls since the start of the command prove. Times are on the suite's clock."""
+class _FailoverEvidence:
+    """Tracks whether polls of the store's address show that a failover has happened. Times are on the
+    runner's clock.
+    """
 
     before: Identity
     back_within: float
@@ -257,6 +270,7 @@ class _Effect:
     by_silence: bool = False  # the proof is an outage longer than promised, and not another server
 
     def add(self, poll: PollResult, began: float, ended: float) -> None:
+        """Record which server responded to one poll, and update the evidence of a failover."""
         if not self._continues_streak(poll):
             self.streak = []
             self.streak_began = ended
@@ -264,7 +278,7 @@ class _Effect:
 
         if isinstance(poll, str):
             if began - self.streak_began > self.back_within:
-                self.proof = f"no answer for more than {self.back_within:g} s ({poll})"
+                self.proof = f"no response for more than {self.back_within:g} s ({poll})"
                 self.by_silence = True
         elif poll == self.before:
             self.unchanged = began
@@ -279,6 +293,7 @@ class _Effect:
                 self.by_silence = False
 
     def _continues_streak(self, poll: PollResult) -> bool:
+        """Return whether this poll has the same result as the previous one."""
         if not self.streak:
             return False
         if isinstance(poll, str):  # all errors count as the same result
@@ -287,7 +302,7 @@ class _Effect:
 
     @property
     def under_way(self) -> bool:
-        """Whether the next polls may complete a proof."""
+        """Whether the address has changed or gone down, but not yet for long enough to confirm a failover."""
         return not self.proof and bool(self.streak) and self.streak[-1] != self.before
 
 
@@ -309,7 +324,7 @@ class ProviderFailover(Incident):
 
     @property
     def patience(self) -> float:
-        """The seconds after the proof for which holdfast waits for the store to return."""
+        """How many seconds to wait for the store to recover once the failover has been observed."""
         return self.asked.back_within + self.world.suite.limits.settle
 
     @property
@@ -322,15 +337,17 @@ class ProviderFailover(Incident):
         return Moment(earliest, latest)
 
     def misled(self) -> list[str]:
-        """Report if the address does not lead to a primary now."""
+        """Describe the problem if the store's address is down or points to a replica. Otherwise return an
+        empty list.
+        """
         host = self.asked.host
         poll = poll_address(self.store)
         if isinstance(poll, str):
-            return [f"{host} gives {describe_poll(poll)}"]
+            return [f"{host}: {describe_poll(poll)}"]
         if poll.primary:
             return []
-        server = "it stays on the former primary" if poll.server == self.asked.effect.before.server else poll.server
-        return [f"the address leads to a replica, which takes no writes ({host}: {server})"]
+        server = "still the former primary" if poll.server == self.asked.effect.before.server else poll.server
+        return [f"the address points to a replica, which accepts no writes ({host}: {server})"]
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
         if seen.bounds.upper <= limit:
@@ -339,10 +356,10 @@ class ProviderFailover(Incident):
 
     def figures(self, limit: float) -> Sequence[Figure]:
         del limit
-        return [("first sign after the command began", f"not before {self.moved.after - self.fault:.1f} s")]
+        return [("time from the command to the failover", f"at least {self.moved.after - self.fault:.1f} s")]
 
     def tolerated(self, verdict: LedgerVerdict) -> LedgerVerdict:
-        """Record the loss. With `counts_loss`, return the verdict without it."""
+        """Count the lost writes. If the current step tolerates them (`counts_loss`), remove them from the result."""
         writes = self.traffic.attempts(DIRECT)
         confirmed_before = {name_of(DIRECT, write.seq) for write in writes if write.ok and write.end < self.fault}
         self.lost = len(verdict.lost)
@@ -351,6 +368,7 @@ class ProviderFailover(Incident):
 
 
 def _failover_of(world: World, noun: str) -> ProviderFailover:
+    """Return the scenario's provider failover. Raise Unknown if it hit a different store than `noun`."""
     incident = ProviderFailover.of(world)
     if incident.store.entry.noun != noun:
         raise Unknown(f"the {incident.store.entry.noun} was failed over, not the {noun}")
@@ -363,7 +381,9 @@ def demand_writes_in_time(world: World, noun: str) -> None:
     demand_writes(incident, noun, incident.asked.back_within)
     effect = incident.asked.effect
     if not effect.by_silence and poll_address(incident.store) == effect.before:
-        raise Unknown(f"{incident.asked.host} leads to the same primary as before, so no failover is proved")
+        raise Unknown(
+            f"{incident.asked.host} points to the same primary as before, so there is no evidence of a failover"
+        )
 
 
 def demand_nothing_wrong(world: World, noun: str) -> None:
@@ -375,9 +395,9 @@ def demand_nothing_wrong(world: World, noun: str) -> None:
         comparison = ledger.confirmed_data(world, noun)
     finally:
         incident.counts_loss = False
-    expect(comparison, has_no_differences(), f"The {noun} has data that is not as it was confirmed")
+    expect(comparison, has_no_differences(), f"The {noun} has data that differs from what it confirmed")
     if incident.emptied:
-        loss = f"{incident.lost} confirmed writes are gone, among them all from before the failover"
+        loss = f"{incident.lost} confirmed writes are lost, including all from before the failover"
         hint = Suggestion(f"whether `fail_over` promotes a replica of {host}, or only restarts its server")
         raise Broken(Explanation(f"The {noun} came back empty.", observations=[loss], advice=Advice(look_at=(hint,))))
     if incident.lost:

@@ -63,7 +63,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
     # The steady and the highest writes per second. Each steady write opens a connection to a server that others use.
     rate: ClassVar[float] = 5.0
     most: ClassVar[float] = 50.0
-    _settled = "a primary at its address"
+    _settled = "a primary at the store's address"
     _proven = False  # the store has responded once, so any later failure is the platform's
 
     @abstractmethod
@@ -72,9 +72,9 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
     @abstractmethod
     def start_writers(self) -> Traffic:
-        """Start a writer named DIRECT, and register the removal of its data.
+        """Start writing test data with a probe named DIRECT, and register the removal of that data.
 
-        Its confirmations have `Identity.server` as `answered_by`.
+        Each confirmed write must have `Identity.server` as its `answered_by`.
         """
 
     @abstractmethod
@@ -87,6 +87,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
     @property
     def address(self) -> External:
+        """The store's host and port from the profile."""
         assert self.entry.external is not None
         return self.entry.external
 
@@ -97,7 +98,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
     def identity(self, within: float = ASK_S) -> Identity:
         """Identify the server at the address, or raise NoAnswer.
 
-        Until the store has responded once, raise AccessDenied instead, because holdfast may be kept out.
+        Until the store has responded once, raise AccessDenied instead, because a firewall may block holdfast.
         """
         if not self._proven:
             identity = self._first_identity(within)
@@ -111,20 +112,22 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
             raise NoAnswer(first_line) from denial
 
     def _first_identity(self, within: float) -> Identity:
+        """Identify the server on first contact. Raise AccessDenied if it does not respond to two attempts."""
         with contextlib.suppress(NoAnswer):  # try twice, because one lost packet does not prove a firewall
             return self.identify(within)
         try:
             return self.identify(within)
         except NoAnswer as error:
-            raise self._kept_out(error) from error
+            raise self._unreachable_error(error) from error
 
     def identities(self) -> list[Identity]:
         """Open several new connections, and return each server that responded. Raise as `identity` does."""
         return list(dict.fromkeys(self.identity() for _ in range(_SAMPLED_CONNECTIONS)))
 
-    def _kept_out(self, error: NoAnswer) -> AccessDenied:
+    def _unreachable_error(self, error: NoAnswer) -> AccessDenied:
+        """Build the error for an address that has never responded, with advice on DNS or the firewall."""
         if addresses := self.addresses():
-            observation = f"{self.address} ({', '.join(addresses)}) does not answer: {error}"
+            observation = f"{self.address} ({', '.join(addresses)}) does not respond: {error}"
             remedy = (
                 "If it is up, check `external.port` and `tls`, and let its firewall or security group admit "
                 f"the pods of the namespace {NAMESPACE}."
@@ -156,7 +159,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         try:
             return self._routing_problems([self.identity()])
         except NoAnswer as error:
-            return [f"{self.address} does not answer: {error}"]
+            return [f"{self.address} does not respond: {error}"]
 
     def problems(self, deadline: Deadline) -> list[str]:
         return self.unsettled(deadline)
@@ -165,7 +168,7 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return self.astray()
 
     def astray(self) -> list[str]:
-        """Report if the address leads anywhere but to one primary.
+        """Describe the problem if the address points to a replica or to several servers, or return an empty list.
 
         This samples several connections, because a reader endpoint may lead to the primary now and then.
         """
@@ -180,29 +183,32 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
         return [ADDRESS_ASTRAY.found(problem, promises) for problem in routing_problems]
 
     def _routing_problems(self, identities: Sequence[Identity]) -> list[str]:
+        """Describe the problem if these responses came from a replica or from several primaries."""
         read_only = [identity.server for identity in identities if not identity.primary]
         if read_only:
-            leads = "sometimes leads" if len(read_only) < len(identities) else "leads"
-            return [f"{self.address} {leads} to a server that is read-only: {', '.join(read_only)}"]
+            verb = "sometimes points" if len(read_only) < len(identities) else "points"
+            return [f"{self.address} {verb} to a server that is read-only: {', '.join(read_only)}"]
         primaries = dict.fromkeys(identity.server for identity in identities)
         if len(primaries) > 1:
-            return [f"{self.address} leads to several primaries in turn: {', '.join(primaries)}"]
+            return [f"{self.address} alternates between several primaries: {', '.join(primaries)}"]
         return []
 
     def leading(self) -> str:
         return self.identity().server
 
     def silence(self, ip: str, within: float, port: int = 0) -> str:
+        """Return the error if the store's address does not respond, or an empty string if it does."""
         del ip, port
         try:
             self.identity(within)
         except NoAnswer as error:
-            return f"does not answer: {error}"
+            return f"does not respond: {error}"
         return ""
 
     # Such a store has no pods, manifests or volumes.
 
     def _no_pods(self) -> NoReturn:
+        """Skip the scenario, because it needs pods and an external store has none."""
         raise Skipped(NO_PODS)
 
     def pods(self) -> list[Pod]:
@@ -251,18 +257,18 @@ class OutsideStore(LedStore, ReadsPlaces, RemovesTestData):
 
 
 def outside_store_of(world: World, noun: str) -> OutsideStore:
-    """Return the store that steps call by this noun. Raise Skipped if it runs in the cluster."""
+    """Return the external store that a word such as "database" refers to. Raise Skipped if it runs in the cluster."""
     store = any_store_of(world.installation, noun)
     if not isinstance(store, OutsideStore):
-        raise Skipped(f"the {noun} runs in the cluster")
+        raise Skipped(f"this applies only to external stores, and the {noun} runs in the cluster")
     return store
 
 
 def demand_primary_at_address(store: LedStore) -> None:
     """Raise Broken unless every new connection to the store's address reaches the same primary."""
     if not isinstance(store, OutsideStore):
-        raise Skipped(f"the {store.entry.noun} runs in the cluster")
+        raise Skipped(f"this applies only to external stores, and the {store.entry.noun} runs in the cluster")
     one_primary: ComplaintMatcher[list[str]] = without_complaints("one primary on every new connection", list)
-    reason = f"The address of the {store.entry.noun} does not lead to a server that takes changes"
+    reason = f"The address of the {store.entry.noun} does not point to a single server that accepts writes"
     # No polling: a name that alternates between servers would sooner or later look steady.
     expect(store.astray(), one_primary, reason)

@@ -57,7 +57,7 @@ class Comeback:
         self._healthy_for_s = None
 
     def _is_undisturbed(self) -> bool:
-        """Return whether holdfast has since made no change, and registered no clean-up that may make one."""
+        """Return whether all faults have ended, with no later cluster change and no new clean-up that may make one."""
         return (
             self._left_alone_at < inf
             and self._count_changes() == self._changes_when_left_alone
@@ -84,21 +84,26 @@ class Comeback:
             raise
 
     def left(self, limit: float) -> float:
-        """Return how long to wait for the recovery: the full limit, or what remains of it for an overdue system."""
+        """Return the seconds to wait for recovery: `limit`, minus the time since the fault if a wait
+        already timed out.
+        """
         if not self.overdue or not self._is_undisturbed():
             return limit
         elapsed = SYSTEM_CLOCK.now() - self._left_alone_at
         return min(limit, max(_MIN_WAIT_S, limit - elapsed))
 
     def patience(self, seconds: float) -> float:
-        """Shorten a timeout that is not a promise: for an overdue system, it ends when the longest limit does."""
+        """Return an internal timeout, shortened if the system has already missed a recovery limit.
+
+        The wait then ends when the longest recovery limit does.
+        """
         if not self.overdue:
             return seconds
         longest_limit = max(self.overdue, self.world.suite.limits.rejoin)
         return min(seconds, self.left(longest_limit))
 
     def demand_in_time(self, wait: Callable[[float], object], limit: float) -> None:
-        """If the system is overdue, call `wait` with what remains of the limit. Otherwise, do nothing."""
+        """If the system has already missed a recovery limit, call `wait` with the seconds that remain of `limit`."""
         remaining = self.left(limit)
         if remaining == limit:
             return
@@ -107,12 +112,12 @@ class Comeback:
             wait(remaining)
         except Broken as error:
             explanation = explanation_of(error)
-            headline = f"{explanation.headline} It had had {elapsed:.0f} s since the failure before that."
+            headline = f"{explanation.headline} That wait began {elapsed:.0f} s after the fault ended."
             raise Broken(replace(explanation, headline=headline), error.timeline) from error
 
     # A system that comes back early.
 
-    def glance(self, look: Look) -> None:
+    def glance(self, read_health: Look) -> None:
         """Make one health check, if one is due, while a step waits for something else. Its result fails no step."""
         started_at = SYSTEM_CLOCK.now()
         if started_at < self._last_check_at + _POLL_INTERVAL_S or not self._is_undisturbed():
@@ -120,7 +125,7 @@ class Comeback:
         healthy_for_s = self._take_healthy_time()
         is_healthy = False
         with suppress(*RETRIED_ERRORS):
-            is_healthy = not look(Deadline(_HEALTH_CHECK_TIMEOUT_S)).problems
+            is_healthy = not read_health(Deadline(_HEALTH_CHECK_TIMEOUT_S)).problems
         if is_healthy and healthy_for_s is not None:
             # Only the planned interval counts, and not the real one: checks that are further apart prove less.
             self._healthy_for_s = healthy_for_s + _POLL_INTERVAL_S + SYSTEM_CLOCK.now() - started_at
@@ -128,16 +133,22 @@ class Comeback:
             self._healthy_for_s = 0.0
         self._last_check_at = SYSTEM_CLOCK.now()
 
-    def stays_calm(self, look: Look, seconds: float) -> bool:
-        """Return whether the system stays healthy for this long, counting the time that `glance` has covered.
+    def stays_calm(self, read_health: Look, seconds: float) -> bool:
+        """Return whether the system stays healthy for this long, counting the health checks made during steps.
 
-        At least one more check is made. Without a recent healthy glance, return False at once.
+        At least one more check is made. Without a recent successful check, return False at once.
         """
         healthy_for_s = self._take_healthy_time()
         if healthy_for_s is None:
             return False
         try:
-            throughout(look, is_fully_recovered(), max(0.0, seconds - healthy_for_s), "Calm", clock=SYSTEM_CLOCK)
+            throughout(
+                read_health,
+                is_fully_recovered(),
+                max(0.0, seconds - healthy_for_s),
+                "The system did not stay healthy",
+                clock=SYSTEM_CLOCK,
+            )
         except (Broken, *RETRIED_ERRORS):
             return False
         return True

@@ -41,9 +41,9 @@ def arrangement(system: Installation) -> Arrangement:
 
 
 def surroundings(system: Installation) -> list[object]:
-    """Read the other objects that someone may change to repair a system. The result has no Secret's contents.
+    """Snapshot the PodDisruptionBudgets, claims, Secrets and similar objects, to detect that someone has fixed them.
 
-    It covers only the kinds that the profile's RBAC permissions allow.
+    The result has no Secret's contents, and covers only the kinds that the profile's RBAC permissions allow.
     """
     kinds = ["poddisruptionbudgets", "persistentvolumeclaims", "secrets"]
     if system.profile.web:
@@ -66,15 +66,15 @@ def is_as_before(before: Arrangement) -> ComplaintMatcher[Arrangement]:
     """Match if nothing was added, removed or changed. A complaint names the setting, but never its value."""
 
     def complaints(now: Arrangement) -> list[str]:
-        differences = [f"{name} is gone" for name in before.keys() - now.keys()]
-        differences.extend(f"{name} was not there before" for name in now.keys() - before.keys())
+        differences = [f"{name} was deleted" for name in before.keys() - now.keys()]
+        differences.extend(f"{name} was added" for name in now.keys() - before.keys())
         for name in before.keys() & now.keys():
             for setting in before[name].keys() | now[name].keys():
                 if before[name].get(setting) != now[name].get(setting):
-                    differences.append(f"{name} has another {setting}")
+                    differences.append(f"{name}: {setting} has changed")
         return sorted(differences)
 
-    return without_complaints("labels, settings and sizes as before the first fault", complaints)
+    return without_complaints("labels, settings and replica counts as before the first fault", complaints)
 
 
 def _flatten(path: str, value: Any) -> Iterator[tuple[str, Any]]:

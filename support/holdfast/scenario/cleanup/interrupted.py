@@ -27,22 +27,29 @@ def end_traffic(world: World) -> None:
 
 @dataclass(slots=True)
 class Impatience:
-    """Ends the wait for a website's recovery. It still waits for the stores, because removing test data needs them."""
+    """After Ctrl-C, cuts short the wait for a website's recovery.
+
+    It still waits for the stores, because removing test data needs them.
+    """
 
     system: Installation
     _stores_healthy_since: float = inf
 
-    def check(self, seen: SystemHealth, deadline: Deadline) -> SystemHealth:
-        """Return the health unchanged, or raise Refusal if the wait should end."""
+    def check(self, health: SystemHealth, deadline: Deadline) -> SystemHealth:
+        """Return `health` unchanged. After Ctrl-C, raise Refusal once only the website has been unhealthy
+        for a while.
+        """
         now = SYSTEM_CLOCK.now()
-        if not (interrupts.is_stopping() and seen.problems and self.system.is_website):
-            return seen
+        if not (interrupts.is_stopping() and health.problems and self.system.is_website):
+            return health
         stores = [workload for workload in self.system.workloads if self.system.profile.kind_of(workload.name)]
         if any(store.problems(deadline) for store in stores):
             self._stores_healthy_since = inf
-            return seen
+            return health
         self._stores_healthy_since = min(self._stores_healthy_since, now)
         if now - self._stores_healthy_since >= _MAX_WAIT_S:
-            remedy = "`holdfast profile check` tells whether it has recovered."
-            raise Refusal(f"the run was stopped before it had recovered: {seen}.", remedy, ExitCode.INTERRUPTED)
-        return seen
+            remedy = "Run `holdfast profile check` to see whether it has recovered."
+            raise Refusal(
+                f"the run was stopped before the system had recovered: {health}.", remedy, ExitCode.INTERRUPTED
+            )
+        return health

@@ -25,7 +25,7 @@ class LeftData:
     world: ScenarioScope
     _notes: dict[Leftover, Note] = field(default_factory=dict)
     ended_runs: Collection[str] = ()  # the runs of this profile that `holdfast uninstall` has found in the cluster
-    spared: dict[str, str] = field(default_factory=dict)  # what a sweep has left in place, and why
+    spared: dict[str, str] = field(default_factory=dict)  # test data that was deliberately not removed -> why
 
     @property
     def has_janitor(self) -> bool:
@@ -51,14 +51,14 @@ class LeftData:
             redacted = leftover.reworded(redact)
             note = Note(suite.cluster, suite.profile.cluster.namespace, suite.run, redacted, counted=counted)
             self._notes[leftover] = note
-            self.world.clean_ups.add(f"note which {redacted.what} stay", lambda: self._close(note, leftover))
+            self.world.clean_ups.add(f"record which {redacted.what} remain", lambda: self._close(note, leftover))
         share = Share(lambda: (1, 1))
         self._notes[leftover].shares.append(share)
         self.record()
         return share
 
     def _close(self, note: Note, leftover: Leftover) -> None:
-        """Write the final count, and report what stays in this run's own results, unless it expires by itself."""
+        """Record how much test data remains, and list it in this run's results unless it expires by itself."""
         _write_or_warn(note.close, leftover)
         if note.record and not leftover.expires_s:
             attach_left_record(self.world.suite.profile.cluster.namespace, note.record)
@@ -69,16 +69,18 @@ class LeftData:
         return {*self.ended_runs, *leftovers.recorded_runs(suite.cluster.unrecorded(), suite.profile.cluster.namespace)}
 
     def spare(self, what: str, why: str) -> None:
-        """Have `holdfast uninstall` print "stays: <what>, because <why>"."""
+        """Record test data that was deliberately left in place, for `holdfast uninstall` to list with the reason."""
         self.spared[what] = why
 
     def record(self) -> None:
-        """Write the changed counts now, without waiting for the next periodic update."""
+        """Save the current counts of test data to the cluster now, without waiting for the next periodic update."""
         for leftover, note in self._notes.items():
             _write_or_warn(note.write, leftover)
 
     def removed_by(self, name: str, remove: Callable[[], None], leftover: Leftover) -> None:
-        """Register the clean-up of data that is not counted, and keep a record of the data until that succeeds."""
+        """Register `remove` as the clean-up of some test data, and track that data in the cluster until it
+        succeeds.
+        """
         share = self.expect(leftover, counted=False)
 
         def clean_up() -> None:
@@ -88,7 +90,7 @@ class LeftData:
         self.world.register(name, clean_up, keepable=True)
 
     def swept(self, what: str, older_s: float, runs: Collection[str] = (), *, prefix: str = "") -> None:
-        """Delete the records of data that a sweep has just removed: older than `older_s` seconds, or of these runs.
+        """Stop tracking leftover test data that has just been removed: older than `older_s` seconds, or of these runs.
 
         Only data whose names start with `prefix` is affected. If a store is under test, other stores' records stay.
         """
@@ -109,9 +111,12 @@ class LeftData:
 
 
 def _write_or_warn(write: Callable[[], None], leftover: Leftover) -> None:
+    """Save a record of test data to the cluster. If the API call fails, add a note to the report."""
     try:
         write()
     except NotFound:  # holdfast has no namespace here yet; the note is written as soon as it has
         pass
     except ApiError as error:
-        attach_caveat(f"The cluster's record of test data with the prefix {leftover.prefix} was not written: {error}")
+        attach_caveat(
+            f"holdfast could not record in the cluster that it has test data with the prefix {leftover.prefix}: {error}"
+        )

@@ -26,7 +26,7 @@ class SystemHealth:
     problems: Sequence[str]
 
     def __str__(self) -> str:
-        return "; ".join(map(complaint_text, self.problems)) or "everything whole"
+        return "; ".join(map(complaint_text, self.problems)) or "all components are healthy"
 
 
 def read_system_health(
@@ -40,7 +40,7 @@ def read_system_health(
         for name, replicas in sizes(system).items():
             if replicas > before[name]:
                 workload = system.profile.entry(name).name
-                problems.append(f"{workload} is set to {replicas} replicas, {before[name]} before the fault")
+                problems.append(f"{workload} is set to {replicas} replicas, but had {before[name]} before the fault")
     return SystemHealth(problems)
 
 
@@ -52,7 +52,7 @@ def sizes(system: Installation) -> dict[str, int]:
 
 def is_fully_recovered() -> ComplaintMatcher[SystemHealth]:
     """Match a system without problems."""
-    return without_complaints("every component whole, with all its replicas", lambda health: health.problems)
+    return without_complaints("every component healthy, with all its replicas", lambda health: health.problems)
 
 
 @dataclass(slots=True)
@@ -105,5 +105,5 @@ def count_restarts(system: Installation) -> Restarts:
 
 
 def none_unexpected() -> ComplaintMatcher[Sequence[str]]:
-    """Match an empty result of `Restarts.unexpected`."""
-    return without_complaints("no restart that no fault explains", lambda restarts: restarts)
+    """Match an empty list of unexpected pod restarts."""
+    return without_complaints("no restarts except in pods that a fault hit", lambda restarts: restarts)

@@ -22,11 +22,11 @@ _STOPPING = {*_DELETING, *means.CRASH.kinds, *means.POWER.kinds}
 # The servers keep running, unless a liveness probe restarts them or their group expels them.
 _SUSPENDING = {*means.FREEZE.kinds, *means.CUT_NODE.kinds}
 
-_OPT_IN = "if an operator or a script recovers it, name that in the store's entry of the profile (`recovered_by`)"
+_OPT_IN = "if an operator or a script recovers it, set `recovered_by` in the store's entry of the profile"
 
 
 def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod]) -> None:
-    """Raise Skipped if the store may need a person after this kind of fault has hit these ready members."""
+    """Raise Skipped if the store may need manual recovery after this kind of fault hits these ready members."""
     stops_servers = fault_kind in _STOPPING or fault_kind not in means.KNOWN_KINDS
     if not pods or not (stops_servers or fault_kind in _SUSPENDING):
         return
@@ -59,13 +59,14 @@ def require_recovery(store: StoreWorkload, fault_kind: str, pods: Sequence[Pod])
     if finalizers:
         reason = f"the finalizer {finalizers[0]} can keep a deleted pod from being replaced"
     elif not reason and members > 1 and (installation := _untested_installation(store)):
-        reason = f"automatic recovery has not been shown for {installation}"
+        reason = f"automatic recovery has not been verified for {installation}"
     if reason:
         loss = "its quorum" if survivors else "all its members"
         raise Skipped(f"{store.entry.name} would lose {loss}, and {reason}; {_OPT_IN}")
 
 
 def _finalizers(store: StoreWorkload, pods: Sequence[Pod]) -> list[str]:
+    """Return the names of the finalizers on these pods."""
     names = {pod.name for pod in pods}
     finalizers: set[str] = set()
     for body in store.system.parts.bodies(store.name):
@@ -75,7 +76,7 @@ def _finalizers(store: StoreWorkload, pods: Sequence[Pod]) -> list[str]:
 
 
 def _untested_installation(store: StoreWorkload) -> str:
-    """Describe the installation if its recovery has not been shown. Otherwise return an empty string."""
+    """Describe the store's setup if it is not verified to recover from a full outage, or return an empty string."""
     if owner := _owner_kind(store):
         return f"the operator of its {owner}"
     if isinstance(store, GuardsOutage):  # the store has already decided for itself

@@ -27,7 +27,7 @@ def require_disruptive_tag(world: World) -> None:
     """Raise Refusal unless the scenario's tags say that it injects faults."""
     if world.tags is not None and not world.tags & {"disruptive", "destructive"}:
         raise Refusal(
-            "This step injects a fault, and its scenario has no tag that says so. Nothing was broken.",
+            "This step injects a fault, but its scenario is not tagged as disruptive. No fault was injected.",
             "Write @disruptive above the scenario, and declare the step with disruptive=True.",
             ExitCode.USAGE,
         )
@@ -65,7 +65,7 @@ def await_arrivals(world: World) -> None:
         return names
 
     none_starting: ComplaintMatcher[list[str]] = without_complaints("no starting pod", list)
-    reason = "New instances must be ready before anything is broken"
+    reason = "New pods did not become ready before the fault"
     with suppress(Broken):
         world.eventually(starting_pods, none_starting, FULL_STRENGTH_S, reason)
 
@@ -88,7 +88,7 @@ def await_departures(world: World) -> None:
         return list(dict.fromkeys(names))  # two workloads can share a pod
 
     none_terminating: ComplaintMatcher[list[str]] = without_complaints("no terminating pod", list)
-    reason = "Instances that are on their way out must have left before anything is broken"
+    reason = "Pods are still terminating, so no fault was injected"
     world.eventually(terminating_pods, none_terminating, _LONGEST_DEPARTURE_S, reason)
 
 
@@ -103,11 +103,11 @@ def require_running_pods(world: World) -> None:
         return [f"{pod.name} {pod.trouble}" for pod in all_pods(world.installation) if pod.trouble and not pod.leaving]
 
     all_running: ComplaintMatcher[list[str]] = without_complaints("every pod running before the first fault", list)
-    reason = "An instance does not keep running, and nothing was broken on purpose"
+    reason = "A pod does not start or keeps crashing, even before any fault"
     try:
         world.eventually(failing_pods, all_running, FULL_STRENGTH_S, reason)
     except Broken as error:
-        raise _unhealthy(reason, failing_pods(Deadline(world.suite.limits.at_rest))) from error
+        raise _unhealthy_system_error(reason, failing_pods(Deadline(world.suite.limits.at_rest))) from error
 
 
 def require_all_replicas(world: World) -> None:
@@ -123,13 +123,13 @@ def require_all_replicas(world: World) -> None:
     timeout = world.suite.limits.at_rest
     if any(entry.autoscaler for entry in system.profile.entries.values()):
         timeout = FULL_STRENGTH_S  # the autoscaler may just have added pods
-    no_findings: ComplaintMatcher[list[Finding]] = without_complaints("every workload complete", list)
-    reason = "The system is not complete, and nothing was broken on purpose"
+    no_findings: ComplaintMatcher[list[Finding]] = without_complaints("all replicas of every workload ready", list)
+    reason = "A workload does not have the expected ready pods, even before any fault"
     try:
         world.eventually(workload_findings, no_findings, timeout, reason)
     except Broken as error:
         remaining = workload_findings(Deadline(world.suite.limits.at_rest))
-        raise _unhealthy(reason, remaining, to_fix=remaining) from error
+        raise _unhealthy_system_error(reason, remaining, to_fix=remaining) from error
 
 
 def require_settled_components(world: World) -> None:
@@ -138,20 +138,21 @@ def require_settled_components(world: World) -> None:
     Raise Broken instead if the component's own settings keep it from ever settling.
     """
     timeout = world.suite.limits.at_rest
-    settled: ComplaintMatcher[list[str]] = without_complaints("at rest before anything is broken", list)
+    settled: ComplaintMatcher[list[str]] = without_complaints("a stable state before the first fault", list)
     for component in world.components:
-        reason = f'"{component.name}" is not at rest, and nothing was broken on purpose'
+        reason = f'"{component.name}" is not stable, even before any fault'
         try:
             world.eventually(component.unsettled, settled, timeout, reason)
         except Broken as error:
             if isinstance(component, Workload) and component.never_settles():
                 raise
-            raise _unhealthy(reason, component.unsettled(Deadline(timeout))) from error
+            raise _unhealthy_system_error(reason, component.unsettled(Deadline(timeout))) from error
 
 
-def _unhealthy(reason: str, problems: Sequence[str], to_fix: Sequence[Finding] = ()) -> Refusal:
-    summary = "; ".join(complaint_text(problem) for problem in problems) or "it comes and goes"
+def _unhealthy_system_error(reason: str, problems: Sequence[str], to_fix: Sequence[Finding] = ()) -> Refusal:
+    """Build the error that rejects a fault because the system is already unhealthy."""
+    summary = "; ".join(complaint_text(problem) for problem in problems) or "the problem is intermittent"
     explanation = Explanation(
         f"{reason}: {summary}.", findings=findings_among(problems), advice=Advice(changes_of(to_fix))
     )
-    return unsafe_target(explanation, "Mend that, then run it again.")
+    return unsafe_target(explanation, "Fix that, then run the test again.")

@@ -1,4 +1,4 @@
-"""The guards that read findings: no write and no fault where a finding says that it would cost data."""
+"""Blocks test writes and faults where a finding shows that they could lose the team's data."""
 
 from __future__ import annotations
 
@@ -28,32 +28,34 @@ from holdfast.scenario.world import World
 
 LOOK_S = 10.0  # seconds to query all members
 _POLL_INTERVAL_S = 0.5
-_OPT_IN = (
-    'Make the change below. Or, where the data is for tests only, say so in the profile: allow: {data_loss: "..."}'
-)
+_OPT_IN = 'Make the change below. Or, if this is only test data, opt in through the profile: allow: {data_loss: "..."}'
 _PREDICTIONS = {
-    Stops.FAULTS: "The {store} would not come back by itself",
-    Stops.PRIMARY: "Confirmed data could be lost with {member} of the {store}",
+    Stops.FAULTS: "The {store} would not recover automatically",
+    Stops.PRIMARY: "Confirmed data could be lost if {member} of the {store} failed",
     Stops.PARTITION: "Confirmed data would be lost if {member} of the {store} were cut off from the others",
-    Stops.OUTAGE: "The {store} would lose its data if all of it were stopped",
+    Stops.OUTAGE: "The {store} would lose its data if all its members were stopped",
 }
 
 
 @dataclass(slots=True)
 class Cleared:
-    """The checks that stores have passed in this scenario. After a fault, a store may be unable to answer again."""
+    """The checks that stores have passed in this scenario. After a fault, a store may be unable to respond again."""
 
     stops: set[tuple[str, Stops]] = field(default_factory=set)  # with the name of the store's workload
 
 
-def _cleared(world: World) -> Cleared:
+def _passed_checks(world: World) -> Cleared:
+    """Return the record of the safety checks that stores have passed in this scenario, creating it on first use."""
     if world.things.find(Cleared) is None:
         world.things.put(Cleared())
     return world.things.get(Cleared)
 
 
 def stopping(world: World, store: Workload, stop: Stops) -> list[Finding]:
-    """Return the store's findings that stop this under the profile. Wait briefly for those that may end."""
+    """Return the store's findings that block the kind of action `stop`, unless the profile has opted in.
+
+    Wait briefly for findings that may be transient.
+    """
     if stop is not Stops.FAULTS and world.installation.profile.allow.data_loss:
         return []
     deadline = Deadline(world.suite.limits.at_rest)
@@ -61,53 +63,56 @@ def stopping(world: World, store: Workload, stop: Stops) -> list[Finding]:
         if deadline.over or any(finding.is_lasting for finding in findings):
             return findings
         SYSTEM_CLOCK.sleep(deadline.left(at_most=_POLL_INTERVAL_S))  # a manager may be naming a synchronous replica
-    _cleared(world).stops.add((store.entry.name, stop))
+    _passed_checks(world).stops.add((store.entry.name, stop))
     return []
 
 
-def refusal(world: World, store: Workload, found: Sequence[Finding], spared: str) -> Exception:
-    """Return the error for a fault that findings stop. `spared` is what was not done, such as "nothing was stopped".
+def refusal(world: World, store: Workload, findings: Sequence[Finding], consequence: str) -> Exception:
+    """Build the error for a fault that unsafe settings block. `consequence` is such as "no fault was injected".
 
     It is a Refusal, unless the findings predict that this very fault breaks the scenario's promise. Then it is Broken.
     """
-    stop = found[0].rule.stops
+    stop = findings[0].rule.stops
     is_leaderless = isinstance(store.entry, StoreSection) and not store.entry.has_leader
-    prediction = _PREDICTIONS[stop].format(store=store.name, member="a member" if is_leaderless else "the leader")
+    prediction = _PREDICTIONS[stop].format(store=store.name, member="a member" if is_leaderless else "the primary")
     tags = set(world.tags or ())
-    breaks_own_promise = any(tags.intersection(finding.promises) for finding in found)
+    breaks_own_promise = any(tags.intersection(finding.promises) for finding in findings)
     if breaks_own_promise and stop in (Stops.PARTITION, Stops.OUTAGE):
-        advice = Advice(changes_of(found))
-        return Broken(Explanation(f"{prediction}, so {spared}.", observations=found, remedies=[_OPT_IN], advice=advice))
-    remedy = f"{spared.capitalize()}."
+        advice = Advice(changes_of(findings))
+        return Broken(
+            Explanation(f"{prediction}, so {consequence}.", observations=findings, remedies=[_OPT_IN], advice=advice)
+        )
+    remedy = f"{consequence.capitalize()}."
     if stop is not Stops.FAULTS:
         remedy += f" {_OPT_IN}"
-    return _unsafe(prediction, found, remedy)
+    return _unsafe_action_error(prediction, findings, remedy)
 
 
-def _unsafe(reason: str, findings: Sequence[Finding], remedy: str) -> Refusal:
+def _unsafe_action_error(reason: str, findings: Sequence[Finding], remedy: str) -> Refusal:
+    """Build the error that rejects an unsafe action, with the findings behind it and their fixes."""
     evidence = "; ".join(finding.text for finding in findings)
     explanation = Explanation(f"{reason}: {evidence}.", findings=findings, advice=Advice(changes_of(findings)))
     return unsafe_target(explanation, remedy)
 
 
 def demand_room(store: Workload) -> None:
-    """Raise Refusal if holdfast's writes would evict or fill anything, unless the profile allows the loss of data."""
+    """Raise Refusal if holdfast's writes would fill a disk or evict keys, unless the profile allows data loss."""
     if store.system.profile.allow.data_loss:
         return
     if findings := store.findings(Deadline(LOOK_S), Stops.WRITES):
-        reason = f"{the(store.name, 'The')} has too little room for holdfast's test data"
-        raise _unsafe(reason, findings, f"Nothing was written. {_OPT_IN}")
+        reason = f"{the(store.name, 'The')} has too little free space for holdfast's test data"
+        raise _unsafe_action_error(reason, findings, f"Nothing was written. {_OPT_IN}")
 
 
 def demand_room_behind(site: Installation) -> None:
-    """Check the room in the stores that a website uses. One that cannot be queried does not hold up its journeys."""
+    """Raise Refusal if a store behind the website lacks space for test data. Ignore stores that cannot be queried."""
     for name in site.profile.site.uses:
         with contextlib.suppress(ApiError, ObserverError, RespError, Unknown):
             demand_room(site.the(Workload, name))
 
 
-def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], spared: str) -> None:
-    """Raise, as `refusal` describes, if a finding stops what this fault does to any store or application.
+def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], consequence: str) -> None:
+    """Raise Refusal or Broken if this fault could lose the data of any store or application, or keep a store down.
 
     The fault need not be aimed at that store: a website's node may also run the store's primary.
     """
@@ -119,15 +124,17 @@ def demand_harmless(world: World, fault: Fault, hit: Sequence[Pod], spared: str)
     nodes = reach.machines if hits_whole_nodes else ()
     for name in world.suite.profile.workloads:
         if findings := erased_from_application(world, fault, name, pod_names, nodes):
-            raise _unsafe(f'This fault could erase the data of "{name}"', findings, f"{spared.capitalize()}. {_OPT_IN}")
+            raise _unsafe_action_error(
+                f'This fault could erase the data of "{name}"', findings, f"{consequence.capitalize()}. {_OPT_IN}"
+            )
     if fault.kind not in GENTLE:
-        _protect_stores(world, fault, pod_names, nodes, spared)
+        _protect_stores(world, fault, pod_names, nodes, consequence)
 
 
 def _protect_stores(
-    world: World, fault: Fault, pod_names: Collection[str], nodes: Collection[str], spared: str
+    world: World, fault: Fault, pod_names: Collection[str], nodes: Collection[str], consequence: str
 ) -> None:
-    """Raise if a finding of a store stops a fault on these pods and nodes."""
+    """Raise an error if a store's settings make a fault on these pods and nodes unsafe."""
     profile = world.suite.profile
     parts = Parts(world.installation.cluster, profile)
 
@@ -145,12 +152,12 @@ def _protect_stores(
         if isinstance(store, StoreWorkload):
             require_recovery(store, fault.kind, hit_members)
         for stop in _relevant_stops(fault, parts, name, entry, store, hits_all=hits_all):
-            if (entry.name, stop) in _cleared(world).stops:
+            if (entry.name, stop) in _passed_checks(world).stops:
                 continue
             findings = stopping(world, store, stop)
             applies_to_any_member = stop is Stops.FAULTS or hits_all or hit_companions
             if findings and (applies_to_any_member or store.has_primary_among(hit_members)):
-                raise refusal(world, store, findings, spared)
+                raise refusal(world, store, findings, consequence)
         evicts_gracefully = fault.kind in EVICTING and not getattr(fault, "by_force", False)
         if evicts_gracefully and isinstance(store, GuardsEviction):
             store.demand_evictable(hit_members)
@@ -164,6 +171,7 @@ def _companions_with_data(parts: Parts, name: str, entry: StoreSection) -> Itera
 
 
 def _companion_addresses(parts: Parts, name: str, entry: StoreSection) -> Iterator[str]:
+    """Yield the IP addresses of a store's supporting pods, such as Sentinels."""
     for companion_name in entry.companions(name):
         for pod in parts.ready_pods(companion_name):
             yield pod.ip
@@ -179,7 +187,7 @@ def _hits_sidecar(fault: Fault, server_container: str) -> bool:
 def _relevant_stops(
     fault: Fault, parts: Parts, name: str, entry: StoreSection, store: Workload, *, hits_all: bool
 ) -> Iterator[Stops]:
-    """Yield the kinds of finding that matter if the fault hits the primary."""
+    """Yield the categories of unsafe setting to check before this fault may hit the store's primary."""
     if entry.failover:
         yield Stops.FAULTS
         yield Stops.PRIMARY
@@ -194,7 +202,7 @@ def _relevant_stops(
 
 
 def _is_partition(fault: Fault, companion_addresses: Iterable[str]) -> bool:
-    """Return whether the target keeps some clients, but loses everybody else or those who would replace it."""
+    """Return whether the fault cuts pods off from their peers or failover manager while clients still reach them."""
     if not isinstance(fault, PodsCutOff):
         return fault.kind == "machine-cut-off"
     drop_rules = [rule for rule in fault.rules if rule["share"] == 1]
@@ -208,6 +216,7 @@ def _is_partition(fault: Fault, companion_addresses: Iterable[str]) -> bool:
 
 
 def _exempts_some_traffic(rule: Mapping[str, object]) -> bool:
+    """Return whether this packet rule lets specific addresses or ports through."""
     has_matches = any(isinstance(value, list) and value for value in rule.values())
     return has_matches and not rule["share"]
 

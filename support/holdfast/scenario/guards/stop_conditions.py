@@ -68,12 +68,17 @@ class StopConditions:
         self._requests: dict[str, dict[str, Any]] = {}
 
     def prepare(self) -> Trip | None:
-        """Find the observers and read the Secrets, so that a reading needs one API call. Return a Trip on failure."""
+        """Find the observers and read the Secrets in advance, so that each later check needs only one API call.
+
+        Return the reason to stop the run if that fails, or else None.
+        """
         failures = self._prepare_requests()
         return _to_trip(failures[0], SYSTEM_CLOCK.now()) if failures else None
 
     def read(self) -> Trip | None:
-        """Read all conditions in parallel, and return the first that trips without waiting for the others."""
+        """Check all stop conditions in parallel. Return the first that is violated or unreadable at once,
+        or else None.
+        """
         started = SYSTEM_CLOCK.now()
         pool = ThreadPoolExecutor(len(self._conditions))
         futures = [pool.submit(self._read_condition, name) for name in self._conditions]
@@ -104,6 +109,7 @@ class StopConditions:
         return failures
 
     def _read_condition(self, name: str) -> ConditionReading:
+        """Evaluate one stop condition. Any error counts as a violation."""
         condition = self._conditions[name]
         try:
             request = self._requests[name]
@@ -160,16 +166,17 @@ class StopConditions:
                     errors.append(self._describe_failure(result))
             while backups:
                 threading.Thread(target=send_from, args=(backups.pop(),), daemon=True).start()
-        raise Unknown("; ".join(dict.fromkeys(errors)) or "the observer itself did not answer")
+        raise Unknown("; ".join(dict.fromkeys(errors)) or "the observer itself did not respond")
 
     def _describe_failure(self, response: HttpAnswer) -> str:
         """Return why a request has failed. For a timeout, name its length."""
         if not response.timed_out:
             return response.error
-        stage = "no answer" if response.failure == NetworkFailure.UNANSWERED else "not connected"
-        return f"{stage}: {self._timeout_s:g} s are over"
+        stage = "no response" if response.failure == NetworkFailure.UNANSWERED else "no connection"
+        return f"{stage} within {self._timeout_s:g} s"
 
     def _build_request(self, condition: StopCondition) -> dict[str, Any]:
+        """Build the URL, headers and TLS settings with which the observer checks a stop condition."""
         url = self._qualified_url(condition.url)
         if condition.query:
             parameters = urlencode({"query": condition.query, "timeout": f"{self._timeout_s:g}"})
@@ -199,15 +206,17 @@ class StopConditions:
         return parts.geturl()
 
     def _credential(self, place: str) -> str:
+        """Read a token or password from "<secret>/<key>", and redact it from all output."""
         value = stored_text(self._cluster, "secrets", place, self._namespace).strip()
         if not value:
-            raise Unknown(f"no Secret in {self._namespace} has anything at {place}")
+            raise Unknown(f"the Secret key {place} in {self._namespace} is missing or empty")
         REDACTOR.register(value)
         if "\n" in value or "\r" in value:
-            raise Unknown(f"{place} has several lines, so it is no token or password")
+            raise Unknown(f"{place} has several lines, so it cannot be a token or password")
         return value
 
     def _certificates(self, place: str) -> str:
+        """Read the PEM certificates at "<name>/<key>" of a Secret or ConfigMap. Raise Unknown if there are none."""
         certificates = stored_certificates(self._cluster, place, self._namespace)
         if not certificates:
             raise Unknown(f"no Secret or ConfigMap in {self._namespace} has a PEM certificate at {place}")
@@ -221,12 +230,13 @@ def _spread_sample(agents: list[Agent], count: int) -> list[Agent]:
 
 
 def _evaluate_page(name: str, condition: StopCondition, response: HttpAnswer) -> ConditionReading:
+    """Check an HTTP response against the status and text that a stop condition expects."""
     detail = f"GET {condition.url}: status {response.status} after {response.duration:.2f} s"
     if response.status != condition.status:
-        return ConditionReading(name, f"answered with status {response.status} instead of {condition.status}", detail)
+        return ConditionReading(name, f"responded with status {response.status} instead of {condition.status}", detail)
     if not shows(response.text, condition.contains.strip()):
-        return ConditionReading(name, f'answered without the words "{condition.contains}"', detail)
-    return ConditionReading(name, f"answered with status {response.status}", detail, trips=False)
+        return ConditionReading(name, f'responded without the text "{condition.contains}"', detail)
+    return ConditionReading(name, f"responded with status {response.status}", detail, trips=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -238,13 +248,16 @@ class _Sample:
 
 
 def _evaluate_query(name: str, condition: StopCondition, response: HttpAnswer) -> ConditionReading:
+    """Check a Prometheus result against a stop condition's limits. An empty result or NaN also stops the run."""
     samples = _parse_samples(response)
     query = " ".join(condition.query.split())
     if not samples:
-        return _unreadable(name, f"{query} has no result; where no series means 0, append `or vector(0)`")
+        return _unreadable(name, f"{query} has no result; if that means 0, append `or vector(0)`")
     for sample in samples:
         if math.isnan(sample.value):
-            return _unreadable(name, f"{query} is NaN{sample.labels}, as a ratio is without traffic")
+            return _unreadable(
+                name, f"{query} is NaN{sample.labels}, which happens to a ratio when there is no traffic"
+            )
 
     def violation(sample: _Sample, side: str, limit: float) -> ConditionReading:
         value = f"{sample.value:g}"
@@ -287,31 +300,34 @@ def _complete_result(response: HttpAnswer) -> dict[str, Any]:
     if not isinstance(body, dict):
         body = {}
     if body.get("status") == "error":
-        raise Unknown(f"Prometheus says: {body.get('error')}")
+        raise Unknown(f"Prometheus returned an error: {body.get('error')}")
     data = body.get("data")
     if response.status != 200 or not isinstance(data, dict):
         hint = "is this Prometheus?"
         if response.status in (401, 403):
-            hint = "name a `token`, or `user` and `password`, that it accepts"
-        raise Unknown(f"status {response.status}, and no result of a query; {hint}")
+            hint = "set a valid `token`, or `user` and `password`"
+        raise Unknown(f"the response has status {response.status} and no query result; {hint}")
     if body.get("isPartial"):  # VictoriaMetrics
-        raise Unknown("the answer is partial: some storage nodes are missing")
+        raise Unknown("the response is partial: some storage nodes are missing")
     for warning in map(str, body.get("warnings") or ()):
         if not warning.startswith(_STYLE_HINT):
-            raise Unknown(f"the answer may be partial, since it has a warning: {warning[:_MAX_QUOTED_CHARACTERS]}")
+            raise Unknown(f"the response may be partial, since it has a warning: {warning[:_MAX_QUOTED_CHARACTERS]}")
     return data
 
 
 def _format_labels(metric: Mapping[str, str]) -> str:
+    """Format a series' labels as a message suffix, such as ' for {job="api"}'. Empty if it has none."""
     labels = ", ".join(f'{key}="{value}"' for key, value in metric.items() if key != "__name__")
     return f" for {{{labels[:_MAX_QUOTED_CHARACTERS]}}}" if labels else ""
 
 
 def _unreadable(name: str, reason: str) -> ConditionReading:
+    """Return the result for a stop condition that could not be checked, which stops the run."""
     return ConditionReading(name, "could not be read", reason)
 
 
 def _to_trip(reading: ConditionReading, read_at: float) -> Trip:
+    """Convert a violated or unreadable stop condition into a printable reason to stop the run."""
     return Trip(_printable_line(str(reading)), _printable_line(reading.detail), read_at)
 
 

@@ -61,9 +61,9 @@ def troubles(parts: Collection[str]) -> list[str]:
 
 
 def cut_off(whom: CutFrom | str, seconds: float) -> Maker:
-    """Cut pods off from a `CutFrom`, or from the workload or store with this name.
+    """Return a factory for the fault that cuts pods off from their peers, the network, DNS, or a named workload.
 
-    The maker raises Unknown if the profile has no such name.
+    The factory raises Unknown if the profile has no workload or store with that name.
     """
     peer = CutFrom(whom) if whom in list(CutFrom) else whom
 
@@ -75,7 +75,7 @@ def cut_off(whom: CutFrom | str, seconds: float) -> Maker:
         return PodsCutOff(
             job_settings(system),
             system.namespace,
-            _names(pods),
+            _pod_names(pods),
             seconds,
             f"cut off from the {peer}",
             rules,
@@ -92,7 +92,7 @@ def isolated(system: Target, pods: Sequence[Pod], seconds: float, spared: Collec
     return PodsCutOff(
         job_settings(system),
         system.namespace,
-        _names(pods),
+        _pod_names(pods),
         seconds,
         f"cut off from the {CutFrom.NETWORK}",
         rules,
@@ -103,7 +103,7 @@ def isolated(system: Target, pods: Sequence[Pod], seconds: float, spared: Collec
 
 
 def losing(percent: float, seconds: float) -> Maker:
-    """Drop a percentage of the pods' incoming packets."""
+    """Return a factory for the fault that drops a percentage of the pods' incoming packets."""
     if reason := out_of_range(percent=percent):
         raise Unknown(reason)
 
@@ -111,25 +111,30 @@ def losing(percent: float, seconds: float) -> Maker:
         system = workload.system
         # Only incoming packets, because a sender notices at once when its own host drops a packet.
         rules = [{"way": "in", "share": percent / 100}]
-        return PodsCutOff(job_settings(system), system.namespace, _names(pods), seconds, f"{percent:g} % lost", rules)
+        return PodsCutOff(
+            job_settings(system), system.namespace, _pod_names(pods), seconds, f"{percent:g} % lost", rules
+        )
 
     return make
 
 
 def delayed(late: float, seconds: float) -> Maker:
-    """Delay the pods' outgoing packets by `late` seconds each."""
+    """Return a factory for the fault that delays the pods' outgoing packets by `late` seconds each."""
     if reason := out_of_range(late=late):
         raise Unknown(reason)
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system = workload.system
-        return PacketsDelayed(job_settings(system), system.namespace, _names(pods), seconds, late)
+        return PacketsDelayed(job_settings(system), system.namespace, _pod_names(pods), seconds, late)
 
     return make
 
 
 def full(seconds: float) -> Maker:
-    """Fill the first pod's volume: by the node agent if that is allowed, or else by a shell in the container."""
+    """Return a factory for the fault that fills the first pod's volume.
+
+    It uses the node agent if that is allowed, or else a shell in the container.
+    """
 
     def make(workload: Workload, pods: Sequence[Pod]) -> Fault:
         system = workload.system
@@ -145,11 +150,13 @@ def full(seconds: float) -> Maker:
 def out_of_range(percent: float = 100.0, late: float = 0.0, seconds: float = 0.0) -> str:
     """Return why no fault can have this packet loss, delay or duration, or an empty string if one can."""
     if not percent:
-        return "a loss of 0 % is no fault: name a share above it"
+        return "a packet loss of 0 % has no effect: use a higher percentage"
     if late > _MAX_DELAY_S:
-        return f"packets can be {_MAX_DELAY_S:g} seconds late at most: for more, cut it off from the network"
+        return (
+            f'packets can be delayed by at most {_MAX_DELAY_S:g} seconds: for more, use "is cut off from the network"'
+        )
     if seconds > LONGEST_S:
-        return f"a fault lasts {LONGEST_S / 60:g} minutes at most"
+        return f"a fault can last at most {LONGEST_S / 60:g} minutes"
     return ""
 
 
@@ -170,7 +177,7 @@ def _volume_path(workload: Workload, pod: Pod) -> str:
         if container["name"] == workload.entry.container:
             mounts += [mount for mount in container.get("volumeMounts", []) if mount["name"] in claims_of(body)]
     if len({mount["name"] for mount in mounts}) != 1:
-        raise Unknown(f"the profile does not say where a member of {the(workload.name)} has its volume (key `volume`)")
+        raise Unknown(f"holdfast cannot determine the data volume of {the(workload.name)}: set `volume` in the profile")
     return str(mounts[0]["mountPath"])
 
 
@@ -202,7 +209,7 @@ def report_spared_pods(system: Installation, nodes: Collection[str], hit: Sequen
     for pod in system.cluster.list("pods", system.namespace):
         if pod["spec"].get("nodeName") in nodes and is_ready(pod):
             ready_names.add(pod["metadata"]["name"])
-    spared = sorted(ready_names.difference(_names(hit)))
+    spared = sorted(ready_names.difference(_pod_names(hit)))
     if not spared:
         return
     listed = ", ".join(spared[:_MAX_LISTED_PODS])
@@ -224,7 +231,7 @@ def observers_on(system: Target, nodes: Collection[str]) -> list[str]:
 
 
 def _plan_cut(workload: Workload, pods: Sequence[Pod], peer: CutFrom | str) -> tuple[list[Json], list[Witness]]:
-    """Return the packet rules that cut these pods off from a peer, and the witnesses that prove it."""
+    """Return the packet rules that cut these pods off from a peer, and the addresses to probe to verify the cut."""
     system = workload.system
     if peer is CutFrom.DNS:
         # Only responses, because a query that is dropped on its way out fails at once.
@@ -239,15 +246,18 @@ def _plan_cut(workload: Workload, pods: Sequence[Pod], peer: CutFrom | str) -> t
         return rules, [*endpoints[:_MAX_WITNESSES]]
 
     if peer is CutFrom.OTHERS and workload.name in system.profile.stores:
-        return _drop_all_but_clients(workload, pods), [*_witnesses(workload, excluded=pods), API]
+        return _drop_all_but_clients(workload, pods), [*_verification_addresses(workload, excluded=pods), API]
 
     peer_workload = workload if peer is CutFrom.OTHERS else cast(Installation, system).the(Workload, peer)
     addresses = _workload_addresses(peer_workload, excluded=pods)
-    return both_ways(1, addresses=addresses), _witnesses(peer_workload, excluded=pods)
+    return both_ways(1, addresses=addresses), _verification_addresses(peer_workload, excluded=pods)
 
 
 def _drop_all_but_clients(store: Workload, pods: Sequence[Pod]) -> list[Json]:
-    """Return rules that spare only a store's clients and DNS, since its failover manager may not be in the profile."""
+    """Return packet rules that drop everything except the traffic of a store's clients and DNS.
+
+    Blocking only known peers would miss a failover manager that is not in the profile.
+    """
     system = store.system
     store_entries = _with_companions(store)
     client_entries = [name for name in system.profile.entries if name not in store_entries]
@@ -280,7 +290,7 @@ def _workload_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[str
         if service["metadata"]["name"] in services:
             addresses.update(_cluster_ips(service))
 
-    excluded_bodies = [body for body in bodies if body["metadata"]["name"] in _names(excluded)]
+    excluded_bodies = [body for body in bodies if body["metadata"]["name"] in _pod_names(excluded)]
     return sorted(addresses - _pod_addresses(excluded_bodies))
 
 
@@ -317,9 +327,9 @@ def _external_endpoints(system: Target, store: External) -> list[_Endpoint]:
     return [*sorted(resolved), *sorted(aliases - resolved)]
 
 
-def _witnesses(workload: Workload, excluded: Sequence[Pod]) -> list[Witness]:
-    """Return a few of the workload's other ready pods as witnesses. Raise Unknown if there is none."""
-    excluded_names = _names(excluded)
+def _verification_addresses(workload: Workload, excluded: Sequence[Pod]) -> list[Witness]:
+    """Return addresses of the workload's other ready pods, to verify a partition. Raise Unknown if there are none."""
+    excluded_names = _pod_names(excluded)
     others = [pod for pod in workload.ready_pods() if pod.name not in excluded_names]
     if not others:
         raise Unknown(
@@ -337,6 +347,7 @@ def _with_companions(workload: Workload) -> list[str]:
 
 
 def _pod_bodies(system: Target, entries: Iterable[str]) -> list[Json]:
+    """Return the API objects of the pods of these workloads."""
     bodies: list[Json] = []
     for name in entries:
         bodies.extend(system.parts.bodies(name))
@@ -378,7 +389,7 @@ def _slice_endpoints(endpoint_slice: Json, port_name: str) -> list[_Endpoint]:
     return endpoints
 
 
-def _names(pods: Sequence[Pod]) -> list[str]:
+def _pod_names(pods: Sequence[Pod]) -> list[str]:
     return [pod.name for pod in pods]
 
 

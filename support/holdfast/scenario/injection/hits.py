@@ -81,7 +81,7 @@ class Hit:
     entries: tuple[str, ...] = ()  # the profile's names for `of`, filled in by `located`
 
     def workloads(self, system: Installation) -> Sequence[str]:
-        """Return the profile's names of the workloads. Raise Unknown if the profile lacks them."""
+        """Return the names of the workloads that the fault may hit. Raise Unknown if the profile lacks them."""
         if isinstance(self.of, str):
             return [system.the(Workload, self.of).name] if self.of else []
         try:
@@ -168,13 +168,16 @@ def everything(system: Installation) -> Sequence[str]:
 
 @dataclass(frozen=True, slots=True)
 class Announced:
-    """The running step and its hits. If it declares none, `hits` is None, and only the guards limit its faults."""
+    """The running step and the faults that it declares.
+
+    If it has no declaration, `hits` is None, and only the safety checks limit its faults.
+    """
 
     sentence: str = ""
     hits: Hits = None
 
     def demand(self, fault: Fault, system: Installation) -> None:
-        """Raise Refusal unless one of the hits covers the fault. This changes nothing in the cluster."""
+        """Raise Refusal if the fault goes beyond what its step has declared. This changes nothing in the cluster."""
         if self.hits is None:
             return
         reasons: list[str] = []
@@ -184,7 +187,7 @@ class Announced:
                 return
             if reason not in reasons:
                 reasons.append(reason)
-        summary = "; ".join(reasons) or "it lists no fault"
+        summary = "; ".join(reasons) or "the step declares no fault"
         raise unsafe_target(
             f'"{self.sentence}" would hit more than `holdfast profile check` lists for it: {fault.kind} at '
             f"{fault.target} ({summary}). It was not injected.",
@@ -193,40 +196,43 @@ class Announced:
 
 
 def announce_hits(world: World, announced: Announced) -> None:
-    """Limit the scenario's faults to these hits, until the next call."""
+    """Limit the scenario's faults to those that the running step declares, until the next call."""
     world.things.put(announced)
 
 
 def announced_hits(world: World) -> Announced:
-    """Return what the running step may hit."""
+    """Return the faults that the running step has declared."""
     return world.things.find(Announced) or Announced()
 
 
 def _why_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
-    """Return how a fault exceeds a hit, or an empty string. Roles are not checked, as they may change at any moment."""
+    """Return how a fault exceeds its declaration `hit`, or an empty string if it does not.
+
+    The pods' roles are not checked, because they may change at any moment.
+    """
     reach = reach_of(fault)
     if fault.kind in means.KNOWN_KINDS and fault.kind not in hit.means.kinds:
-        return "it is another kind of fault"
+        return "the step declares a different kind of fault"
     if reach.seconds > math.ceil(hit.seconds):
-        return f"it lasts {reach.seconds:g} s, not {hit.seconds:g} s"
+        return f"the fault lasts {reach.seconds:g} s, but the step declares {hit.seconds:g} s"
     if isinstance(fault, ClusterPowerOff):
-        return "" if hit.whom is Whom.ALL_NODES else "it hits every node"
+        return "" if hit.whom is Whom.ALL_NODES else "the fault hits every node"
     if isinstance(fault, NodeDrained) and fault.everybody and not system.profile.allow.drain:
-        return "it evicts the pods of other teams"
+        return "the fault evicts the pods of other teams"
     if hit.whom in PLACES:
         return _why_nodes_not_covered(hit, reach, system)
     if reach.machines:
-        return "it hits a node"
+        return "the fault hits a whole node"
     if reach.pods:
         return _why_pods_not_covered(hit, reach, system)
     return _why_workloads_not_covered(hit, fault, system)
 
 
 def _why_pods_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
-    """Check that the fault hits no more pods than declared, and only those of the declared workloads."""
+    """Return a reason if the fault hits more or other pods than its step declares, or else an empty string."""
     max_pods = _MAX_PODS.get(hit.whom, 1)
     if len(reach.pods) > max_pods:
-        return f"it hits {len(reach.pods)} pods, not {max_pods}"
+        return f"the fault hits {len(reach.pods)} pods, not {max_pods}"
     declared_pods: set[tuple[str, str]] = set()
     for entry in hit.entries:
         declared_pods.update((system.namespace, pod.name) for pod in system.parts.pods(entry))
@@ -235,12 +241,15 @@ def _why_pods_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
             continue
         # A pod that was terminating when the step chose it may be gone by now, which is harmless.
         if namespace != system.namespace or find(system.cluster, "pods", name, namespace):
-            return f"{name} is no pod of {' or '.join(hit.entries)}"
+            return f"{name} is not a pod of {' or '.join(hit.entries)}"
     return ""
 
 
 def _why_nodes_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
-    """Check that the fault stays on one node or in one zone. The guards check that its pods are the profile's."""
+    """Return a reason if the fault goes beyond the one node or zone that its step declares, or else an empty string.
+
+    A separate safety check ensures that its pods belong to the profile.
+    """
     nodes = _nodes_reached(reach, system)
     if hit.whom is Whom.ZONE_OF_WEBSITE:
         zones = set()
@@ -248,9 +257,9 @@ def _why_nodes_not_covered(hit: Hit, reach: Reach, system: Installation) -> str:
             if node["metadata"]["name"] in nodes:
                 zones.add(node["metadata"].get("labels", {}).get(ZONE, ""))
         if len(zones) != 1:
-            return f"it hits {len(zones)} zones, not 1"
+            return f"the fault hits {len(zones)} zones, not 1"
     elif len(nodes) != 1:
-        return f"it hits {len(nodes)} nodes, not 1"
+        return f"the fault hits {len(nodes)} nodes, not 1"
 
     if hit.whom is Whom.NODE:
         return ""
@@ -271,9 +280,9 @@ def _nodes_reached(reach: Reach, system: Installation) -> set[str]:
 
 
 def _why_workloads_not_covered(hit: Hit, fault: Fault, system: Installation) -> str:
-    """Check a fault that names neither pods nor nodes, such as a release."""
+    """Return a reason if a rollout or a similar fault changes an undeclared workload, or else an empty string."""
     if fault.kind not in hit.means.kinds and hit.means is not means.SWITCHOVER:
-        return "it names no pod"
+        return "the fault does not specify which pods it hits"
     if isinstance(fault, Released):
         changed = [fault.deployment, *fault.others]
     elif isinstance(fault, ReplicasSet):
@@ -285,5 +294,5 @@ def _why_workloads_not_covered(hit: Hit, fault: Fault, system: Installation) -> 
         declared.update(system.profile.entry(entry).names)
     for name in changed:
         if name not in declared:
-            return f"{name} is not of {' or '.join(hit.entries)}"
+            return f"{name} does not belong to {' or '.join(hit.entries)}"
     return ""

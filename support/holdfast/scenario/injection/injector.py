@@ -80,7 +80,7 @@ class Injected:
 
     fault: Fault
     hit: Sequence[Pod]
-    over: float = inf  # when it ended, on the suite's clock
+    over: float = inf  # when it ended, on the runner's clock
 
 
 @dataclass(slots=True)
@@ -175,14 +175,16 @@ class Injector:
     # Recovery
 
     def _prepare_recovery(self, fault: Fault, hit: Sequence[Pod], stable_s: float) -> None:
+        """Register the clean-ups that end this fault and check the recovery, and note which pods may restart."""
         self.calm = max(self.calm, stable_s or _stable_seconds_after(fault, self.system.calm_s))
         self.restarts.explained |= {pod.name for pod in hit}
         # Clean-ups run in reverse order. So faults end first, then recovery is checked, and then test data is removed.
-        self.world.clean_ups.renew("see the system at full strength again", self._require_recovery_at_clean_up)
+        self.world.clean_ups.renew("verify that the system has fully recovered", self._require_recovery_at_clean_up)
         self.world.clean_ups.renew("end every fault", self.end_all)
         self.comeback.strike()
 
     def _start_recovery_if_all_ended(self) -> None:
+        """Start the recovery clock if no fault is in effect any more."""
         if not any(_needs_ending(injection) for injection in self.open):
             self.comeback.leave_alone()
 
@@ -200,6 +202,9 @@ class Injector:
         self.comeback.glance(read_health)
 
     def _require_recovery_at_clean_up(self) -> None:
+        """Raise Broken, and add a warning to the report, if the system has not recovered at the end of the
+        scenario.
+        """
         try:
             self.demand_full_strength(max(FULL_STRENGTH_S, self.comeback.overdue))
         except Broken:
@@ -207,7 +212,7 @@ class Injector:
                 problems = "; ".join(complaint_text(problem) for problem in self.last_problems)
                 attach_caveat(
                     f"The system in {self.system.namespace} had NOT recovered when its scenario ended: "
-                    f"{problems}. Check it now, because it may need a person to repair it."
+                    f"{problems}. Check it now, because it may need manual repair."
                 )
             raise
 
@@ -223,7 +228,7 @@ class Injector:
             self.last_problems = health.problems
             return impatience.check(health, deadline)
 
-        reason = self._with_promise_id("The system has not returned to full strength by itself")
+        reason = self._with_promise_id("The system has not fully recovered by itself")
 
         def await_health(timeout: float) -> SystemHealth:
             return self.world.eventually(read_health, is_fully_recovered(), timeout, reason)
@@ -233,26 +238,28 @@ class Injector:
             self.world.eventually(read_health, is_fully_recovered(), within, reason, lasting=self.calm)
 
         restarts = self.restarts.unexpected(self.system)
-        expect(restarts, none_unexpected(), self._with_promise_id("An instance has restarted although no fault hit it"))
+        expect(restarts, none_unexpected(), self._with_promise_id("A pod has restarted although no fault hit it"))
         self.demand_arrangement()
         self._record_recovery_promise(kept=True)
 
     def demand_arrangement(self) -> None:
         """Raise Broken unless labels, settings and replica counts are as they were before the first fault."""
-        reason = self._with_promise_id("The system is not set up as before the fault")
+        reason = self._with_promise_id("The system's configuration has changed since before the fault")
         expect(arrangement(self.system), is_as_before(self.arranged), reason)
 
     def _record_recovery_promise(self, *, kept: bool) -> None:
+        """Record the result of the promise to recover after every fault, if the system makes that promise."""
         if promise_id := self.system.always:
             self.world.invariants[promise_id] = kept
 
     def _with_promise_id(self, reason: str) -> str:
+        """Append the id of the system's recovery promise to a message, if it has one."""
         promise_id = self.system.always
         return f"{reason} ({promise_id})" if promise_id else reason
 
 
 def _mention_traces(error: Refusal | Skipped, fault: Fault) -> None:
-    """Add to the error of a rejected fault what its preparation has left behind."""
+    """Add notes to a rejected fault's error about anything that its preparation has left in the cluster."""
     if not isinstance(fault, LeavesTraces):
         return
     for trace in fault.traces():
@@ -269,6 +276,7 @@ def _needs_ending(injection: Injection) -> bool:
 
 
 def _stable_seconds_after(fault: Fault, default: float) -> float:
+    """Return how long the system must stay healthy after this fault to count as recovered."""
     if isinstance(fault, NodeFault | ClusterPowerOff):
         return _STABLE_AFTER_NODE_FAULT_S
     if isinstance(fault, ProxyFault):
@@ -294,11 +302,11 @@ def warm_up(world: World) -> None:
 
 
 def nothing_stopped(world: World) -> str:
-    """Return the words for a rejected fault, which must also be true after an earlier fault of the scenario."""
+    """Return "no fault was injected" for an error message, or "no further fault ..." after an earlier one."""
     fault_injector = find_injector(world)
     if fault_injector and fault_injector.struck:
-        return "nothing more was stopped after the earlier fault"
-    return "nothing was stopped"
+        return "no further fault was injected"
+    return "no fault was injected"
 
 
 def unexplained_restarts(world: World) -> list[str]:
@@ -325,14 +333,14 @@ def after_a_loss(world: World) -> Injector:
     """Return the scenario's injector. Raise Unknown if there was no fault, since then nothing can have recovered."""
     fault_injector = world.things.get(Injector)
     if not fault_injector.struck:
-        raise Unknown("nothing was broken before this was asked")
+        raise Unknown("this step checks a recovery, but no earlier step has injected a fault")
     return fault_injector
 
 
 def node_faults(world: World) -> NodeFaults:
     """Return the provider's controls for nodes. Raise Unknown if it cannot make nodes fail."""
     if world.suite.platform.node_faults is None:
-        raise Unknown("this platform cannot make nodes fail")
+        raise Unknown("holdfast cannot make nodes fail on this cluster")
     return world.suite.platform.node_faults
 
 

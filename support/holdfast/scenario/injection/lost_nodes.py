@@ -29,7 +29,7 @@ def node_lost(world: World, node: str, seconds: float, way: NodeFailure | str) -
         return NodeFault(provider, node, seconds, failure)
     if reason := world.installation.profile.lacking("destructive"):
         raise Skipped(reason)
-    return pods_lost(world, [node], seconds, f"on the machine {node}", beside=failure is NodeFailure.CUT_OFF)
+    return pods_lost(world, [node], seconds, f"on the node {node}", beside=failure is NodeFailure.CUT_OFF)
 
 
 def pods_lost(world: World, nodes: Collection[str], seconds: float, where: str, *, beside: bool = False) -> Fault:
@@ -51,7 +51,7 @@ def pods_lost(world: World, nodes: Collection[str], seconds: float, where: str, 
             reachable.extend(disturbances.observers_on(system, nodes))
 
     fault = disturbances.isolated(system, pods, seconds, reachable)
-    attach_caveat(f"The system's pods {where} were cut off from the network. No machine lost its power.")
+    attach_caveat(f"The system's pods {where} were cut off from the network. No node was powered off.")
     disturbances.report_spared_pods(system, nodes, pods)
     return fault
 
@@ -65,7 +65,7 @@ def _require_readiness_probes(system: Installation, bodies: Mapping[str, Json]) 
     for name in sorted(website_pods & bodies.keys()):
         if _seconds_until_unready(bodies[name]) > _NODE_NOT_READY_S:
             raise Skipped(
-                f"cutting {name} off would not stand for the loss of its node: no readiness probe over the network "
+                f"cutting {name} off would not simulate the loss of its node: no readiness probe over the network "
                 f"takes it out of its Service within {_NODE_NOT_READY_S:g} s, as the node controller would"
             )
 

@@ -43,14 +43,14 @@ class Victim:
     yields: bool = False
 
     def lose(self, world: World, loss: str) -> None:
-        """Run the action for words such as "crashes". Raise Unknown if this victim has none."""
+        """Inject the one-off fault that a step text such as "crashes" names. Raise Unknown if it is not supported."""
         if reason := self.impossible(loss=loss):
             raise Unknown(reason)
         action = self.losses[loss]
         action(world)
 
     def suffer(self, world: World, trouble: str, seconds: float) -> None:
-        """Run the action for words such as "freezes". Raise Unknown if this victim has none."""
+        """Inject the timed fault that a step text such as "freezes" names. Raise Unknown if it is not supported."""
         if reason := self.impossible(trouble=trouble):
             raise Unknown(reason)
         if trouble in self.troubles:
@@ -71,33 +71,37 @@ class Victim:
         self.aim(world, make)
 
     def impossible(self, loss: str = "", trouble: str = "") -> str:
-        """Return why this victim does not support the loss or trouble, or an empty string if it does."""
+        """Return an error message if this target does not support a fault, or an empty string if it does.
+
+        `loss` is the step text of a one-off fault, such as "crashes", and `trouble` that of a timed one.
+        """
         if loss and loss not in self.losses:
-            return self._unsupported(loss)
+            return self._describe_unsupported(loss)
         is_network_trouble = trouble.startswith(CUT_OFF) or trouble == IN_THE_NETWORK
         if self.aim and is_network_trouble:
             return ""
         if trouble and trouble not in self.troubles:
-            return self._unsupported(f"{trouble} for some time")
+            return self._describe_unsupported(f"{trouble} for ... seconds")
         return ""
 
     def fates(self) -> list[str]:
-        """Return the words of all supported faults."""
+        """Return the step texts of all faults that this target supports."""
         return list(self.actions())
 
     def actions(self) -> dict[str, Callable[..., None]]:
-        """Return the action of each supported fault, by its words as `holdfast steps` lists them."""
+        """Map the step text of each supported fault, as `holdfast steps` lists it, to the function that injects it."""
         actions: dict[str, Callable[..., None]] = dict(self.losses)
-        for words, action in self.troubles.items():
-            actions[f"{words} for ... seconds"] = action
+        for step_text, action in self.troubles.items():
+            actions[f"{step_text} for ... seconds"] = action
         if self.aim:
-            for words in _NETWORK_TROUBLES:
-                actions[f"{words} for ... seconds"] = self.aim
+            for step_text in _NETWORK_TROUBLES:
+                actions[f"{step_text} for ... seconds"] = self.aim
         return actions
 
-    def _unsupported(self, words: str) -> str:
-        supported = " or ".join(self.fates())
-        return f"no step can make sure that {self.name} {words}; possible is that it {supported}"
+    def _describe_unsupported(self, step_text: str) -> str:
+        """Return the error message for a fault that this target does not support, with the alternatives."""
+        supported = " or ".join(f'"{text}"' for text in self.fates())
+        return f'"{step_text}" is not supported for {self.name}. Use {supported}'
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,17 +131,17 @@ class VictimAction:
 
 
 def run(function: Callable[..., Any], *arguments: Any) -> VictimAction:
-    """Return an action whose result no later step needs."""
+    """Wrap a function as a step's fault action, which calls `function(world, *arguments)` and stores no result."""
     return VictimAction(function, arguments)
 
 
 def strike(make: Callable[..., Any], *arguments: Any) -> VictimAction:
-    """Return an action whose result becomes `world.incident`, which the Then steps judge."""
+    """Wrap a function as a step's fault action, and store its result as `world.incident` for the Then steps."""
     return VictimAction(make, arguments, record=_store_as_incident)
 
 
 def remember(make: Callable[..., Any], *arguments: Any) -> VictimAction:
-    """Return an action whose result later steps find in `world.things`."""
+    """Wrap a function as a step's fault action, and store its result in `world.things` for later steps."""
     return VictimAction(make, arguments, record=_store_in_things)
 
 
@@ -150,7 +154,7 @@ def _store_in_things(world: World, result: Any) -> None:
 
 
 def hits_of_words(world: World, /, **arguments: Any) -> Hits:
-    """Return what a step may hit, given arguments that include a victim or an action.
+    """Return the faults that a step may inject with these arguments, or None if they are not declared.
 
     Raise Unknown if the victim does not support the step's fault.
     """
@@ -176,14 +180,14 @@ def hits_of_words(world: World, /, **arguments: Any) -> Hits:
 
 
 def fault_words_in(arguments: Mapping[str, Any]) -> tuple[str, str]:
-    """Return the words of the loss and of the trouble in a step's arguments. At least one of them is empty."""
+    """Return the texts of the one-off fault and of the timed fault in a step's arguments. At least one is empty."""
     affects_packets = "share" in arguments or "late" in arguments
     implied_trouble = IN_THE_NETWORK if affects_packets else ""
     return arguments.get("loss", ""), arguments.get("trouble", implied_trouble)
 
 
 def merged(victims: Iterable[Victim]) -> list[Victim]:
-    """Combine victims that have the same name. If two define the same words, the later definition wins."""
+    """Merge fault targets that have the same name. If two define the same step text, the later one wins."""
     by_name: dict[str, Victim] = {}
     for victim in victims:
         earlier = by_name.get(victim.name, victim)

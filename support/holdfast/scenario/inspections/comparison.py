@@ -22,12 +22,12 @@ class Comparison:
 
     @property
     def headline(self) -> str:
-        """The headline for a record that should have stayed the same."""
-        headline = f"The {self.name} is not there any more as it was"
+        """The first line of the failure message for a record that is missing or has changed."""
+        headline = f"The {self.name} is missing or has changed"
         return f"{headline}: {self.figure}" if self.figure else headline
 
     def __str__(self) -> str:
-        return f"{self.name}: {'; '.join(map(complaint_text, self.differences)) or 'as it should be'}"
+        return f"{self.name}: {'; '.join(map(complaint_text, self.differences)) or 'intact'}"
 
 
 class Confirmed(Protocol):

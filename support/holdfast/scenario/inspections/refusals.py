@@ -8,8 +8,6 @@ from dataclasses import dataclass, field
 from holdfast.base.compat import keep_old_fields, keep_old_overrides
 from holdfast.clients.http import HttpResponse
 
-# Addresses, names of classes and functions, and pieces of code.
-
 
 @dataclass(frozen=True, slots=True)
 class RejectionReason:

@@ -13,7 +13,7 @@ from holdfast.clients.http import HttpResponse
 class TimedResponses:
     """Base class for responses whose time a step judges, such as pages, connections or protocol greetings."""
 
-    late_headline: ClassVar[str] = "Not everybody was answered in time"
+    late_headline: ClassVar[str] = "Not every request got a response in time"
 
     @property
     def ids(self) -> frozenset[str]:
@@ -38,7 +38,7 @@ class HttpResponses(TimedResponses):
 class Inspection:
     """Base class for an observation of the platform that is compared with its profile."""
 
-    mismatch_headline: ClassVar[str] = "Something is not as agreed"
+    mismatch_headline: ClassVar[str] = "The platform does not match its profile"
 
     def differences(self) -> Sequence[str]:
         """Describe everything that is missing, different or unexpected."""
@@ -46,13 +46,13 @@ class Inspection:
 
 
 def come_within(limit: float) -> ComplaintMatcher[Sequence[str]]:
-    """Match an empty result of `TimedResponses.late_or_failed`."""
-    return without_complaints(f"every answer within {limit:g} s", lambda problems: problems)
+    """Match an empty list of responses that failed or took longer than `limit` seconds."""
+    return without_complaints(f"every response within {limit:g} s", lambda problems: problems)
 
 
 def is_as_agreed() -> ComplaintMatcher[Inspection]:
-    """Match an inspection that found no difference."""
-    return without_complaints("exactly what was agreed", lambda inspection: inspection.differences())
+    """Match if the inspected part of the platform is as its profile specifies."""
+    return without_complaints("exactly what the profile specifies", lambda inspection: inspection.differences())
 
 
 keep_old_overrides(TimedResponses, trouble="late_or_failed", unserved="late_headline")

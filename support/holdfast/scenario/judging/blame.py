@@ -22,7 +22,7 @@ def blamed(world: World, causes: Sequence[str]) -> list[str]:
 
 
 def about(workload: str, causes: Iterable[str]) -> list[str]:
-    """Return the causes, with this workload in each finding that names none."""
+    """Return the causes of a failure, with each finding that has no workload yet attributed to this one."""
     result: list[str] = []
     for cause in causes:
         if isinstance(cause, Finding) and not cause.about:
@@ -33,7 +33,7 @@ def about(workload: str, causes: Iterable[str]) -> list[str]:
 
 
 def is_cited(finding: Finding, explanation: Explanation) -> bool:
-    """Return whether a failure cites this finding. It may hold another instance, from an earlier assessment."""
+    """Return whether a failure's message mentions this finding, or an equal one from an earlier check."""
     if any(cited.code == finding.code and cited.text == finding.text for cited in explanation.findings):
         return True
     # A plugin may format a finding into a plain message. Parsing that gives fields, but only the finding's text.

@@ -61,7 +61,7 @@ def keeps_the_promise(promise: str, *, figure_told: bool = False) -> ComplaintMa
             return []
         if judged.verdict.kind != "broken":
             causes = "; ".join(complaint_text(cause) for cause in judged.causes)
-            raise Unknown(f"{promise}: {judged.verdict}; {causes}".rstrip("; "))
+            raise Unknown(f'could not verify "{promise}": {judged.verdict.reason}; {causes}'.rstrip("; "))
         if figure_told and judged.causes:
             return list(judged.causes)
         return [*judged.causes, judged.verdict.reason]
@@ -92,6 +92,7 @@ class Judgement:
 
     @property
     def worst(self) -> MeasuredEndpoint:
+        """The endpoint with the worst verdict."""
         return worst_first(self.ways)[0]
 
     @property
@@ -117,7 +118,7 @@ class Judgement:
         """Judge again with all that is known at the end of the scenario, and publish the result in its step."""
         final = self.without_lost()
         if self.traffic.step_results.invalid and final.worst.valid:
-            invalid = Verdict("invalid", "the traffic was found faulty afterwards")
+            invalid = Verdict("invalid", "a later check showed that the test traffic was not a valid measurement")
             final = replace(final, ways=[replace(endpoint, verdict=invalid) for endpoint in final.ways])
         if final.verdict != self.verdict and any(endpoint.lost for endpoint in final.ways):
             self._correct_step(final.verdict)
@@ -125,25 +126,28 @@ class Judgement:
             return _publish(final)
 
     def _correct_step(self, verdict: Verdict) -> None:
-        """Give the finished step the verdict that lost writes have led to."""
+        """Update the reported result of an earlier step, now that lost writes count towards its downtime."""
         self.step.reword(self.verdict.reason, verdict.reason)
         if verdict.kept:
             return
         broken = verdict.kind == "broken"
         outcome = "were not served again in time" if broken else "may not have been served again in time"
-        headline = f"Counting the lost writes, {self.traffic.specification.clients_noun} {outcome}: {verdict.reason}."
+        headline = (
+            "With lost writes counted as failures, "
+            f"{self.traffic.specification.clients_noun} {outcome}: {verdict.reason}."
+        )
         self.step.take_back(Explanation(headline), broken=broken)
 
 
-def verdict_of(ways: Sequence[MeasuredEndpoint]) -> Verdict:
+def verdict_of(endpoints: Sequence[MeasuredEndpoint]) -> Verdict:
     """Return the verdict of the worst endpoint. If there are several endpoints, its reason names that one."""
-    worst = worst_first(ways)[0]
-    if len(ways) == 1:
+    worst = worst_first(endpoints)[0]
+    if len(endpoints) == 1:
         return worst.verdict
     return replace(worst.verdict, reason=f"{worst.title}: {worst.verdict.reason}")
 
 
-def worst_first(ways: Sequence[MeasuredEndpoint]) -> list[MeasuredEndpoint]:
+def worst_first(endpoints: Sequence[MeasuredEndpoint]) -> list[MeasuredEndpoint]:
     """Sort the endpoints by their verdict, then by whether they recovered, then by the bound that decided it."""
 
     def rank(endpoint: MeasuredEndpoint) -> tuple[int, bool, float]:
@@ -151,7 +155,7 @@ def worst_first(ways: Sequence[MeasuredEndpoint]) -> list[MeasuredEndpoint]:
         deciding_bound = bounds.lower if endpoint.verdict.kind == "broken" else bounds.upper
         return _WORST_FIRST.index(endpoint.verdict.kind), bounds.recovered, -deciding_bound
 
-    return sorted(ways, key=rank)
+    return sorted(endpoints, key=rank)
 
 
 @dataclass(frozen=True, slots=True)
@@ -205,14 +209,14 @@ class MeasuredEndpoint:
         last = f"the last {relapses.last - self.fault:.0f} s after the fault"
         if relapses.error:
             last += f" ({relapses.error})"
-        caveat = f"{self.title}: {relapses.failed} more failed after the service had returned, {last}."
+        caveat = f"{self.title}: {relapses.failed} more requests failed after the service had recovered, {last}."
         if self.since and relapses.last > self.since.before:
-            caveat += " The time after the return counts until that one."
+            caveat += " The recovery time is measured up to that last failure."
         return caveat
 
     @property
     def times(self) -> tuple[tuple[float, float], tuple[float, float]]:
-        """The periods that the lower and the upper bound measure. Without a recovery, the second never ends."""
+        """The (start, end) periods of certain and of possible downtime. Without a recovery, the second never ends."""
         bounds = self.seen.bounds
         if self.since:
             upper_start = self.since.after
@@ -224,7 +228,7 @@ class MeasuredEndpoint:
         return (lower_start, lower_start + bounds.lower), (upper_start, upper_end)
 
     def _upper_bound_start(self) -> float:
-        """Return when the upper bound begins. The chart draws the limit from there too."""
+        """Return the earliest time at which the downtime may have begun. The chart draws the limit from there too."""
         bounds = self.seen.bounds
         if not bounds.recovered:
             return bounds.worst.first_failed if bounds.worst else self.fault
@@ -265,6 +269,7 @@ def _publish(judgement: Judgement) -> ReportedOutages:
 
 
 def _describe_outage(judgement: Judgement, endpoint: MeasuredEndpoint) -> PublishedOutage:
+    """Convert one endpoint's measured downtime into the record that the report and the exports show."""
     bounds = endpoint.seen.bounds
     streak_length, streak_seconds = endpoint.streak
     start = endpoint.since.after if endpoint.since else endpoint.fault
@@ -286,7 +291,10 @@ def _describe_outage(judgement: Judgement, endpoint: MeasuredEndpoint) -> Publis
 
 
 def _downtime_figures(judgement: Judgement) -> list[Figure]:
-    """Return each endpoint's downtime, the limit and the budget. A measurement that proves nothing shows no bounds."""
+    """Return report rows with each endpoint's downtime, the limit, and the recovery time that the settings allow.
+
+    An invalid measurement shows no downtime.
+    """
     figures = []
     for endpoint in worst_first(judgement.ways):
         if not endpoint.valid:
@@ -296,30 +304,30 @@ def _downtime_figures(judgement: Judgement) -> list[Figure]:
         else:
             downtime = str(endpoint.seen.bounds)
         name = endpoint.title if len(judgement.ways) > 1 else judgement.traffic.specification.clients_noun
-        figures.append((f"{name} away", downtime))
-    figures.append(("promised", f"{judgement.limit:g} s"))
+        figures.append((f"downtime of {name}", downtime))
+    figures.append(("limit", f"{judgement.limit:g} s"))
     if judgement.bar is not NOT_DERIVED:
         budget = str(judgement.bar)
         if judgement.traffic.specification.proxied_probes:
             budget += "; for the store alone, without the time that a proxy takes"
-        figures.append(("bar", budget))
+        figures.append(("recovery budget", budget))
     return figures
 
 
 def _evidence_figures(judgement: Judgement) -> list[Figure]:
-    """Return the counts behind the worst endpoint's verdict."""
+    """Return report rows with the request counts and the observer's delay at the worst endpoint."""
     worst = judgement.worst
     evidence = worst.seen.evidence
     figures = [
-        ("confirmed before / after", f"{evidence.confirmed_before} / {evidence.confirmed_after}"),
+        ("successes before / after the fault", f"{evidence.confirmed_before} / {evidence.confirmed_after}"),
         ("failed attempts", str(sum(outage.failures for outage in worst.seen.bounds.outages))),
     ]
     if worst.lost:
         figures.append(("of these, confirmed and then lost", str(worst.lost)))
     lateness = f"{evidence.late.p99 * 1000:.0f} ms; {evidence.late.worst * 1000:.0f} ms"
-    figures.append(("observer late (99 %; at worst)", lateness))
+    figures.append(("observer delay (p99; maximum)", lateness))
     if worst.verdict.kept and worst.seen.bounds.lower > judgement.allowed:
-        figures.append(("remark", "slower than its settings allow, inside the promise"))
+        figures.append(("remark", "recovery was within the limit, but slower than the settings predict"))
     return figures
 
 
@@ -335,24 +343,31 @@ class Scene:
     attempts: Sequence[Attempt]  # of every probe
 
 
-def chart_of(judged: Judgement, ways: Sequence[MeasuredEndpoint], whole: Sequence[MeasuredEndpoint]) -> FailoverChart:
-    """Describe the chart. `ways` are the endpoints whose bounds it shows, and `whole` their total downtimes."""
-    worst = judged.worst
-    after = f" after {judged.after}" if judged.after else ""
-    title = f"{worst.title}{after}: {worst.verdict.reason}" if ways else f"not measured: {judged.verdict.reason}"
-    shows_budget = bool(ways) and worst.since is None and isfinite(judged.allowed)
+def chart_of(
+    judgement: Judgement, endpoints: Sequence[MeasuredEndpoint], totals: Sequence[MeasuredEndpoint]
+) -> FailoverChart:
+    """Build the report's downtime chart for these endpoints.
+
+    `totals` has their downtime since the fault, if the step's limit counts from a later moment.
+    """
+    worst = judgement.worst
+    after = f" after {judgement.after}" if judgement.after else ""
+    title = (
+        f"{worst.title}{after}: {worst.verdict.reason}" if endpoints else f"not measured: {judgement.verdict.reason}"
+    )
+    shows_budget = bool(endpoints) and worst.since is None and isfinite(judgement.allowed)
     return FailoverChart(
         title=title[:1].upper() + title[1:],
-        series=_chart_series(judged),
-        fault=judged.scene.fault,
-        fault_until=judged.scene.lasted,
-        bounds=_chart_bounds(judged, ways, after) + _chart_bounds(judged, whole, " in all"),
-        limit=judged.limit if ways else None,
-        bar=judged.allowed if shows_budget else None,
-        leader_before=judged.scene.leader_before,
-        leader_after=judged.scene.leader_after,
-        marks=[(worst.since.before - worst.fault, judged.after)] if worst.since else (),
-        answer_limit=judged.traffic.step_results.response_limit_s,
+        series=_chart_series(judgement),
+        fault=judgement.scene.fault,
+        fault_until=judgement.scene.lasted,
+        bounds=_chart_bounds(judgement, endpoints, after) + _chart_bounds(judgement, totals, " in total"),
+        limit=judgement.limit if endpoints else None,
+        bar=judgement.allowed if shows_budget else None,
+        leader_before=judgement.scene.leader_before,
+        leader_after=judgement.scene.leader_after,
+        marks=[(worst.since.before - worst.fault, judgement.after)] if worst.since else (),
+        answer_limit=judgement.traffic.step_results.response_limit_s,
     )
 
 
@@ -381,9 +396,10 @@ def _chart_point(judgement: Judgement, attempt: Attempt) -> ChartPoint:
 
 
 def _chart_bounds(judgement: Judgement, endpoints: Iterable[MeasuredEndpoint], suffix: str) -> list[Bounds]:
+    """Return the labelled downtime bars for the chart, one for each endpoint, timed from the fault."""
     bounds = []
     for endpoint in endpoints:
-        name = endpoint.title if len(judgement.ways) > 1 else "away"
+        name = endpoint.title if len(judgement.ways) > 1 else "down"
         lower, upper = (Span(start - endpoint.fault, end - endpoint.fault) for start, end in endpoint.times)
         bounds.append(Bounds(name + suffix, lower, upper, str(endpoint.seen.bounds)))
     return bounds

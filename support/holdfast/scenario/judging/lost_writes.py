@@ -28,9 +28,9 @@ def note(traffic: Traffic, lost: Sequence[Attempt]) -> None:
 
 
 def record_store_losses(incident: Incident, verdicts: Sequence[LedgerVerdict]) -> list[str]:
-    """Record the writes that a store has lost, and return observations about the place that lacks the most.
+    """Record the writes that a store has lost, and return messages about the member that lacks the most.
 
-    The first place is the primary. Only the writes that it lacks are lost to the clients, so only these are recorded.
+    The first entry is the primary. Only the writes that it lacks are lost to the clients, so only these are recorded.
     """
     if not any(place.lost for place in verdicts):
         return []
@@ -43,11 +43,14 @@ def record_store_losses(incident: Incident, verdicts: Sequence[LedgerVerdict]) -
     lost = [write for name, write in writes.items() if name in lost_names]
     if not lost:
         return []
-    return [describe_timing(lost, incident.fault, incident.felt_until), describe_response("for example, one", lost[0])]
+    return [
+        describe_timing(lost, incident.fault, incident.felt_until),
+        describe_response("for example, one lost write", lost[0]),
+    ]
 
 
 def attach_wrong(places: Sequence[LedgerVerdict]) -> None:
-    """Attach every count and the names of the wrong writes, if there are any."""
+    """Attach the counts and ids of lost, duplicated or altered writes to the report, if there are any."""
     if not all(place.clean for place in places):
         attach_text("Wrong writes", "\n".join(place.listing() for place in places))
 
@@ -71,6 +74,7 @@ def describe_timing(lost: Sequence[Attempt], fault: float, over: float) -> str:
 
 
 def _format_range(offsets: Sequence[float]) -> str:
+    """Format the range of these times relative to the fault, such as "-0.2 to +1.5 s"."""
     first = f"{min(offsets):+.1f}"
     last = f"{max(offsets):+.1f}"
     return f"at {first} s" if first == last else f"{first} to {last} s"
@@ -85,12 +89,12 @@ def describe_response(name: str, write: Attempt, answer: str = "") -> str:
         response = f"{response[: _MAX_RESPONSE_LENGTH - 3]}..."
     responders = [responder for responder in (write.answered_by, write.instance) if responder]
     if responders:
-        return f"{name} was answered by {' through '.join(responders)} with {response}"
-    return f"{name} was answered with {response}"
+        return f"{name} was confirmed by {' through '.join(responders)} with {response}"
+    return f"{name} was confirmed with {response}"
 
 
-def judge_again_after_a_loss(traffic: Traffic, demand: Callable[[], None]) -> None:
-    """Run the check `demand` now, and again at the end of the scenario if more writes have turned out to be lost.
+def judge_again_after_a_loss(traffic: Traffic, check: Callable[[], None]) -> None:
+    """Run `check` now, and again at the end of the scenario if more writes have turned out to be lost.
 
     A check that raises Unknown now is not repeated: it stays inconclusive.
     """
@@ -101,7 +105,7 @@ def judge_again_after_a_loss(traffic: Traffic, demand: Callable[[], None]) -> No
     def check_again() -> ReportedOutages:
         if len(traffic.step_results.lost_writes) > lost_so_far:
             try:
-                demand()
+                check()
             except (Broken, Unknown) as error:
                 step.take_back(explanation_of(error), broken=isinstance(error, Broken))
                 if first_failure is not None:
@@ -109,7 +113,7 @@ def judge_again_after_a_loss(traffic: Traffic, demand: Callable[[], None]) -> No
         return {}
 
     try:
-        demand()
+        check()
     except Broken as error:
         first_failure = full_explanation_of(error)
         traffic.step_results.conclusions.append(check_again)

@@ -16,7 +16,10 @@ _Period = tuple[float, float]  # start and end
 
 
 def publish(traffic: Traffic, *, struck: bool) -> None:
-    """Publish the outages. If no fault has `struck`, publish the unjudged ones only if there was real downtime."""
+    """Add the scenario's outages to the report.
+
+    `struck` is whether a fault was injected. If not, outages that no step checked appear only with real downtime.
+    """
     reported = [conclude() for conclude in traffic.step_results.conclusions]
     traffic.step_results.conclusions.clear()
     outages = outages_of(traffic, reported)
@@ -24,8 +27,8 @@ def publish(traffic: Traffic, *, struck: bool) -> None:
         attach_observed(outages)
 
 
-def outages_of(traffic: Traffic, told: Sequence[ReportedOutages] = ()) -> list[PublishedOutage]:
-    """Return the outages that no step has reported in `told`: each endpoint's longest, then the other long ones.
+def outages_of(traffic: Traffic, already_reported: Sequence[ReportedOutages] = ()) -> list[PublishedOutage]:
+    """Return the outages that no step has reported yet: each endpoint's longest, then the other long ones.
 
     There are none if the traffic was not observed to its end, is invalid, or nothing was done to the system.
     """
@@ -39,7 +42,7 @@ def outages_of(traffic: Traffic, told: Sequence[ReportedOutages] = ()) -> list[P
         since = min(journal.marks.values())
 
     reported: dict[str, list[_Period]] = {}
-    for step_outages in told:
+    for step_outages in already_reported:
         for probe, periods in step_outages.items():
             reported.setdefault(probe, []).extend(periods)
 
@@ -71,7 +74,7 @@ def longest_gaps(traffic: Traffic, since: float, without: Collection[tuple[str, 
 
 
 def failures(attempts: Iterable[Attempt], since: float) -> int:
-    """Count the failures since a fault. Attempts that were in flight then count, and so do extra ones, as in a step."""
+    """Count all failed requests that ended at `since` or later, including those that were in flight at that time."""
     return sum(attempt.failed and attempt.end >= since for attempt in attempts)
 
 
@@ -131,7 +134,10 @@ def _endpoint_outages(
 def _describe_judged_gap(
     traffic: Traffic, probe: str, gap: Unserved, interruptions: Sequence[Interruption], since: float
 ) -> PublishedOutage:
-    """Describe the longest time without any success, which a step has judged, and a longer outage around it."""
+    """Build the report entry for a probe's longest time without a success, with the limit that a step set for it.
+
+    If that gap is part of a longer, intermittent outage, include the length of that outage.
+    """
     outage = replace(_describe_gap(traffic, [probe], gap, since), promised=traffic.step_results.gap_limit_s)
     for interruption in interruptions:
         contains_gap = probe in interruption.probes and interruption.overlaps(gap.start, gap.end)
@@ -158,7 +164,7 @@ def _describe_interruption(
 def _describe_gap(
     traffic: Traffic, probes: Sequence[str], gap: Unserved, since: float, *, another: bool = False
 ) -> PublishedOutage:
-    """Describe a gap of these probes. `another` marks an outage besides the endpoint's main one."""
+    """Build the report entry for a period without successes. `another` means that it is not the longest outage."""
     attempts: list[Attempt] = []
     for probe in probes:
         attempts.extend(_final_attempts(traffic, probe, since))

@@ -20,7 +20,7 @@ def say(observer: Observer, address: str, within: float, service: str = "") -> s
     request = HttpRequest("POST", _CHECK, base64.b64encode(message).decode())
     (response,) = observer.ask_grpc(f"http://{address}", [request], within=within)
     if not response.status and response.duration >= within:
-        return f"the health answer came too late: none within {within:g} s"
+        return f"the gRPC health check did not respond within {within:g} s"
     if response.status != 200:  # every successful call has this status
         return response.error or str(response.json()["error"]["code"])
     body = base64.b64decode(response.text)
@@ -37,11 +37,11 @@ def trouble(observer: Observer, address: str, within: float, service: str = "") 
     if not status.isupper():  # statuses and codes are in capitals, so this is a connection error
         return status
     if status != SERVING:
-        return f"says {status} of {service or 'itself'}"
+        return f"reports the gRPC health status {status} for {service or 'itself'}"
 
     nonexistent_status = say(observer, address, within, _NONEXISTENT_SERVICE)
     if nonexistent_status == "NOT_FOUND":
         return ""
     if nonexistent_status == SERVING:
-        return "calls itself ready although it is not: it says the same of a service that does not exist"
-    return f"says {nonexistent_status} of a service that does not exist"
+        return "has an unreliable gRPC health check: it reports SERVING even for a service that does not exist"
+    return f"reports {nonexistent_status} instead of NOT_FOUND for a gRPC service that does not exist"

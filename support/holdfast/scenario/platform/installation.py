@@ -112,13 +112,14 @@ class Installation:
         names = ", ".join(candidates)
         if name:
             raise Unknown(f'the profile has no {kind.__name__} "{name}"; it has {names}')
-        raise Unknown(f"the profile has several {kind.__name__}, and none was asked for by name; it has {names}")
+        raise Unknown(f"the profile has more than one {kind.__name__}, so the step must name one of: {names}")
 
     def store(self, noun: str) -> StoreWorkload:
         """Return the store that a noun such as "database" means. Raise Unknown if there is none or it is ambiguous."""
         return cast(StoreWorkload, self.the(Workload, self._store_name(noun)))
 
     def _store_name(self, noun: str) -> str:
+        """Return the profile's name for the store that a word such as "database" refers to, or raise Unknown."""
         names = [name for name, entry in self.profile.stores.items() if entry.noun == noun]
         if not names:
             raise Unknown(f"the profile names no {noun}")
@@ -131,7 +132,7 @@ class Installation:
             return names[0]
         if noun in names:
             return noun
-        raise Unknown(f'the profile has several of them and none is called "{noun}": {", ".join(names)}')
+        raise Unknown(f'"the {noun}" is ambiguous, because the profile has several: {", ".join(names)}')
 
     @property
     def database(self) -> StoreWorkload:
@@ -246,7 +247,7 @@ class Installation:
         if key not in data:
             contents = f"has the keys {', '.join(sorted(data))}" if data else "is missing or empty"
             remedy = f"The Secret {name} in {self.namespace} {contents}. Correct <secret>/<key> in the profile."
-            raise Unknown(Explanation(f"the credential {place} is not there", remedies=[remedy]))
+            raise Unknown(Explanation(f"the credential {place} was not found", remedies=[remedy]))
         value = base64.b64decode(data[key]).decode()
         REDACTOR.register(value)
         return value
@@ -256,7 +257,7 @@ class Installation:
         name, _, key = place.partition("/")
         data = self.cluster.get("configmaps", name, self.namespace).get("data", {})
         if key not in data:
-            raise Unknown(f"the setting {place} is not there")
+            raise Unknown(f"the ConfigMap key {place} was not found")
         return str(data[key])
 
     # Hooks that a system's subclass may override. By default, checks rely on what holdfast can observe by itself.
@@ -287,13 +288,16 @@ class Installation:
         return self.subject in self.profile.web
 
     def owns(self, name: str) -> bool:
-        """Return whether an object in the namespace belongs to what is tested. A single entry may have neighbours."""
+        """Return whether the named Kubernetes object belongs to the system under test, and not to a neighbour."""
         if not self.subject:
             return True
         return any(name in entry.names or name in entry.services for entry in self.profile.entries.values())
 
     def clients(self) -> Clients:
-        """Return the timeouts of the stores' clients. Without a website only holdfast's count, which never wait."""
+        """Return the client timeouts that add to a failover's downtime.
+
+        Without a website they are zero, because the only clients are holdfast's, which never wait.
+        """
         if self.profile.web:
             return Clients()
         return Clients(deadline=0.0, pool_wait=0.0)
@@ -305,11 +309,13 @@ class Installation:
     def reason(self, text: str) -> RejectionReason:
         """Return how this system rejects a request for this reason. Raise Unknown if it never does."""
         if text not in self.reasons:
-            raise Unknown(f"{self.profile.title} refuses nothing because {text}")
+            raise Unknown(f'{self.profile.title} defines no rejection with the reason "{text}"')
         return self.reasons[text]
 
     def customers(self, doing: str) -> Traffic:
-        """Start continuous open-loop traffic of this kind. Raise Unknown if the system defines none."""
+        """Start fixed-rate traffic for a customer activity, such as "buying". Raise Unknown if the system
+        defines none.
+        """
         raise Unknown(f"no traffic is defined in which customers of {self.profile.title} are {doing}")
 
     def crowd(self, number: int) -> LoadPlan:
@@ -317,7 +323,7 @@ class Installation:
         raise Unknown(f"no load is defined for {number} customers of {self.profile.title}")
 
     def unserved(self) -> list[str]:
-        """Describe what is wrong with the responses to clients, even though every pod is ready."""
+        """Describe the errors that clients get even though every pod is ready. By default, there is no such check."""
         return []
 
     def lead_through_proxy(self, world: Any, service: str) -> None:
@@ -394,7 +400,7 @@ class HttpClient:
         call = numbered(HttpRequest(method, path, body, headers or {}), self._run, Host=self.host)
         url = self.base + path
         response = self._observer.ask_http(url, method=method, headers=call.headers, json=body, within=within)
-        return _to_answer(call, response)
+        return _to_http_response(call, response)
 
     def ask(self, call: HttpRequest, within: float = ANSWER_S) -> HttpResponse:
         """Send one prepared request."""
@@ -404,7 +410,7 @@ class HttpClient:
         """Send each request on its own connection. `at_once` limits the concurrency, and 0 means no limit."""
         requests = [numbered(call, self._run, Host=self.host) for call in calls]
         responses = self._observer.ask_http_often(self.base, requests, at_once or len(requests), within)
-        return [_to_answer(request, response) for request, response in zip(requests, responses, strict=True)]
+        return [_to_http_response(request, response) for request, response in zip(requests, responses, strict=True)]
 
     def secure(self, port: int | None) -> None:
         """Switch to HTTPS, after the server has redirected to it."""
@@ -420,7 +426,8 @@ class PodClient(HttpClient):
         self.pod = pod
 
 
-def _to_answer(call: HttpRequest, response: HttpAnswer) -> HttpResponse:
+def _to_http_response(call: HttpRequest, response: HttpAnswer) -> HttpResponse:
+    """Convert the observer's raw result of a request into an `HttpResponse`."""
     headers = {name.lower(): value for name, value in response.headers.items()}
     request_id = call.headers.get("X-Request-ID", "")
     return HttpResponse(
@@ -459,6 +466,7 @@ def is_ingress_pod(pod: Json) -> bool:
 
 
 def _control_plane_first(node: Json) -> tuple[bool, str]:
+    """Return a sort key that puts control plane nodes before workers, each by name."""
     is_worker = CONTROL_PLANE not in node["metadata"].get("labels", {})
     return is_worker, node["metadata"]["name"]
 

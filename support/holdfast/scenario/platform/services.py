@@ -43,7 +43,7 @@ class Address:
     def complaints(self) -> list[str]:
         """Return what is wrong, or an empty list if the endpoints are exactly the workload's ready pods."""
         if not self.exists:
-            return [f"the address {self.name} does not exist"]
+            return [f"the Service {self.name} does not exist"]
         missing_ports = self.agreed_ports - self.ports
         ports_without_target = (self.agreed_ports & self.ports) - {endpoint.port for endpoint in self.arrivals}
         stale_ips = self.leads_to - self.should_lead_to - self.strangers.keys()
@@ -53,16 +53,18 @@ class Address:
         if missing_ports:
             problems.append(f"{self.name} lacks the ports {format_value(sorted(missing_ports))}")
         if not self.leads_to:
-            problems.append(f"{self.name} leads nowhere")
+            problems.append(f"{self.name} has no ready endpoints")
         elif ports_without_target:
             problems.append(
-                f"{self.name} leads from {format_value(sorted(ports_without_target))} to a port that no pod has"
+                f"{self.name} maps {format_value(sorted(ports_without_target))} to a targetPort that no pod has"
             )
         problems += self.intrusions()
         if stale_ips:
-            problems.append(f"{self.name} leads to {', '.join(sorted(stale_ips))}, where no ready part of it is")
+            problems.append(
+                f"{self.name} has endpoints that are not ready pods of its workload: {', '.join(sorted(stale_ips))}"
+            )
         if missing_ips:
-            problems.append(f"{self.name} does not lead to the ready {', '.join(sorted(missing_ips))}")
+            problems.append(f"{self.name} does not route to the ready pods at {', '.join(sorted(missing_ips))}")
         return problems
 
     def intrusions(self) -> list[str]:
@@ -73,7 +75,7 @@ class Address:
         ]
 
     def __str__(self) -> str:
-        return f"{self.name} -> {', '.join(sorted(self.leads_to)) or 'nowhere'}"
+        return f"{self.name} -> {', '.join(sorted(self.leads_to)) or 'no endpoints'}"
 
 
 class Addresses:
@@ -116,6 +118,7 @@ class Addresses:
         return names
 
     def _read_service(self, workload: str, name: str, expected_ports: frozenset[int]) -> Address:
+        """Read a Service's ports and endpoints, and work out which pods should be behind it."""
         entry = self._profile.entry(workload)
         pods = self._parts.pods(workload)
         ready_pods = [pod for pod in pods if pod.ready and not pod.leaving]
@@ -179,15 +182,15 @@ class Addresses:
         return "IPv4"
 
 
-def is_proxy(service: Json, behind: Mapping[str, str], members: Sequence[Pod]) -> bool:
-    """Return whether a Service has endpoints, but none of these members. `behind` maps its addresses to pod names."""
-    if not behind:
+def is_proxy(service: Json, backends: Mapping[str, str], members: Sequence[Pod]) -> bool:
+    """Return whether a Service routes to a proxy and not to these pods. `backends` maps its addresses to pod names."""
+    if not backends:
         return False
-    endpoints = {*behind, *behind.values()} - {""}
+    endpoints = {*backends, *backends.values()} - {""}
     if any(pod.ip in endpoints or pod.name in endpoints for pod in members):
         return False
     has_selector = bool(service["spec"].get("selector"))
-    names_pods = any(behind.values())
+    names_pods = any(backends.values())
     return has_selector or not names_pods
 
 
@@ -220,6 +223,7 @@ def _ready_backends(slices: Iterable[Json]) -> dict[str, str]:
 
 
 def _endpoints(service: Json, slices: Sequence[Json]) -> list[ServiceEndpoint]:
+    """Return an entry for each combination of a Service's port and a ready backend."""
     endpoints = []
     for endpoint_slice in slices:
         for port, target_port in _target_ports(service["spec"], endpoint_slice).items():
@@ -242,13 +246,13 @@ def have_ready_endpoints() -> ComplaintMatcher[Sequence[Address]]:
 
     def complaints(services: Sequence[Address]) -> list[str]:
         if not services:
-            return ["no address was looked at"]
+            return ["no Service was checked"]
         problems: list[str] = []
         for service in services:
             problems.extend(service.complaints())
         return problems
 
-    return without_complaints("every address leads to exactly the ready parts behind it", complaints)
+    return without_complaints("every Service routes to exactly the ready pods of its workload", complaints)
 
 
 def endpoints_without_listener(observer: Observer, arrivals: Iterable[ServiceEndpoint]) -> list[str]:
@@ -260,6 +264,6 @@ def endpoints_without_listener(observer: Observer, arrivals: Iterable[ServiceEnd
         if (endpoint.ip, endpoint.target) in refused:
             refusing_ips.setdefault((endpoint.service, endpoint.target), set()).add(endpoint.ip)
     return [
-        f"{service} leads to port {port}, where no process listens: {', '.join(sorted(ips))}"
+        f"{service} routes to port {port}, where no process listens: {', '.join(sorted(ips))}"
         for (service, port), ips in refusing_ips.items()
     ]

@@ -33,7 +33,7 @@ class ReadsMembers(Ability, Protocol):
 
     @abstractmethod
     def stored(self, pod: Pod, traffic: Traffic, /) -> Iterable[StoredRow]:
-        """Return the traffic's writes as this member has them, in order. Raise Unknown if it does not respond."""
+        """Read the scenario's test writes from this member, in stored order. Raise Unknown if it does not respond."""
 
 
 @runtime_checkable
@@ -42,7 +42,10 @@ class ReadsPlaces(Ability, Protocol):
 
     @abstractmethod
     def read_places(self, traffic: Traffic, /) -> Sequence[ReadPlace]:
-        """List the places without reading them yet. If there are none, the members are read."""
+        """List the queues, topics or addresses that hold the test writes, without reading them yet.
+
+        If there are none, each member is read.
+        """
 
 
 # Further clients, and their data.
@@ -54,7 +57,7 @@ class WritesToMember(Ability, Protocol):
 
     @abstractmethod
     def write_beside(self, traffic: Traffic, pod: Pod, /) -> str:
-        """Start such a writer with `start_member_writer`, and return the name of its probe."""
+        """Start a writer that stays connected to this pod, using `start_member_writer`. Return its probe's name."""
 
 
 @runtime_checkable
@@ -72,7 +75,7 @@ class ReportsConnectionLimits(Ability, Protocol):
 
     @abstractmethod
     def connection_limits(self) -> Sequence[ConnectionLimit]:
-        """Return the limits that the servers report."""
+        """Return the connection limits that the servers report, with their current usage."""
 
 
 @runtime_checkable
@@ -81,7 +84,10 @@ class RemovesTestData(Ability, Protocol):
 
     @abstractmethod
     def remove_own_data(self) -> str:
-        """Remove that data and describe it, or return an empty string if there was none. No run is active."""
+        """Remove the test data that killed runs have left. This is called only while no run is active.
+
+        Return a description of the data, or an empty string if there was none.
+        """
 
 
 # Changing the primary.
@@ -105,7 +111,7 @@ class ReportsSynchronousReplicas(Ability, Protocol):
 
     @abstractmethod
     def synchronous(self) -> list[str]:
-        """Return the names of those pods, or an empty list if any replica may take over."""
+        """Return the pod names of the synchronous replicas, or an empty list if any replica may take over."""
 
 
 @runtime_checkable
@@ -114,7 +120,7 @@ class EstimatesTakeover(Ability, Protocol):
 
     @abstractmethod
     def takeover(self) -> RecoveryBudget:
-        """Return the time that the live settings allow, or `NOT_DERIVED` if they cannot be read."""
+        """Return how long a failover may take under the live settings, or `NOT_DERIVED` if they cannot be read."""
 
 
 @runtime_checkable
@@ -135,7 +141,9 @@ class ReportsPartitionRisks(Ability, Protocol):
 
     @abstractmethod
     def split_risks(self) -> Sequence[str]:
-        """Return those settings. While there are any, a network partition needs `allow.data_loss`."""
+        """Return the settings that lose confirmed writes in a network partition, which then needs
+        `allow.data_loss`.
+        """
 
 
 @runtime_checkable
@@ -144,7 +152,7 @@ class ReportsOtherRisks(Ability, Protocol):
 
     @abstractmethod
     def other_risks(self) -> Sequence[str]:
-        """Return those settings. They are reported, and prevent no fault."""
+        """Return the settings that endanger a promise but make no fault unsafe. They are only reported."""
 
 
 @runtime_checkable
@@ -165,7 +173,7 @@ class VerifiesGuesses(Ability, Protocol):
 
     @abstractmethod
     def verify_guess(self, guess: Finding, /) -> Sequence[Finding]:
-        """Return the findings that replace the guess, or none if it was wrong."""
+        """Check a finding that was guessed from the manifests against the servers. Return the findings that hold."""
 
 
 # Explaining a broken promise. A cause is a Finding or a plain string.
@@ -177,7 +185,10 @@ class ExplainsDowntime(Ability, Protocol):
 
     @abstractmethod
     def why_down(self) -> Sequence[str]:
-        """Return those settings. They are read before the fault, and reported if the downtime is too long."""
+        """Return the settings that block all writes while a member is down.
+
+        They are read before the fault, and reported if the downtime is too long.
+        """
 
 
 @runtime_checkable
@@ -186,7 +197,7 @@ class ExplainsLostWrites(Ability, Protocol):
 
     @abstractmethod
     def why_lost(self, verdicts: Sequence[LedgerVerdict], /) -> Sequence[str]:
-        """Return the causes that these verdicts point to, if any."""
+        """Return the likely causes of data loss, given which writes each member lacks."""
 
 
 @runtime_checkable
@@ -195,7 +206,9 @@ class DiagnosesFailover(Ability, Protocol):
 
     @abstractmethod
     def failover_report(self, limit: float, /) -> tuple[Sequence[str], Sequence[str]]:
-        """Return its settings and history, then the settings that make a takeover slower than `limit` seconds."""
+        """Return two lists: the failover settings and history, and the settings that make a failover exceed
+        `limit`.
+        """
 
 
 # Preventing a fault that would fail, or from which the store would not recover. These methods only read.
@@ -228,7 +241,7 @@ class GuardsOutage(Ability, Protocol):
 
     @abstractmethod
     def demand_restartable(self) -> None:
-        """Raise Skipped if it would stay down after losing all members or its quorum. No opt-in overrides this."""
+        """Raise Skipped if the store would stay down after losing all members or its quorum, whatever the opt-ins."""
 
 
 @runtime_checkable
@@ -255,7 +268,7 @@ class ReadPlace:
     def of_partitions(
         cls, name: str, partitions: Mapping[str, Callable[[], Iterable[StoredRow]]], *, drains: bool = False
     ) -> ReadPlace:
-        """Join partitions into one place. Each partition has a part of the writes, in an order of its own."""
+        """Combine the read functions of several partitions into one source. Each partition keeps its own order."""
 
         def read_all() -> list[StoredRow]:
             rows: list[StoredRow] = []

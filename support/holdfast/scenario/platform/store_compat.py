@@ -30,7 +30,7 @@ _RELEASED_DEFAULTS: list[object] = []
 
 
 def defines(store: object, name: str) -> bool:
-    """Return whether a store, or its class, has this member other than as a released default."""
+    """Return whether a store implements this method itself, and does not just inherit the compatibility default."""
     member = getattr(store, name, None)
     function = getattr(member, "__func__", member)
     return member is not None and function not in _RELEASED_DEFAULTS
@@ -78,6 +78,7 @@ def former_method(store_class: type, name: str) -> Callable[[Function], Function
 
 
 def _add_default(store_class: type, name: str, function: object) -> None:
+    """Add a method to the class, and remember that it is only a compatibility default."""
     _RELEASED_DEFAULTS.append(function)
     setattr(store_class, name, function)
 

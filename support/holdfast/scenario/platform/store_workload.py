@@ -28,7 +28,7 @@ class StoreWorkload(Workload):
     @property
     def sql(self) -> SqlClient:
         """A client that reads from any member. Raises Unknown if the store has no SQL."""
-        raise Unknown(f"{the(self.name)} speaks no SQL")
+        raise Unknown(f"{the(self.name)} does not support SQL")
 
     @property
     def own_sql(self) -> SqlClient:

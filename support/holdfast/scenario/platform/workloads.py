@@ -79,7 +79,7 @@ class Workload:
     # Faults. These methods only build a fault; the scenario's `Injector` injects it.
 
     def lost(self, pod: Pod, loss: PodLoss | str = PodLoss.SHUTDOWN) -> Fault:
-        """Build the fault that takes this pod down. Raise Unknown for a string that is no `PodLoss`."""
+        """Build the fault that takes this pod down. Raise Unknown for a string that is not a `PodLoss`."""
         pod_loss = PodLoss.parse(loss)
         match pod_loss:
             case PodLoss.CRASH:
@@ -92,7 +92,7 @@ class Workload:
     def stopped(self, pods: Sequence[Pod], seconds: float, left: int = 0) -> Fault:
         """Build the fault that scales down to `left` replicas, which removes `pods`, and up again after `seconds`."""
         if self.entry.owner or self.entry.daemonset or len(self.entry.names) > 1:
-            raise Unknown(f"{the(self.name)} is no single Deployment or StatefulSet, so it cannot be scaled down")
+            raise Unknown(f"{the(self.name)} is not a single Deployment or StatefulSet, so it cannot be scaled down")
         resource = f"{self.entry.kind.lower()}s"
         pod_names = [pod.name for pod in pods]
         return ScaledDown(self.system.namespace, resource, self.entry.name, pod_names, seconds, left)
@@ -108,7 +108,8 @@ class Workload:
             by_ordinal = {int(pod.name.rpartition("-")[2]): pod for pod in pods}
         if len(by_ordinal) < 2:
             raise Unknown(
-                f"{the(self.name)} is no StatefulSet with two ready pods: none of them can be stopped for a while"
+                f"{the(self.name)} is not a StatefulSet with at least two ready pods, "
+                "so a single pod cannot be stopped temporarily"
             )
         last_pod = by_ordinal[max(by_ordinal)]  # a scale-down removes the highest ordinal first
         return self.stopped([last_pod], seconds, len(by_ordinal) - 1), last_pod
@@ -125,6 +126,7 @@ class Workload:
         return ProcessesFrozen(places, self.processes, seconds)
 
     def _can_send_sigstop(self, places: Sequence[Place]) -> bool:
+        """Return whether the processes in all these containers can be frozen through `exec`."""
         if self.system.profile.lacks.exec:
             return False
         return not any(unstoppable(self.system.cluster, place, self.processes) for place in places)
@@ -165,7 +167,7 @@ class Workload:
 
     def data_folders(self, pod: Pod) -> list[str]:
         """Query a pod for the folders that hold its data. Raise Unknown if it cannot be queried."""
-        raise Unknown(f"holdfast cannot ask {pod.name} where it keeps its data")
+        raise Unknown(f"holdfast cannot query {pod.name} for its data directory")
 
     # Health
 
@@ -173,7 +175,7 @@ class Workload:
         """Describe the pods that are missing, not ready or terminating."""
         del deadline  # the API server responds at once
         state = self.system.parts.state(self.name)
-        terminating = [f"{pod.name} is leaving still" for pod in state.pods if pod.leaving]
+        terminating = [f"{pod.name} is still terminating" for pod in state.pods if pod.leaving]
         return [*state.complaints(), *terminating]
 
     def unsettled(self, deadline: Deadline) -> list[str]:
@@ -182,11 +184,14 @@ class Workload:
         return []
 
     def never_settles(self) -> bool:
-        """Return whether the workload's settings keep it unsettled for good, which is a broken promise."""
+        """Return whether the workload's settings prevent it from ever becoming stable, which breaks a promise."""
         return False
 
     def findings(self, deadline: Deadline, only: Stops | None = None) -> list[Finding]:
-        """Return the settings that endanger a promise, or `only` those that stop faults or losses. Stores have some."""
+        """Return the settings that endanger a promise, or `only` those that block one kind of action.
+
+        A plain workload has none. Stores override this.
+        """
         del deadline, only
         return []
 
@@ -209,7 +214,7 @@ class Workload:
         response = self.system.observer.ask_http(f"http://{address}{self.entry.health}", headers=headers, within=within)
         if response.status == 200:
             return ""
-        return f"answers {response.status or response.error}"
+        return f"fails its health check: {response.status or response.error}"
 
 
 class Target(Protocol):
@@ -226,9 +231,11 @@ class Target(Protocol):
     @property
     def observer(self) -> Observer: ...
 
-    def secret(self, place: str) -> str: ...
+    def secret(self, place: str) -> str:
+        """Return the credential at "<secret>/<key>"."""
 
-    def configured(self, place: str) -> str: ...
+    def configured(self, place: str) -> str:
+        """Return the setting at "<config map>/<key>"."""
 
 
 def all_pods(system: Target) -> list[Pod]:
@@ -303,6 +310,7 @@ def _long_running_statuses(body: Json) -> list[Json]:
 
 
 def _last_termination(body: Json) -> str:
+    """Describe how a container of the pod ended before its last restart, or return an empty string if none has."""
     for container in _long_running_statuses(body):
         terminated = container.get("lastState", {}).get("terminated")
         if not terminated:
@@ -344,7 +352,7 @@ class PartState:
         return self.name if self.word in self.name else f"{self.word} {self.name}"
 
     def complaints(self) -> list[str]:
-        """Return the findings as complaints for a matcher."""
+        """Return the workload's problems, such as missing or unready pods, as messages."""
         return list(self.findings())
 
     def findings(self) -> list[Finding]:
@@ -427,9 +435,10 @@ class Parts:
                 unexplained.append(f"{loop.container} ({loop.why})")
         if pod.trouble or not unexplained:
             return pod
-        return replace(pod, trouble=f"restarts again and again: {', '.join(unexplained)}")
+        return replace(pod, trouble=f"keeps restarting: {', '.join(unexplained)}")
 
     def _current_revision(self, entry: WorkloadSection, workload: Json) -> str:
+        """Return the hash of the workload's current pod template, or an empty string if it is unknown."""
         if entry.kind != "Deployment":
             return str(workload.get("status", {}).get("updateRevision", ""))
         newest = max(replica_sets(self._cluster, self.namespace, entry), key=_revision_number, default=None)
@@ -452,6 +461,7 @@ def _revision_number(replica_set: Json) -> int:
 
 
 def _last_progress(workload: Json) -> datetime:
+    """Return when the workload's rollout last made progress, or else when the workload was created."""
     created = workload["metadata"]["creationTimestamp"]
     timestamps = [created]
     for condition in workload.get("status", {}).get("conditions", []):
@@ -473,10 +483,10 @@ def are_complete() -> ComplaintMatcher[Sequence[PartState]]:
 
     def complaints(states: Sequence[PartState]) -> list[str]:
         if not states:
-            return ["no part at all was found"]
+            return ["no workload was found"]
         problems: list[str] = []
         for state in states:
             problems.extend(state.complaints())
         return problems
 
-    return without_complaints("every part present in the agreed number and ready", complaints)
+    return without_complaints("every workload has the expected number of ready pods", complaints)

@@ -65,14 +65,17 @@ class Traffic(ReleasedTraffic):
 
     @cached_property
     def running_probes(self) -> Probes:
+        """The observer's runs that send this traffic."""
         return Probes(self.run)
 
     @cached_property
     def fault_watch(self) -> Watch:
+        """The object that waits for enough successful requests before and after a fault."""
         return Watch(self)
 
     @cached_property
     def step_results(self) -> TrafficResults:
+        """What the steps have established about this traffic, such as lost writes."""
         return TrafficResults()
 
     # The course of a scenario, in order.
@@ -93,7 +96,7 @@ class Traffic(ReleasedTraffic):
         self.fault_watch.settle_now()
 
     def observed(self) -> Journal:
-        """Return the journal for a verdict, as far as it has settled. Stop the traffic unless it continues."""
+        """Return the recorded requests for a verdict. Stop the traffic first, unless later steps still need it."""
         if self.fault_watch.leaves_traffic_running:
             return self.run.journal
         return self.stop()
@@ -118,7 +121,9 @@ class Traffic(ReleasedTraffic):
     # The rate.
 
     def raise_rate_for_sample(self, most: float = inf) -> None:
-        """Speed up as far as the target takes it without strain, to collect a sample while no fault is in effect."""
+        """Raise the request rate as far as the target can handle, to collect samples sooner while no fault
+        is active.
+        """
         self.running_probes.allow_rate(min(most, self.specification.max_rate), dense=False)
 
     def raise_rate_for_fault(self) -> None:
@@ -140,17 +145,17 @@ class Traffic(ReleasedTraffic):
 
     @property
     def endpoint_probes(self) -> Sequence[str]:
-        """The leading probe and its peers. A verdict on downtime is about the worst of them."""
+        """The names of the probes that measure downtime, one for each endpoint. The worst one decides the verdict."""
         return (self.leading, *self.specification.peer_probes)
 
     @property
     def judged_probes(self) -> Sequence[str]:
-        """The probes of every endpoint and of every group of customers."""
+        """The names of all probes whose requests count for verdicts: one for each endpoint and customer group."""
         return tuple(dict.fromkeys((*self.endpoint_probes, *self.specification.groups)))
 
     @property
     def writers(self) -> Sequence[str]:
-        """Every probe whose confirmed writes are read back, starting with the leading one."""
+        """The names of all probes whose confirmed writes are read back, starting with the main probe."""
         return tuple(dict.fromkeys((self.leading, INSTANCES, DIRECT, MINORITY, *self.specification.extra_writers)))
 
     @property
@@ -165,7 +170,7 @@ class Traffic(ReleasedTraffic):
 
     @property
     def runs(self) -> list[ProbeRun]:
-        """Every run that must be healthy before a fault, starting with the main one."""
+        """Every probe run whose requests must succeed before a fault, starting with the main one."""
         return [*self.running_probes.own_runs, *self.running_probes.companion_runs]
 
     # What the probes have recorded. Times are on the main run's clock.
@@ -181,7 +186,7 @@ class Traffic(ReleasedTraffic):
         return [attempt for attempt in attempts if not self.noticed(attempt).ok]
 
     def named(self, attempts: Sequence[Attempt]) -> Sequence[Attempt]:
-        """Return the attempts with the name of the pod that answered in place of its address."""
+        """Return the attempts with the name of the pod that responded in place of its address."""
         if self.members is None:
             return attempts
         return self.running_probes.with_pod_names(attempts, self.members)
@@ -191,7 +196,7 @@ class Traffic(ReleasedTraffic):
         return self.step_results.fail_if_lost(attempt)
 
     def known(self, rows: Iterable[StoredRow]) -> list[StoredRow]:
-        """Return the stored rows that the journal can account for: all of them, unless the observer was lost."""
+        """Return the stored rows, without any that a lost observer may have written after its last report."""
         return self.running_probes.without_unrecorded(rows)
 
     # Hooks for a system's own traffic.
@@ -206,33 +211,33 @@ class Traffic(ReleasedTraffic):
         return None
 
     def to_be_listed(self) -> list[Attempt]:
-        """Return the attempts that `listed` is compared with."""
+        """Return the write attempts to compare with the records that the application lists."""
         return self.attempts(self.writers[0])
 
     def request(self) -> tuple[str, Mapping[str, str]]:
         """Return the URL and headers of a page that puts load on the workload. Raise Unknown if there is none."""
-        raise Unknown("these customers ask for no page")
+        raise Unknown("this traffic requests no page that could be used to generate load")
 
     def explain(self, told: Collection[str]) -> Sequence[str]:
-        """Return the causes behind these error messages, where only the system knows them."""
+        """Return system-specific causes for the error messages `told` that clients received. By default, none."""
         del told
         return ()
 
     def noticed(self, attempt: Attempt) -> Attempt:
-        """Return the attempt as a client sees it, who does not care which backend has answered."""
+        """Return the attempt with the outcome that a user would see, whichever backend responded."""
         return attempt
 
     def fill_ledger(self, since: float, within: float) -> None:
-        """Wait for enough writes since that moment, if not every successful write counts for the ledger."""
+        """Wait for enough verifiable writes after `since`. Override this if only some writes can be read back."""
 
     def largest_sample(self, made: int) -> int:
-        """Return how far a sample of `made` requests may grow if a few failures are too large a share; 0 if not."""
+        """Return the most requests to send if the `made` so far are too few to judge an error rate; 0 for no more."""
         del made
         return 0
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
         """Start a probe through each of these ingress nodes, given as name -> address. Raise Unknown if unsupported."""
-        raise Unknown(f"these customers cannot choose between entrances: {', '.join(entrances)}")
+        raise Unknown(f"this traffic cannot be sent through specific ingress nodes: {', '.join(entrances)}")
 
     # The names of earlier releases; see compat.py.
     hurry = raise_rate_for_sample
@@ -263,11 +268,15 @@ class Writers(Traffic):
         super().warm_up(within)
         needed = self.specification.min_successes
         if not self.run.journal.marks and self.fault_watch.poll_warm_up() < needed:
-            headline = f"writes keep failing before any fault, so nothing was stopped: never {needed} in a row"
-            remedy = "If they time out, lower most_per_second in the profile, or raise the CPU limit of its pods."
+            headline = (
+                f"writes keep failing during the warm-up ({needed} in a row must succeed), so no fault was injected"
+            )
+            remedy = (
+                "If they time out, lower most_per_second in the profile, or raise the CPU limit of the store's pods."
+            )
             raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
 def new_ledger(system: Target) -> str:
-    """Return a new name under which this run's writes can be found again."""
+    """Return a unique name that tags one scenario's test writes, so that they can be read back."""
     return f"{system.run}-{secrets.token_hex(3)}"  # six digits, so that two scenarios of a run do not share a ledger

@@ -142,7 +142,9 @@ class ReleasedTraffic:
         return duplicate
 
     def _prepare_moved_fields(self, original_spec: TrafficSpec | None) -> None:
-        """Run in the constructor, before it assigns the moved fields."""
+        """Prepare the constructor's legacy fields: apply subclass defaults, and note values that `replace`
+        only copied.
+        """
         has_new_spec = original_spec is not None and original_spec is not self.specification
         for declared in fields(self):
             if declared.name not in MOVED_FIELDS:

@@ -21,7 +21,7 @@ _STOP_TIMEOUT_S = 30.0  # for the attempts in flight to end; their longest deadl
 
 
 class RateCeiling(NamedTuple):
-    """How far the observer may add attempts between the steady ones. See `ProbeRun.allow`."""
+    """The highest request rate that the observer may reach by adding requests between the scheduled ones."""
 
     per_second: float = 0.0
     dense: bool = False
@@ -49,11 +49,11 @@ class Probes:
 
     @property
     def own_runs(self) -> list[ProbeRun]:
-        """The main run and the extra runs, without the companions."""
+        """The probe runs that this traffic has started itself, without those that belong to other traffic."""
         return [self.main_run, *self.extra_runs]
 
     def allow_rate(self, per_second: float, *, dense: bool) -> None:
-        """Let the main run speed up to this rate. With 0, only its steady attempts continue."""
+        """Let the main probe run speed up to this request rate. With 0, it returns to its base rate."""
         ceiling = RateCeiling(per_second, dense)
         if self.stopped or ceiling == self.ceiling:
             return
@@ -92,11 +92,12 @@ class Probes:
         ]
 
     def _on_main_clock(self, run: ProbeRun, attempts: Sequence[Attempt]) -> list[Attempt]:
+        """Convert the timestamps of another probe run's attempts to the main run's clock."""
         offset = run.to_suite_time(0.0) - self.main_run.to_suite_time(0.0)
         return [attempt.moved(offset) for attempt in attempts]
 
     def with_pod_names(self, attempts: Sequence[Attempt], store: Workload) -> list[Attempt]:
-        """Replace the address of the member that answered each attempt with its pod's name.
+        """Replace the address of the member that handled each attempt with its pod's name.
 
         Names are remembered, because another pod may get the address later.
         """
@@ -120,9 +121,9 @@ class Probes:
     def await_extra_runs_stopped(self) -> None:
         """Keep trying to stop the extra runs. Raise Unknown if one stays unreachable."""
         none_running: ComplaintMatcher[int] = without_complaints(
-            "no probe running", lambda running: [f"{running} are out of reach"] if running else []
+            "no probe running", lambda running: [f"{running} probe runs could not be stopped"] if running else []
         )
-        reason = "A machine with probes stays out of reach"
+        reason = "The observer on another node is still unreachable"
         try:
             eventually(lambda _: self._stop_extra_runs(), none_running, _RECONNECT_TIMEOUT_S, reason)
         except Broken as broken:

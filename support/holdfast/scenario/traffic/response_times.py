@@ -31,7 +31,7 @@ def attach_response_times(journal: Journal, probe: str, who: str) -> None:
 
 
 def describe_lowered_rate(attempts: Sequence[Attempt], planned: float) -> str:
-    """Return a caveat if most steady successes came at less than the planned rate, or else an empty string.
+    """Return a note if most successful requests were sent below the planned rate, or else an empty string.
 
     A verdict then holds only for that lower load.
     """
@@ -41,7 +41,10 @@ def describe_lowered_rate(attempts: Sequence[Attempt], planned: float) -> str:
         return ""
     decimals = 0 if interval <= 1 else 2
     rate = round(1 / interval, decimals)
-    return f"holdfast asked about {rate:g} times a second, not {planned:.3g}, since the target strained or refused."
+    return (
+        f"holdfast sent about {rate:g} requests per second instead of {planned:.3g}, "
+        "because the target was slow or rejected requests."
+    )
 
 
 def answers_of(who: str, when: str, attempts: Sequence[Attempt]) -> Answers:

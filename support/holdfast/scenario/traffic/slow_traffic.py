@@ -23,7 +23,7 @@ class StreakProgress:
         self._last_length = 0
 
     def is_growing(self) -> bool:
-        """Return whether the traffic is slow, and its streak has grown since the last call."""
+        """Return whether low-rate traffic has added to its consecutive successes since the last call."""
         if not self._journal.is_slow or self._journal.ended:
             return False
         length = min(latest_streak(self._journal.attempts(probe)).confirmed for probe in self._probes)
@@ -47,20 +47,22 @@ def describe_slowdown(journal: Journal, target: str) -> list[str]:
     """Describe how a rate limit or an overload has slowed the traffic, with the remedy. Empty if neither has."""
     if count := len(journal.throttled):
         rate = sum(journal.rates.values())
-        remedy = "set most_per_second in the profile to what it allows" if rate > SLOWEST else "raise that limit"
-        return [f"the website answered {count} requests with 429: {remedy}, or exempt the observer's pods from it"]
+        remedy = "set most_per_second in the profile to its rate limit" if rate > SLOWEST else "raise its rate limit"
+        return [
+            f"the website rejected {count} requests with status 429: {remedy}, or exempt the observer's pods from it"
+        ]
     if journal.slow_phases:
-        return [f"holdfast slowed down, since requests to {target} were late or failed: {REMEDY}"]
+        return [f"holdfast lowered its request rate, because requests to {target} were slow or failed: {REMEDY}"]
     return []
 
 
 def describe_low_rate(journal: Journal, probe: str, target: str) -> str:
-    """Return the report's note on a rate that the ramp or the profile has made low, or an empty string."""
+    """Return a note for the report if the request rate was low enough to miss an outage, or else an empty string."""
     rate = journal.planned_rates.get(probe)
     if not rate or not (journal.safe_concurrency or rate < 1):
         return ""
     reason = ", because the target had no capacity for more" if journal.safe_concurrency else ""
     return (
-        f"holdfast's steady traffic to {target} ran at {rate:.2g} a second{reason}. "
+        f"holdfast's steady traffic to {target} ran at {rate:.2g} requests per second{reason}. "
         "An outage between two requests may have been missed."
     )

@@ -1,7 +1,8 @@
 """Starts a scenario's traffic under guard; see `start_traffic`.
 
 The guard rejects a fault while the traffic already fails, and rejects traffic to a target that it has overloaded
-before. Until the first fault it keeps the observer's brake armed, which ends a run when most attempts fail or hang.
+before. Until the first fault it keeps the observer's emergency stop (its "brake") on, which ends the traffic if most
+requests fail or hang.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ _BRAKING_TIMEOUT_S = 60.0  # for the attempts in flight, and the single trial at
 _SILENCE_S = 2.0
 _SLOWEST_RESPONSE_FACTOR = 2
 _ERRORS_SHOWN = 3
-_LOWER_THE_RATE = "Lower most_per_second in the profile, or give it more capacity"
+_LOWER_THE_RATE = "Lower most_per_second in the profile, or give the target more capacity"
 
 
 def start_traffic(world: World, traffic: Traffic) -> None:
@@ -47,12 +48,12 @@ def start_traffic(world: World, traffic: Traffic) -> None:
         traffic.specification = replace(
             traffic.specification, max_rate=world.installation.pace(traffic.specification.max_rate)
         )
-    world.clean_ups.add("stop the customers", lambda: _stop_and_report(traffic))
+    world.clean_ups.add("stop the test traffic", lambda: _stop_and_report(traffic))
     guard_of(world).watch(traffic)
 
 
 def guard_of(world: World) -> TrafficGuard:
-    """Return the scenario's guard, creating it on first use."""
+    """Return the object that checks the scenario's traffic before a fault, creating it on first use."""
     guard = world.things.find(TrafficGuard)
     if guard is None:
         guard = TrafficGuard(world)
@@ -63,8 +64,8 @@ def guard_of(world: World) -> TrafficGuard:
 class TrafficFails(Refusal):
     """The traffic fails without a fault. `our_doing` is set if the target was healthy until that traffic began."""
 
-    def __init__(self, sentence: str, remedy: str, seen: Sequence[str], *, our_doing: bool = False) -> None:
-        super().__init__(Explanation(sentence, observations=seen), remedy, ExitCode.UNSAFE_TARGET)
+    def __init__(self, headline: str, remedy: str, observations: Sequence[str], *, our_doing: bool = False) -> None:
+        super().__init__(Explanation(headline, observations=observations), remedy, ExitCode.UNSAFE_TARGET)
         self.our_doing = our_doing
 
 
@@ -83,14 +84,16 @@ class TrafficGuard:
         note = self._overload_note(target)
         if note.exists():
             traffic.stop()
-            sentence = f"Not tried: {target} failed under holdfast's own traffic earlier in this run."
-            raise TrafficFails(sentence, f"{_LOWER_THE_RATE}.", [note.read_text(encoding="utf-8")], our_doing=True)
+            headline = f"Inconclusive: {target} failed under holdfast's own traffic earlier in this run."
+            raise TrafficFails(headline, f"{_LOWER_THE_RATE}.", [note.read_text(encoding="utf-8")], our_doing=True)
         for run in self._guarded_runs:
             # Releasing the brake also ends the ramp, because traffic during a fault must keep a fixed schedule.
             run.brake(armed=not self.struck)
 
     def add_companion(self, writer: Traffic, target: str) -> None:
-        """Guard a store's writer beside the scenario's traffic, and wait until it works. Raise Refusal or Unknown."""
+        """Also monitor these direct writes to a store, and wait until they succeed. Raise Refusal or
+        Unknown if not.
+        """
         run = writer.run
         traffic = self.world.find_traffic()
         if traffic:
@@ -109,7 +112,7 @@ class TrafficGuard:
             run.brake(armed=False)
 
     def arm(self) -> None:
-        """Arm the observer's brake until the next mark in the journal."""
+        """Tell the observer to stop the traffic if most requests fail before the next fault begins."""
         for run in self._guarded_runs:
             run.brake(armed=True)
 
@@ -124,10 +127,10 @@ class TrafficGuard:
         self._require_healthy()
 
     def admit(self, markers: Sequence[Marker]) -> Sequence[Marker]:
-        """Allow a fault, or raise Refusal if attempts fail. Return the markers to inject it with.
+        """Raise Refusal if requests already fail before a fault. Otherwise return the hooks to call at its injection.
 
-        They check the traffic again just before the injection, because the other guards and the preparation of some
-        faults take seconds.
+        These are `markers` plus a last check of the traffic, because the other safety checks and the preparation of
+        some faults take seconds.
         """
         traffic = self._guarded_traffic
         if traffic is None:
@@ -146,13 +149,16 @@ class TrafficGuard:
         return [*markers, _LastCheck(self)]
 
     def let_fail(self) -> None:
-        """Release the brake because a fault begins. Call this for a fault that does not go through the `Injector`."""
+        """Turn off the observer's emergency stop, because a fault begins and requests are expected to fail.
+
+        Call this for a fault that does not go through the `Injector`.
+        """
         for run in self._guarded_runs:
             run.brake(armed=False)
         self._stop_guarding()
 
     def check_at(self, mark: str) -> None:
-        """Raise Refusal if an attempt has failed before this mark. This is the last check before a fault."""
+        """Raise Refusal if a request failed before the journal event `mark`. This is the last check before a fault."""
         for run in self._guarded_runs:
             if mark in run.marks:
                 run.read_past(mark)
@@ -176,6 +182,7 @@ class TrafficGuard:
 
     @property
     def _guarded_traffic(self) -> Traffic | None:
+        """The scenario's traffic while it runs and no fault has begun, or else None."""
         traffic = self.traffic
         if traffic is None or traffic.fault_watch.fault_began or traffic.running_probes.stopped:
             return None
@@ -183,10 +190,12 @@ class TrafficGuard:
 
     @property
     def _guarded_runs(self) -> list[ProbeRun]:
+        """The probe runs whose requests must currently succeed. Empty once a fault has begun."""
         traffic = self._guarded_traffic
         return traffic.runs if traffic else []
 
     def _braked_run(self) -> ProbeRun | None:
+        """Return the first probe run that the observer has stopped because of failures, or None."""
         for run in self._guarded_runs:
             if run.journal.braked:
                 return run
@@ -197,18 +206,22 @@ class TrafficGuard:
             run.read()
 
     def _stop_guarding(self) -> None:
+        """Record that a fault has begun, so that failing requests are no longer an error."""
         self.struck = True
         if self.traffic:
             self.traffic.fault_watch.fault_began = True
 
     def _await_first_successes(self, traffic: Traffic) -> None:
+        """Wait for a few successful requests, or for a full warm-up if any request fails."""
         within = self.world.suite.limits.warm_up
         traffic.run.wait_confirmed(_MIN_SUCCESSES, traffic.leading, within, unless=lambda: bool(traffic.failures()))
         if traffic.failures():  # an early failure is harmless if a streak of successes follows
             self.warm_up()
 
     def _require_healthy(self) -> None:
-        """Raise Refusal if the traffic was braked, has failed since its warm-up, or gets no responses."""
+        """Raise Refusal if the observer has stopped the traffic, or if requests have failed or hung since
+        the warm-up.
+        """
         self._require_not_braked()
         traffic = self._guarded_traffic
         if traffic is None:
@@ -225,7 +238,7 @@ class TrafficGuard:
         for probe in traffic.endpoint_probes:
             silent_s = _silence(traffic.run.journal.attempts(probe))
             if silent_s:
-                error = f"no answer for {silent_s:.0f} s"
+                error = f"no response for {silent_s:.0f} s"
                 raise self._reject_failing_target(traffic, probe, error, [error])
 
     def _require_not_braked(self) -> None:
@@ -244,7 +257,7 @@ class TrafficGuard:
         assert braked
         if exhausted_setting(braked.error):
             raise self._reject_failing_target(traffic, braked.probe, braked.error, [braked.error])
-        summary = f"{braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
+        summary = f"{braked.failed} of the last {braked.of} requests failed or hung: {braked.error}"
         # The traffic counts as the cause only if the target worked when it began, or again after it had ended.
         if braked.well_at_first or (braked.recovered and braked.ever_served):
             raise self._reject_overloaded_target(traffic, braked_run.journal, braked, summary)
@@ -257,23 +270,26 @@ class TrafficGuard:
         attempts_by_second = Counter(int(attempt.start) for attempt in journal.attempts() if attempt.start < braked.at)
         peak_rate = max(*attempts_by_second.values(), sum(journal.rates.values()))
         duration_s = braked.at - journal.begin
-        observations = [f"up to {peak_rate:.0f} attempts a second, ended after {duration_s:.0f} s", summary]
+        observations = [
+            f"the traffic reached {peak_rate:.0f} requests per second and was stopped after {duration_s:.0f} s",
+            summary,
+        ]
         target = _target_of(traffic, braked.probe)
-        consequence = f"so that was stopped and {self._nothing_broken}"
+        consequence = f"so the traffic was stopped and {self._not_injected_clause}"
         if braked.recovered:
-            sentence = f"holdfast's own traffic overloaded {target}, {consequence}."
+            headline = f"holdfast's own traffic overloaded {target}, {consequence}."
             remedy = f"{_LOWER_THE_RATE}."
-            observations.append("single attempts succeeded afterwards")
+            observations.append("individual requests succeeded afterwards")
         else:
-            sentence = f"Under holdfast's own traffic {target} began to fail, {consequence}."
-            remedy = f"{_LOWER_THE_RATE}; if it fails without that traffic too, mend that first."
-            observations.append("single attempts still failed afterwards")
+            headline = f"Under holdfast's own traffic {target} began to fail, {consequence}."
+            remedy = f"{_LOWER_THE_RATE}; if it fails without that traffic too, fix that first."
+            observations.append("individual requests still failed afterwards")
         with contextlib.suppress(OSError):  # this scenario's result reports the overload even without the note
             note = self._overload_note(target)
             note.parent.mkdir(parents=True, exist_ok=True)
             note.write_text(redact("; ".join(observations)), encoding="utf-8")
         traffic.step_results.invalid = True
-        return TrafficFails(sentence, remedy, observations, our_doing=True)
+        return TrafficFails(headline, remedy, observations, our_doing=True)
 
     def _reject_failing_target(
         self, traffic: Traffic, probe: str, error: str, observations: Sequence[str]
@@ -285,29 +301,33 @@ class TrafficGuard:
         error = " ".join(error.split())
         target = _target_of(traffic, probe)
         requests = "holdfast's own writes" if probe in traffic.running_probes.companion_targets else "Requests"
-        sentence = f"{requests} to {target} failed before the fault ({error}), so {self._nothing_broken}."
+        headline = f"{requests} to {target} failed before the fault ({error}), so {self._not_injected_clause}."
         setting = exhausted_setting(error)
         if setting:
             remedy = (
                 f"The server has no free connection. Raise {setting}, or shrink the applications' connection pools."
             )
         else:
-            remedy = "Mend that, then run it again; if it comes of the load, lower most_per_second in the profile."
+            remedy = (
+                "Fix that, then run the test again. If the load is the cause, lower most_per_second in the profile."
+            )
         title = traffic.all_titles.get(probe, probe)
-        return TrafficFails(sentence, remedy, [f"{title}: {observations[0]}", *observations[1:]])
+        return TrafficFails(headline, remedy, [f"{title}: {observations[0]}", *observations[1:]])
 
     @property
-    def _nothing_broken(self) -> str:
-        return "nothing more was broken" if self.struck else "nothing was broken"
+    def _not_injected_clause(self) -> str:
+        """The clause that tells the user that the rejected fault was not injected."""
+        return "no further fault was injected" if self.struck else "no fault was injected"
 
     def _overload_note(self, target: str) -> Path:
+        """Return the path of the file that tells later scenarios that this run has overloaded the target."""
         suite = self.world.suite
         return overload_note(results_dir(), f"{suite.run} {suite.profile.cluster.namespace} {target}")
 
 
 @dataclass(slots=True)
 class _LastCheck:
-    """A marker that checks the traffic after the others have set a fault's first mark, just before its injection."""
+    """A hook that checks the traffic once more after a fault's start time is recorded, just before its injection."""
 
     guard: TrafficGuard
 
@@ -318,7 +338,7 @@ class _LastCheck:
 
 @dataclass(slots=True)
 class _ReleaseBrake:
-    """A marker that only releases the brake, for a fault that needs no check of the traffic."""
+    """A hook that turns off the observer's emergency stop, for a fault that needs no check of the traffic."""
 
     guard: TrafficGuard
 
@@ -347,7 +367,7 @@ def _target_of(traffic: Traffic, probe: str) -> str:
 
 def _error_of(attempt: Attempt) -> str:
     """Return an attempt's error with its HTTP status, because the body alone may look harmless."""
-    error = attempt.error or "no answer"
+    error = attempt.error or "no response"
     status = f"status {attempt.status}"
     if attempt.status >= 400 and status not in error:
         return f"{status}: {error}"

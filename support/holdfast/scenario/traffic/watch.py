@@ -12,7 +12,7 @@ from math import inf, nextafter
 from typing import Protocol
 
 from holdfast.base.errors import Unknown
-from holdfast.base.explanation import Explanation
+from holdfast.base.explanation import Detail
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
 from holdfast.base.waiting import Deadline, briskly, eventually
 from holdfast.observer.run import LOOK_S, ObserverError, ProbeRun
@@ -69,7 +69,7 @@ class Watch:
     # Before the fault.
 
     def warm_up(self, within: float) -> None:
-        """Wait for the streak that a verdict needs before the fault. Raise Unknown if there are too few successes.
+        """Wait for enough consecutive successful requests before the fault. Raise Unknown if there are too few.
 
         If attempts keep failing, return early without an error. `TrafficGuard` then rejects the fault, and a scenario
         without a fault judges the failures.
@@ -93,14 +93,16 @@ class Watch:
             traffic.specification = replace(traffic.specification, min_requests_in_effect=in_effect)
             self.await_successes(progress, within)
         except Unknown as too_few:
-            raise Unknown(_continued(too_few.explanation, traffic.rate_limit())) from too_few
+            explanation = too_few.explanation
+            slowdown_notes = [Detail("Note", text) for text in traffic.rate_limit()]
+            raise Unknown(replace(explanation, notes=[*explanation.notes, *slowdown_notes])) from too_few
         finally:
             traffic.lower_rate()
 
     def poll_warm_up(self) -> int:
-        """Return the length of the shortest streak among the endpoints.
+        """Return the current number of consecutive successes at the endpoint that has the fewest.
 
-        Once it is long enough, the measurement starts with it: earlier failures say nothing about the fault.
+        Once there are enough, the measurement starts with them: earlier failures say nothing about the fault.
         """
         traffic = self.traffic
         attempts_by_endpoint = self._read_endpoints()
@@ -116,6 +118,7 @@ class Watch:
         return shortest
 
     def _keeps_failing(self) -> bool:
+        """Return whether so many requests fail before the fault that the warm-up should be abandoned."""
         if any(run.journal.braked for run in self.traffic.runs):
             return True
         if self.fault_began:
@@ -126,7 +129,7 @@ class Watch:
     # After the fault.
 
     def settle(self, since: float, within: float, is_fault_spent: Callable[[], bool]) -> None:
-        """Wait for the streak that a verdict needs after the last failure, or until the promise is long broken.
+        """Wait for enough consecutive successes after the last failure, or until the limit is far exceeded.
 
         Attempts that begin afterwards are in the ledger, but no verdict waits for them.
         """
@@ -147,7 +150,7 @@ class Watch:
     def poll_recovery(self, since: float, is_fault_spent: Callable[[], bool]) -> int:
         """Return how many successes count towards recovery, and set `settled_until` if they are enough.
 
-        After a relapse, none count until the streak is longer than usual and the promised time is over.
+        If failures have recurred, none count until there are more in a row than usual and the time limit has passed.
         """
         attempts_by_endpoint = self._read_endpoints()
         streaks = []
@@ -167,11 +170,13 @@ class Watch:
             return 0
 
         successes = self._count_successes(streaks, is_fault_spent)
-        self.settled_until = self._end_of(streaks) if successes >= self.traffic.specification.min_successes else inf
+        self.settled_until = (
+            self._observed_until(streaks) if successes >= self.traffic.specification.min_successes else inf
+        )
         return successes
 
     def _count_successes(self, streaks: Sequence[Streak], is_fault_spent: Callable[[], bool]) -> int:
-        """Return the length of the shortest streak, or 0 until each has lasted long enough to count as a recovery.
+        """Return the fewest consecutive successes of any endpoint, or 0 until all have been stable for long enough.
 
         The extra attempts of a raised rate count only once the fault can do no more harm. Until then, the watch lasts
         as long as the steady attempts take, because the fault's effect may come late, or twice.
@@ -184,8 +189,8 @@ class Watch:
             return with_extra
         return steady
 
-    def _end_of(self, streaks: Sequence[Streak]) -> float:
-        """Return the moment up to which these streaks were observed."""
+    def _observed_until(self, streaks: Sequence[Streak]) -> float:
+        """Return the time up to which these series of successes were observed, which ends the measured period."""
         traffic = self.traffic
         end = max(streak.horizon for streak in streaks)
         if traffic.specification.continues_after_verdict:  # the watch has not waited for attempts that begin later
@@ -203,6 +208,7 @@ class Watch:
             traffic.lower_rate()
 
     def _is_promise_long_broken(self) -> bool:
+        """Return whether the downtime at any endpoint is so far over the limit that waiting longer is pointless."""
         if self.promised is None:
             return False
         journal = self.traffic.run.journal
@@ -214,7 +220,7 @@ class Watch:
         )
 
     def _give_up(self, deadline: Deadline) -> None:
-        """End the watch at the latest attempt. The traffic continues for later steps."""
+        """Stop waiting for recovery, and end the measured period now. The traffic continues for later steps."""
         last_attempts: list[Attempt] = []
         for probe in self.traffic.endpoint_probes:
             last_attempts.extend(self.traffic.run.journal.attempts(probe)[-1:])
@@ -222,7 +228,7 @@ class Watch:
         self.given_up = deadline
 
     def settle_now(self) -> None:
-        """End the watch at the attempts that have finished, even if they fail, so that the traffic can continue."""
+        """End the measured period at the requests finished so far, even if they fail, without stopping the traffic."""
         traffic = self.traffic
         if (
             traffic.specification.continues_after_verdict
@@ -249,12 +255,20 @@ class Watch:
         needed = self.traffic.specification.min_successes
         progress = slow_traffic.StreakProgress(self.traffic.run.journal, self.traffic.endpoint_probes)
         enough: ComplaintMatcher[int] = without_complaints(
-            f"{needed} confirmed in a row", lambda successes: [] if successes >= needed else [f"{successes} so far"]
+            f"{needed} successful requests in a row",
+            lambda successes: [] if successes >= needed else [f"{successes} so far"],
         )
         while True:
             pause = briskly(LOOK_S)
             try:
-                eventually(lambda _: count(), enough, within, "Confirmed", retrying=(ObserverError,), pause=pause)
+                eventually(
+                    lambda _: count(),
+                    enough,
+                    within,
+                    "Too few requests succeeded",
+                    retrying=(ObserverError,),
+                    pause=pause,
+                )
             except AssertionError:
                 if not progress.is_growing():
                     return
@@ -263,6 +277,7 @@ class Watch:
                 return
 
     def _read_endpoints(self) -> list[list[Attempt]]:
+        """Fetch the attempts so far, as one list for each endpoint."""
         return [self.traffic.run.attempts(probe) for probe in self.traffic.endpoint_probes]
 
 
@@ -277,15 +292,15 @@ class PromisedReturn:
     fault: float
     since: Moment | None = None
 
-    def keeps_open(self, seen: Relapses, newest: float) -> bool:
-        """Return whether there was a relapse, and the promised time is not yet over at the moment `newest`."""
-        if seen.count == 0:
+    def keeps_open(self, recurring: Relapses, now: float) -> bool:
+        """Return whether to keep observing: failures have recurred, and the time limit has not passed at `now`."""
+        if recurring.count == 0:
             return False
-        counted_from = self.since.before if self.since else seen.first_failure
-        return newest <= counted_from + self.limit
+        counted_from = self.since.before if self.since else recurring.first_failure
+        return now <= counted_from + self.limit
 
     def is_long_broken(self, attempts: Sequence[Attempt], journal: Journal, *, soon: bool = True) -> bool:
-        """Return whether the outage has exceeded the limit by so much that the watch can end.
+        """Return whether the outage has exceeded the limit by so much that there is no need to observe it longer.
 
         Unless `soon` is set, the watch lasts at least as long as the clean-up would wait for the recovery anyway.
         """
@@ -303,10 +318,10 @@ class PromisedReturn:
 
 
 def check_relapses(
-    attempts: Sequence[Attempt], row: Streak, since: float, promised: PromisedReturn | None
+    attempts: Sequence[Attempt], streak: Streak, since: float, promised: PromisedReturn | None
 ) -> tuple[bool, bool]:
-    """Return whether relapses call for a longer streak than `row`, and whether they call for more time."""
-    finished = [attempt for attempt in attempts if attempt.start < row.horizon]
+    """Check for recurring failures. Return whether more successes in a row are needed, and whether more time is."""
+    finished = [attempt for attempt in attempts if attempt.start < streak.horizon]
     if promised is None:
         relapsed = relapses(finished, since)
         needs_more_time = False
@@ -316,18 +331,6 @@ def check_relapses(
     return relapsed.row < relapsed.row_needed, needs_more_time
 
 
-def _continued(timeout: Explanation, clauses: Sequence[str]) -> Explanation:
-    """Return the explanation of a timed-out wait with these clauses added to its last line."""
-    suffix = "".join(f"; {clause}" for clause in clauses)
-    if timeout.timeline:
-        *sights, sight = timeout.timeline
-        return replace(timeout, timeline=[*sights, replace(sight, text=sight.text + suffix)])
-    if timeout.details:
-        *details, detail = timeout.details
-        return replace(timeout, details=[*details, replace(detail, text=detail.text + suffix)])
-    return replace(timeout, headline=timeout.headline + suffix)
-
-
 def _have_lasted(streaks: Sequence[Streak]) -> bool:
-    """Return whether every streak has lasted long enough to count as a recovery."""
+    """Return whether each series of consecutive successes has lasted long enough to count as a recovery."""
     return all(streak.held >= HOLD_S for streak in streaks)

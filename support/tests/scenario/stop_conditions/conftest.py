@@ -15,12 +15,14 @@ from support.tests.scenario.stop_conditions.prometheus import Prometheus, promet
 @pytest.fixture(scope="package")
 @marks_tests("servers")
 def metrics(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Prometheus]:
-    with prometheus(tmp_path_factory.mktemp("prometheus")) as made:
-        yield made
+    """A running Prometheus whose metrics the tests can set."""
+    with prometheus(tmp_path_factory.mktemp("prometheus")) as server:
+        yield server
 
 
 @pytest.fixture(scope="package")
 def observer(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Observer]:
+    """A client for a real observer process behind a fake API server."""
     folder = tmp_path_factory.mktemp("observer")
-    with real_agent(folder) as port, api_before(port, folder) as ways:
-        yield Observer(ways.cluster)
+    with real_agent(folder) as port, api_before(port, folder) as api:
+        yield Observer(api.cluster)

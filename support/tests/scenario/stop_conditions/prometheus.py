@@ -1,4 +1,4 @@
-"""A real Prometheus that scrapes a page whose figures a test sets."""
+"""A real Prometheus that scrapes metrics whose values a test sets."""
 
 from __future__ import annotations
 
@@ -17,51 +17,60 @@ from hamcrest import equal_to
 from holdfast.base.waiting import eventually, steadily
 from support.tests.fakes.certificates import served
 
-_PATIENCE_S = 90.0  # on a busy machine; it takes five seconds to find its targets
+_SCRAPE_TIMEOUT_S = 90.0  # on a busy machine; it takes five seconds to find its targets
 
 
 @dataclass
 class Prometheus:
-    """Its address, and what it is given to scrape."""
+    """A running Prometheus server, and the metrics that it scrapes."""
 
     url: str = ""
     figures: dict[str, float] = field(default_factory=dict)  # series -> value
 
     def shows(self, series: str) -> list[float]:
-        told = httpx.get(f"{self.url}/api/v1/query", params={"query": series}, trust_env=False, timeout=30)
-        return [float(one["value"][1]) for one in told.raise_for_status().json()["data"]["result"]]
+        """Query Prometheus for the current values of a series."""
+        response = httpx.get(f"{self.url}/api/v1/query", params={"query": series}, trust_env=False, timeout=30)
+        return [float(sample["value"][1]) for sample in response.raise_for_status().json()["data"]["result"]]
 
     def set(self, series: str, value: float) -> None:
-        """Returns when Prometheus has scraped it."""
+        """Set the value of a series, and wait until Prometheus has scraped it."""
         self.figures = self.figures | {series: value}
-        shown, again = equal_to([value]), (httpx.HTTPError,)
-        eventually(lambda _: self.shows(series), shown, _PATIENCE_S, "Scraped", retrying=again, pause=steadily(0.05))
+        has_value, retried_errors = equal_to([value]), (httpx.HTTPError,)
+        eventually(
+            lambda _: self.shows(series),
+            has_value,
+            _SCRAPE_TIMEOUT_S,
+            "Scraped",
+            retrying=retried_errors,
+            pause=steadily(0.05),
+        )
 
 
 @contextmanager
 def prometheus(folder: Path, host: str = "127.0.0.1") -> Iterator[Prometheus]:
-    made = Prometheus()
+    """Run Prometheus and a metrics endpoint for it to scrape, with their files in `folder`."""
+    server = Prometheus()
 
     class Metrics(BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             self.send_response(200)
             self.send_header("Content-Type", "text/plain; version=0.0.4")
             self.end_headers()
-            self.wfile.write("".join(f"{name} {value}\n" for name, value in made.figures.items()).encode())
+            self.wfile.write("".join(f"{name} {value}\n" for name, value in server.figures.items()).encode())
 
         def log_message(self, *_: object) -> None:
-            """Quiet."""
+            """Suppress the access log."""
 
-    with served(Metrics, None) as port, socket.create_server((host, 0)) as free:
-        address = f"{host}:{free.getsockname()[1]}"
-        free.close()
+    with served(Metrics, None) as port, socket.create_server((host, 0)) as reserved_port:
+        address = f"{host}:{reserved_port.getsockname()[1]}"
+        reserved_port.close()
         # A scrape that is late makes every series stale; `last_over_time` still has them.
         job = {"job_name": "shop", "scrape_interval": "250ms", "static_configs": [{"targets": [f"127.0.0.1:{port}"]}]}
         (folder / "prometheus.yml").write_text(json.dumps({"scrape_configs": [job]}))
-        words = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"]
-        with subprocess.Popen(["prometheus", *words, "--log.level=error"], cwd=folder) as process:
-            made.url = f"http://{address}"
+        arguments = ["--config.file=prometheus.yml", "--storage.tsdb.path=data", f"--web.listen-address={address}"]
+        with subprocess.Popen(["prometheus", *arguments, "--log.level=error"], cwd=folder) as process:
+            server.url = f"http://{address}"
             try:
-                yield made
+                yield server
             finally:
                 process.kill()

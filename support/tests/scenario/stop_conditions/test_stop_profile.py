@@ -1,4 +1,4 @@
-"""Mistakes under `stop_when` are told when the profile is read, and it needs no permission of its own."""
+"""Mistakes under `stop_when` are reported when the profile is read, and it needs no additional permission."""
 
 from __future__ import annotations
 
@@ -15,7 +15,9 @@ AT = "url: http://prometheus.monitoring:9090"
 
 
 def loaded(folder: Path, *lines: str) -> Profile:
-    (file := folder / "p.yaml").write_text(HEAD + "stop_when:\n  errors:\n" + "".join(f"    {one}\n" for one in lines))
+    (file := folder / "p.yaml").write_text(
+        HEAD + "stop_when:\n  errors:\n" + "".join(f"    {line}\n" for line in lines)
+    )
     return load_profile(str(file))
 
 
@@ -53,7 +55,9 @@ def loaded(folder: Path, *lines: str) -> Profile:
         ([AT, "status: 503"], "while it is healthy"),
     ],
 )
-def test_a_mistake_is_told_with_its_place_and_without_a_secret(tmp_path: Path, lines: list[str], told: str) -> None:
+def test_a_mistake_is_reported_with_its_location_and_without_secrets(
+    tmp_path: Path, lines: list[str], told: str
+) -> None:
     with pytest.raises(Refusal) as refused:
         loaded(tmp_path, *lines)
     assert refused.value.exit_code == ExitCode.USAGE
@@ -71,7 +75,7 @@ def test_a_mistake_is_told_with_its_place_and_without_a_secret(tmp_path: Path, l
         'max_over_time(up{team="Käse"}[5m:10s] offset 1m)',
     ],
 )
-def test_unusual_queries_are_taken(tmp_path: Path, query: str) -> None:
+def test_unusual_queries_are_accepted(tmp_path: Path, query: str) -> None:
     assert loaded(tmp_path, AT, "query: |", f"  {query}", "above: 0").stop_when["errors"].query == query
 
 
@@ -87,7 +91,7 @@ def test_each_condition_has_a_name(tmp_path: Path, written: str) -> None:
         load_profile(str(file))
 
 
-def test_it_needs_no_further_permission(tmp_path: Path) -> None:
+def test_stop_conditions_need_no_additional_permission(tmp_path: Path) -> None:
     profile = loaded(tmp_path, AT, "token: monitoring/token")
     plain = profile.model_copy(update={"stop_when": {}})
     assert rbac.rights_of(profile, rbac.uses()) == rbac.rights_of(plain, rbac.uses())

@@ -86,7 +86,7 @@ LAST = "last_over_time(errors[1h])"
         ("rat(errors[1m])", {"above": 1}, 'unknown function with name "rat"'),
     ],
 )
-def test_any_one_series_trips_and_so_does_no_number(
+def test_any_series_over_the_limit_or_a_missing_value_stops_the_run(
     metrics: Prometheus, observer: Observer, query: str, bounds: dict[str, float], words: str
 ) -> None:
     metrics.set('errors{path="/"}', 0.01)
@@ -99,14 +99,18 @@ def test_any_one_series_trips_and_so_does_no_number(
     [
         ("200", {"contains": "is\u00a0well"}, "goes on"),
         ("404", {"status": 404}, "goes on"),
-        ("503", {}, "answered with status 503 instead of 200"),
-        ("302", {}, "answered with status 302 instead of 200"),
-        ("200", {"contains": "Basket"}, 'answered without the words "Basket"'),
+        ("503", {}, "responded with status 503 instead of 200"),
+        ("302", {}, "responded with status 302 instead of 200"),
+        ("200", {"contains": "Basket"}, 'responded without the text "Basket"'),
         ("200", {"query": "up", "below": 1}, "is this Prometheus?"),
         ("private", {"token": "watch/token"}, "goes on"),
         ("private", {"user": "me", "password": "watch/token"}, "goes on"),
-        ("private", {"token": "watch/wrong", "query": "up", "below": 1}, "status 401, and no result of a query; name"),
-        ("private", {"token": "watch/gone"}, "could not be read: no Secret in shop has anything at watch/gone"),
+        ("private", {"token": "watch/wrong", "query": "up", "below": 1}, "status 401 and no query result; set"),
+        (
+            "private",
+            {"token": "watch/gone"},
+            "could not be read: the Secret key watch/gone in shop is missing or empty",
+        ),
     ],
 )
 def test_pages_and_credentials(observer: Observer, path: str, more: dict[str, Any], words: str) -> None:
@@ -135,13 +139,13 @@ def test_certificates_are_verified(observer: Observer, name: str, more: dict[str
     [
         ({"warnings": ["receive series from store-1: rpc error"]}, False, "has a warning: receive series from store-1"),
         ({"warnings": ["PromQL warning: encountered a mix of histograms and floats"]}, False, "may be partial"),
-        ({"isPartial": True}, False, "could not be read: http://metrics: the answer is partial"),
+        ({"isPartial": True}, False, "could not be read: http://metrics: the response is partial"),
         ({"isPartial": False, "warnings": ["PromQL info: metric might not be a counter"]}, False, "goes on"),
         ({"infos": ["PromQL info: metric might not be a counter"]}, True, "goes on"),
         ({"warnings": ["a store is missing"]}, True, "may be partial"),
     ],
 )
-def test_a_partial_answer_is_no_reading(more: dict[str, Any], strict: bool, words: str) -> None:
+def test_a_partial_response_counts_as_unreadable(more: dict[str, Any], strict: bool, words: str) -> None:
     """`strict`: the server refuses parameters that it does not know."""
     asked = []
 
@@ -161,13 +165,15 @@ def test_a_partial_answer_is_no_reading(more: dict[str, Any], strict: bool, word
     ("header", "words"),
     [(("Content-Type", "text/html; charset=latin1"), "goes on"), (("Content-Encoding", "br"), "could not be read")],
 )
-def test_a_page_is_read_as_its_reader_sees_it(observer: Observer, header: tuple[str, str], words: str) -> None:
+def test_expected_text_is_matched_against_the_visible_page(
+    observer: Observer, header: tuple[str, str], words: str
+) -> None:
     with opened() as shop:
         shop.pages["GET /"] = Told(200, "Tom &amp; <b>Jerry</b> ö", [header])
         assert words in told(read(observer, url=f"http://127.0.0.1:{shop.port}/", contains="Tom & Jerry Ã¶"))
 
 
-def test_a_server_that_is_silent_or_gone_trips(observer: Observer) -> None:
+def test_a_server_that_hangs_or_is_down_stops_the_run(observer: Observer) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         url = f"http://127.0.0.1:{silent.getsockname()[1]}/"
         assert told(read(observer, 0.2, url=url)).startswith('"errors" could not be read')
@@ -191,7 +197,7 @@ def test_another_observer_reads_for_one_that_the_fault_has_cut_off(observer: Obs
     assert lost.http.call_args.args[0]["url"] == "http://shop.shop.svc/"
 
 
-def test_profile_check_tries_each_once(
+def test_profile_check_reads_each_condition_once(
     metrics: Prometheus, observer: Observer, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(StopConditions.__init__, "__defaults__", (PATIENT_S,))
@@ -203,7 +209,7 @@ def test_profile_check_tries_each_once(
     three = profile_of(queue=well | {"above": 2}, typo=well | {"query": "qeue"}, shut=well | {"token": "no/token"})
     found = tried(fitting(three), cluster, PLATFORM, observer)
     assert found.exit_code == ExitCode.USAGE
-    assert [one.partition(", so a run would break nothing")[0] for one in found.differences] == [
+    assert [difference.partition(", so a run would break nothing")[0] for difference in found.differences] == [
         'stop_when: "queue" was 3, above its limit of 2',
         'stop_when: "typo" could not be read',
         'stop_when: "shut" could not be read',
@@ -222,7 +228,7 @@ def read_through(http: Any, answer_s: float, travel_s: float) -> Trip | None:
     return conditions.prepare() or conditions.read()
 
 
-def test_the_way_to_a_far_api_server_is_not_counted_against_the_page(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_api_server_latency_does_not_count_towards_the_page_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(stop_conditions, "_HEDGE_S", 0.0)
     far = MagicMock(side_effect=lambda *_: threading.Event().wait(0.1) or HttpAnswer(200, {}, "", 0, ""))
     assert read_through(far, 0.001, PATIENT_S) is None

@@ -19,7 +19,7 @@ def test_the_observer_distinguishes_a_timeout_from_a_refusal(observer: Observer)
 
 
 @pytest.mark.parametrize("timed_out", [True, False])
-def test_the_length_is_named_whatever_the_observer_calls_a_timeout(timed_out: bool) -> None:
+def test_the_timeout_is_stated_whatever_the_observers_error_text(timed_out: bool) -> None:
     agent = MagicMock()
     agent.http.return_value = HttpAnswer(0, {}, "", 0.0, "other words", NetworkFailure.UNANSWERED, timed_out)
     observer = MagicMock()

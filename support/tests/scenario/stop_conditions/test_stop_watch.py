@@ -1,4 +1,4 @@
-"""A trip ends every fault, in whatever phase it is, and nothing is broken after it."""
+"""A violated stop condition ends every fault, in any phase, and no further fault is injected."""
 
 from __future__ import annotations
 
@@ -89,7 +89,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Run]:
     made.watch.close()
 
 
-def test_a_real_prometheus_ends_a_fault_that_nobody_looks_at(
+def test_a_real_prometheus_ends_a_fault_in_the_background(
     metrics: Prometheus, observer: Observer, tmp_path: Path
 ) -> None:
     metrics.set("waiting", 1)
@@ -110,7 +110,7 @@ def test_nothing_is_touched_while_a_condition_is_true_already(run: Run) -> None:
     assert run.cluster.mutations == []
 
 
-def test_all_open_faults_end_and_none_follows_even_if_all_is_well_again(run: Run) -> None:
+def test_all_faults_end_and_none_follows_even_after_the_condition_clears(run: Run) -> None:
     faults = [Lasting(), Lasting(), Lasting()]
     for fault in faults[:2]:
         run.runner.inject(fault)
@@ -122,7 +122,7 @@ def test_all_open_faults_end_and_none_follows_even_if_all_is_well_again(run: Run
     assert run.watch.close()
     with pytest.raises(Stopped):
         run.runner.inject(faults[2])
-    assert not any(one.on for one in faults)
+    assert not any(fault.on for fault in faults)
     assert intents.read_all(run.cluster.as_cluster()) == []
 
 
@@ -159,7 +159,7 @@ def test_no_further_pod_is_evicted(run: Run, monkeypatch: pytest.MonkeyPatch) ->
     monkeypatch.setattr(run.cluster, "evict", evict_and_trip)
     with pytest.raises(Stopped):
         run.runner.inject(PodsEvicted("shop", ["db-0", "db-1", "db-2"]))
-    assert [one for one in run.cluster.mutations if one.startswith("evict")] == ["evict db-0"]
+    assert [mutation for mutation in run.cluster.mutations if mutation.startswith("evict")] == ["evict db-0"]
 
 
 def test_the_recovery_after_an_instantaneous_fault_is_watched_but_not_the_time_between_scenarios(run: Run) -> None:
@@ -176,7 +176,9 @@ def test_the_recovery_after_an_instantaneous_fault_is_watched_but_not_the_time_b
     run.watch.demand()
 
 
-def test_a_revert_is_retried_and_one_that_fails_is_not_called_an_end(run: Run, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_revert_is_retried_and_a_failed_one_is_not_reported_as_ended(
+    run: Run, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(stop, "_REVERT_S", 2.0)
     monkeypatch.setattr(stop, "_RETRY_S", 0.01)
     busy: Exception = ApiError(503, "ServiceUnavailable", "busy")
@@ -195,7 +197,7 @@ def test_a_revert_is_retried_and_one_that_fails_is_not_called_an_end(run: Run, m
     assert "holdfast halt" in explanation.remedies[0]
 
 
-def test_what_cannot_be_ended_early_is_skipped(run: Run) -> None:
+def test_a_fault_that_cannot_be_ended_early_is_skipped(run: Run) -> None:
     paused = ClientsPaused([Place("shop", "db-0", "postgres")], 30, tell := MagicMock())
     for fault in (paused, ClusterPowerOff(tell, 30)):
         with pytest.raises(Skipped, match="`stop_when` could not end this fault early"):

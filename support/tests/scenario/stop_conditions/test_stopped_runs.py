@@ -1,4 +1,4 @@
-"""What behave, its workers and the report make of a trip (HF-14)."""
+"""How behave, its workers and the report handle a violated stop condition (HF-14)."""
 
 from __future__ import annotations
 
@@ -130,20 +130,20 @@ def stopped(tmp_path_factory: pytest.TempPathFactory) -> tuple[Ran, Path]:
     return run(home := tmp_path_factory.mktemp("stopped"), FEATURE, ALONE), home
 
 
-def test_a_stopped_scenario_is_not_judged_and_nothing_more_is_broken(stopped: tuple[Ran, Path]) -> None:
+def test_a_stopped_scenario_is_inconclusive_and_no_further_fault_is_injected(stopped: tuple[Ran, Path]) -> None:
     ran, home = stopped
     *under_way, later, harmless = read_results(home / "results")
-    told = [(one.status, one.first_line.startswith(f"Not judged: {SENTENCE}")) for one in under_way]
+    told = [(result.status, result.first_line.startswith(f"Not judged: {SENTENCE}")) for result in under_way]
     assert told == [("broken", True)] * 4, ran.text
     assert (later.status, harmless.status) == ("broken", "passed")
     assert "it was not begun" in later.first_line
     assert ran.code == ExitCode.STOPPED
     assert ran.text.count(SENTENCE) >= 4
     assert "Traceback" not in ran.text
-    assert [one.name for pattern in ("*.was", "*.on") for one in home.glob(pattern)] == ["one.was"]
+    assert [path.name for pattern in ("*.was", "*.on") for path in home.glob(pattern)] == ["one.was"]
 
 
-def test_the_report_says_so_and_the_run_can_be_continued(stopped: tuple[Ran, Path], tmp_path: Path) -> None:
+def test_the_report_shows_the_stop_and_the_run_can_be_continued(stopped: tuple[Ran, Path], tmp_path: Path) -> None:
     results = shutil.copytree(stopped[1] / "results", tmp_path / "results")
     verdict = verdict_of(results)
     page = first_page.render(read_run(results, verdict)).replace("&quot;", '"').replace("</dt><dd>", ": ")
@@ -161,11 +161,11 @@ def test_no_promise_of_a_stopped_scenario_is_judged_by_its_earlier_steps() -> No
         {"status": status, "parameters": [{"name": PROMISE_PARAMETER, "value": promise}]}
         for promise, status in (("PG-103", "passed"), ("PG-104", "failed"))
     ]
-    labels = [{"name": "requirement", "value": one} for one in ("PG-103", "PG-104")]
+    labels = [{"name": "requirement", "value": promise_id} for promise_id in ("PG-103", "PG-104")]
     told = {"name": "a", "status": "broken", "labels": labels, "steps": steps}
-    assert [one.status for one in result_of(told).findings()] == ["passed", "failed"]
+    assert [finding.status for finding in result_of(told).findings()] == ["passed", "failed"]
     stopped = result_of(told | {"statusDetails": {"message": f"Not judged: {SENTENCE}"}})
-    assert [one.status for one in stopped.findings()] == ["broken"]
+    assert [finding.status for finding in stopped.findings()] == ["broken"]
 
 
 @pytest.mark.parametrize(("message", "shown"), [("Not judged: something else", 1), (f"Not judged: {SENTENCE}", 0)])
@@ -177,9 +177,7 @@ def test_an_outage_that_was_cut_short_is_no_measurement(tmp_path: Path, message:
     assert len(read_failures(tmp_path)) == shown
 
 
-def test_no_other_pod_goes_on_when_that_of_a_stopped_run_is_lost(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_stopped_run_is_not_resumed_by_a_replacement_pod(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_Run, "_begin", lambda *_: True)
     monkeypatch.setattr(_Run, "_follow", lambda *_: StopNote(tmp_path).write(Trip('"errors" was 2', "", 0)))
     job = MagicMock(await_pod=MagicMock(side_effect=["first"]))
@@ -204,6 +202,9 @@ Feature: Side by side
 """
     ran = run(tmp_path, feature, PARALLEL, "--jobs", "2")
     assert ran.statuses == dict.fromkeys(["watched", "beside it", "later"], "broken"), ran.text
-    assert sum(SENTENCE in one.first_line for one in read_results(tmp_path / "results")) == 2
+    assert sum(SENTENCE in result.first_line for result in read_results(tmp_path / "results")) == 2
     assert ran.code == ExitCode.STOPPED
-    assert sorted(one.name for pattern in ("*.was", "*.on") for one in tmp_path.glob(pattern)) == ["one.was", "two.was"]
+    assert sorted(path.name for pattern in ("*.was", "*.on") for path in tmp_path.glob(pattern)) == [
+        "one.was",
+        "two.was",
+    ]

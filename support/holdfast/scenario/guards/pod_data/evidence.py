@@ -90,6 +90,7 @@ class Application:
 
     @property
     def main_container(self) -> Json:
+        """The spec of the container that the profile names, or else of the first container."""
         containers: list[Json] = self.spec["containers"]
         return next((container for container in containers if container["name"] == self.container), containers[0])
 
@@ -159,7 +160,9 @@ class Assessor:
     profile: Profile | None = None
 
     def assess(self, name: str) -> PodData:
-        """Collect the evidence for the workload that has this name in the profile."""
+        """Find the data that the named workload keeps inside its pods, and that a restart or a replacement
+        would erase.
+        """
         if self.profile and self.profile.workloads[name].stateless:
             return PodData()
         application = self.application(name)
@@ -174,7 +177,7 @@ class Assessor:
         if not findings:
             # Files in a folder do not prove that the journey writes there, so its finding still guards a restart.
             findings = [*self._folder_findings(application, unfinished), *self._journey_findings(name, application)]
-        findings = findings or _warnings(application)
+        findings = findings or _ephemeral_volume_warnings(application)
         return PodData(findings, application.has_persistent_volume, persistent, unfinished)
 
     def _database_files(self, application: Application, container: Json, unfinished: set[str]) -> dict[str, Storage]:
@@ -203,7 +206,10 @@ class Assessor:
     def _scan(
         self, application: Application, container: Json, paths: Sequence[str], unfinished: set[str]
     ) -> dict[str, bool] | None:
-        """Scan the oldest pods, and add those that time out to `unfinished`. Return None if none was scanned."""
+        """Search the oldest pods for database files, and map each path to whether it changed since the pod started.
+
+        Pods that time out are added to `unfinished`. Return None if no pod could be searched.
+        """
         if self.cluster is None or (self.profile and self.profile.lacks.exec):
             return None
         if not paths:
@@ -270,6 +276,7 @@ class Assessor:
         return []
 
     def _has_store(self, profile: Profile, site: Web) -> bool:
+        """Return whether the website seems to keep its data in a store or on a persistent volume."""
         if site.uses:
             return True
         hosts: list[str] = []
@@ -282,11 +289,13 @@ class Assessor:
         return False
 
     def _settings(self, application: Application) -> list[ContainerSettings]:
+        """Read the command, environment and mounted configuration of each container."""
         spec = application.spec
         return [read_settings(spec, container, self.read_data) for container in spec["containers"]]
 
 
 def _file_findings(files: dict[str, Storage]) -> list[Finding]:
+    """Return findings for the database files that are on ephemeral storage."""
     findings = []
     for storage in (Storage.CONTAINER, *POD_VOLUMES):
         paths = sorted(path for path in files if files[path] is storage)[:_LISTED_FILES]
@@ -301,7 +310,7 @@ def _file_findings(files: dict[str, Storage]) -> list[Finding]:
     return findings
 
 
-def _warnings(application: Application) -> list[Finding]:
+def _ephemeral_volume_warnings(application: Application) -> list[Finding]:
     """Warn about ephemeral volumes, except at paths such as /tmp where nobody expects files to last."""
     findings_by_text = {}  # several containers may mount the same volume
     for container in application.containers_to_search:

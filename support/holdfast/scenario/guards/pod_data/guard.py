@@ -23,29 +23,30 @@ from holdfast.scenario.world import World
 
 
 @dataclass(slots=True)
-class _Assessed:
+class _FindingsCache:
     """The findings of each application that this scenario has assessed."""
 
     findings: dict[str, list[Finding]] = field(default_factory=dict)
 
 
-def _assessed_in(world: World) -> _Assessed:
-    assessed = world.things.find(_Assessed) or _Assessed()
+def _findings_cache(world: World) -> _FindingsCache:
+    """Return the scenario's cache of findings about data in pods, creating it on first use."""
+    assessed = world.things.find(_FindingsCache) or _FindingsCache()
     world.things.put(assessed)
     return assessed
 
 
 def data_at_risk(world: World, name: str) -> list[Finding]:
-    """Return the findings that protect an application's pods under this profile.
+    """Return findings about data that exists only in an application's pods, unless the profile allows data loss.
 
     The result is kept for the scenario, so a step that times its fault can call this before it starts the clock.
     """
     profile = world.suite.profile
     if profile.allow.data_loss or name not in profile.workloads:
         return []
-    assessed = _assessed_in(world)
+    assessed = _findings_cache(world)
     if name not in assessed.findings:
-        data = _assessor(world).assess(name)
+        data = _create_assessor(world).assess(name)
         assessed.findings[name] = data.at_risk
         for pod in sorted(data.unfinished_pods):
             attach_caveat(f"The search for database files in {pod} did not finish, so it may have missed some.")
@@ -103,7 +104,8 @@ def _resizes_or_releases(world: World, fault: Fault, name: str) -> bool:
     return False
 
 
-def _assessor(world: World) -> Assessor:
+def _create_assessor(world: World) -> Assessor:
+    """Create the object that searches the live cluster's pods for data on ephemeral storage."""
     cluster = world.installation.cluster
     profile = world.suite.profile
     parts = Parts(cluster, profile)
