@@ -1,5 +1,5 @@
-# What `.ci/run` does on one machine: the checks in the same Debian, and each reference system on a cluster of its own,
-# which kind makes in the runner. A pull request gets the quick scenarios; what was merged, and every night, gets all.
+# The equivalent of `.ci/run`: the checks run in the same Debian image, and each example system on its own kind cluster.
+# Pull requests run the smoke scenarios. Pushes to main and the nightly build run all scenarios.
 name: acceptance
 on:
   push: {branches: [main]}
@@ -37,12 +37,12 @@ jobs:
         with:
           name: ${{ matrix.system }}
           args: ${{ github.event_name == 'pull_request' && '--tags @smoke' || '--tags "@nightly or not @nightly"' }}
-          notify: ${{ secrets.HOLDFAST_NOTIFY }} # a chat's web address; without it nobody is told
+          notify: ${{ secrets.HOLDFAST_NOTIFY }} # a chat webhook's URL; without it no message is sent
           sudo: true # images are built with chroots; kind and docker come with the runner
   # A job of its own, because it may write to the pull request: it runs nothing that the pull request has changed.
   summary:
     needs: platform
-    # The token of one from a fork may not write.
+    # A pull request from a fork has a read-only token.
     if: always() && github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-24.04
     permissions: {pull-requests: write}

@@ -5,7 +5,7 @@ inputs:
     description: Arguments of `holdfast test`, quoted as in a shell. Nothing is expanded.
     default: ""
   kubeconfig:
-    description: The text of a kubeconfig, from a secret. `none` takes what the job has, such as after a cloud's login.
+    description: The text of a kubeconfig, from a secret. `none` uses the job's own, such as after a cloud login.
     default: none
   notify:
     description: The URL of a Slack-compatible webhook, from a secret.
@@ -20,11 +20,11 @@ inputs:
     description: The name of the artifact and the history. By default, one for each job and matrix entry.
     default: ""
   sudo:
-    description: Whether to run as root, which only the clusters that holdfast makes itself need.
+    description: Whether to run as root. That is needed only if holdfast creates the cluster itself.
     default: "false"
 outputs:
   exit-code:
-    description: That of `holdfast test`.
+    description: The exit code of `holdfast test`.
     value: ${{ steps.finish.outputs.exit-code }}
   reports:
     description: The folder with index.html, results.json, metrics.prom and the JUnit file.

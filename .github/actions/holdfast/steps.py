@@ -25,150 +25,164 @@ _CLEAN_UP_S = 240.0  # GitHub ends a cancelled job after 5 minutes, and the uplo
 _POLL_S = 0.2
 _USAGE = 2
 _CONTINUATION = re.compile(r"\\\n|(?<= )\\(?= )")  # a backslash at the end of a line, also once YAML has folded it
-_PLACES = "from holdfast.report import folders as f; print(f.latest_dir(), *f.history_files(), sep='\\n')"
+_PRINT_REPORT_PATHS = "from holdfast.report import folders as f; print(f.latest_dir(), *f.history_files(), sep='\\n')"
 
 
 def install() -> int:
-    """Installs the checkout that holds this action, with its locked versions, outside the workspace."""
-    name, packages = _name(), _words("packages")
-    home = Path(tempfile.mkdtemp(prefix="holdfast-", dir=os.environ["RUNNER_TEMP"]))
-    uv, python = ["sh", str(CHECKOUT / ".ci/uv"), "--quiet"], str(home / "venv/bin/python")
+    """Install holdfast from this action's checkout, with its locked versions, into a venv outside the workspace."""
+    name, packages = _artifact_name(), _split_input("packages")
+    state_dir = Path(tempfile.mkdtemp(prefix="holdfast-", dir=os.environ["RUNNER_TEMP"]))
+    uv, python = ["sh", str(CHECKOUT / ".ci/uv"), "--quiet"], str(state_dir / "venv/bin/python")
     sync = [*uv, "sync", "--project", str(CHECKOUT), "--frozen", "--no-dev"]
     sync += ["--all-extras", "--no-extra", "embedded"]  # the report, and the client of every store
     # Only an editable install takes the checkout for its workspace. uv's cache would miss a change of the code.
-    sync += [] if Path.cwd() == CHECKOUT else ["--no-editable", "--reinstall-package", "holdfast"]
-    variables = {"UV_PYTHON": "3.11", **os.environ, "UV_PROJECT_ENVIRONMENT": str(home / "venv")}
+    if Path.cwd() != CHECKOUT:
+        sync += ["--no-editable", "--reinstall-package", "holdfast"]
+    variables = {"UV_PYTHON": "3.11", **os.environ, "UV_PROJECT_ENVIRONMENT": str(state_dir / "venv")}
     subprocess.run(sync, env=variables, check=True)
     if packages:  # `holdfast` on PyPI is not ours: what a plugin requires must not replace this one
-        (home / "overrides.txt").write_text(f"holdfast @ {CHECKOUT.as_uri()}\n")
-        ours = ["--python", python, "--overrides", str(home / "overrides.txt")]
-        subprocess.run([*uv, "pip", "install", *ours, *packages], check=True)
-    latest, *history = subprocess.check_output([python, "-I", "-c", _PLACES], text=True).splitlines()
+        (state_dir / "overrides.txt").write_text(f"holdfast @ {CHECKOUT.as_uri()}\n")
+        pip_options = ["--python", python, "--overrides", str(state_dir / "overrides.txt")]
+        subprocess.run([*uv, "pip", "install", *pip_options, *packages], check=True)
+    latest, *history = subprocess.check_output([python, "-I", "-c", _PRINT_REPORT_PATHS], text=True).splitlines()
     for file in Path(latest).glob("*"):  # of an earlier run, which must not be uploaded as this one's
         if file.is_file() and str(file) not in history:
             file.unlink()
     # A cache is found only under the same paths, and the workspace differs from runner to runner.
-    kept = "\n".join(os.path.relpath(file, Path(os.environ["GITHUB_WORKSPACE"]).resolve()) for file in history)
-    _output({"home": str(home), "name": name, "reports": latest, "history": kept})
+    history_paths = "\n".join(os.path.relpath(file, Path(os.environ["GITHUB_WORKSPACE"]).resolve()) for file in history)
+    _set_outputs({"home": str(state_dir), "name": name, "reports": latest, "history": history_paths})
     return 0
 
 
-def _name() -> str:
-    """The same in every run of the workflow, and another for each job, matrix entry, folder and use in a job."""
-    job, place = os.environ["GITHUB_JOB"], os.path.relpath(Path.cwd(), Path(os.environ["GITHUB_WORKSPACE"]).resolve())
-    digest = hashlib.sha256(repr((os.environ["GITHUB_WORKFLOW"], _input("matrix"), place)).encode()).hexdigest()
+def _artifact_name() -> str:
+    """Return the name for the artifact and the history cache.
+
+    It is the same in every run of the workflow, and differs for each job, matrix entry, folder and use within a job.
+    """
+    job, folder = os.environ["GITHUB_JOB"], os.path.relpath(Path.cwd(), Path(os.environ["GITHUB_WORKSPACE"]).resolve())
+    digest = hashlib.sha256(repr((os.environ["GITHUB_WORKFLOW"], _input("matrix"), folder)).encode()).hexdigest()
     name = _input("name") or f"holdfast-{job}-{digest[:8]}"
     if not re.fullmatch(r"[\w.-]{1,200}", name):
-        _refuse("The input `name` may have only letters, digits, `.`, `_` and `-`.")
-    used = Path(os.environ["RUNNER_TEMP"], f"{name}.holdfast-uses")  # the runner empties this folder for each job
-    count = int(used.read_text()) + 1 if used.exists() else 1
-    used.write_text(str(count))
+        _exit_with_error("The input `name` may have only letters, digits, `.`, `_` and `-`.")
+    counter_file = Path(
+        os.environ["RUNNER_TEMP"], f"{name}.holdfast-uses"
+    )  # the runner empties this folder for each job
+    count = int(counter_file.read_text()) + 1 if counter_file.exists() else 1
+    counter_file.write_text(str(count))
     return name if count == 1 else f"{name}-use-{count}"
 
 
 def test() -> int:
-    """Starts holdfast and shows its log. Ends with its exit code, or at once when the job is cancelled."""
-    home, words = Path(_input("home")), _words("args")
+    """Start holdfast, stream its log, and return its exit code. Return at once if the job is cancelled."""
+    state_dir, arguments = Path(_input("home")), _split_input("args")
     variables = {name: value for name, value in os.environ.items() if not name.startswith("INPUT_")}
     variables["PYTHONUNBUFFERED"] = "1"
-    if not (kubeconfig := _input("kubeconfig")):  # any other cluster that the runner knows is not the one that is meant
-        _refuse("The input `kubeconfig` is empty. Check the secret's name; pull requests from forks get no secrets.")
+    if not (kubeconfig := _input("kubeconfig")):  # never fall back to another cluster that the runner can reach
+        _exit_with_error(
+            "The input `kubeconfig` is empty. Check the secret's name; pull requests from forks get no secrets."
+        )
     if kubeconfig != "none":
         if not re.search(r"\bclusters\b[\"']?\s*:", kubeconfig):
-            _refuse("The input `kubeconfig` takes the text of a kubeconfig, neither its path nor base64.")
-        (file := home / "kubeconfig").write_text(kubeconfig, encoding="utf-8")  # only its owner may enter `home`
+            _exit_with_error("The input `kubeconfig` takes the text of a kubeconfig, neither its path nor base64.")
+        (file := state_dir / "kubeconfig").write_text(kubeconfig, encoding="utf-8")  # only its owner may enter `home`
         variables["HOLDFAST_KUBECONFIG"] = str(file)
     if notify := _input("notify"):
         variables["HOLDFAST_NOTIFY"] = notify
     for number in (signal.SIGINT, signal.SIGTERM):
-        signal.signal(number, lambda *_: (home / "stop").touch())
-    root = ["sudo", "--non-interactive", "--preserve-env"] if _input("sudo") == "true" else []
-    command = [*root, sys.executable, os.path.abspath(__file__), "supervise", str(home), *words]
-    with open(home / "log", "wb") as log:
+        signal.signal(number, lambda *_: (state_dir / "stop").touch())
+    sudo = ["sudo", "--non-interactive", "--preserve-env"] if _input("sudo") == "true" else []
+    command = [*sudo, sys.executable, os.path.abspath(__file__), "supervise", str(state_dir), *arguments]
+    with open(state_dir / "log", "wb") as log:
         supervisor = subprocess.Popen(
             command, env=variables, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True
         )
-    _follow(home, lambda: supervisor.poll() is not None or (home / "stop").exists())
+    _follow_log(state_dir, lambda: supervisor.poll() is not None or (state_dir / "stop").exists())
     if supervisor.returncode is None:
         return 128 + signal.SIGINT
-    if not (home / "code").exists():  # sudo has refused, or the supervisor was killed
-        (home / "code").write_text(str(supervisor.returncode % 256 or 1))
-    return int((home / "code").read_text())
+    if not (state_dir / "code").exists():  # sudo has refused, or the supervisor was killed
+        (state_dir / "code").write_text(str(supervisor.returncode % 256 or 1))
+    return int((state_dir / "code").read_text())
 
 
 def supervise() -> int:
-    """Runs holdfast, sends it one SIGTERM once the file `stop` exists, and leaves its exit code in the file `code`."""
-    home = Path(sys.argv[2])
-    process = subprocess.Popen([str(home / "venv/bin/holdfast"), "test", "--junit", *sys.argv[3:]])
-    while process.poll() is None and not (home / "stop").exists():
+    """Run holdfast, send it one SIGTERM once the file `stop` exists, and write its exit code to the file `code`."""
+    state_dir = Path(sys.argv[2])
+    process = subprocess.Popen([str(state_dir / "venv/bin/holdfast"), "test", "--junit", *sys.argv[3:]])
+    while process.poll() is None and not (state_dir / "stop").exists():
         time.sleep(_POLL_S)
     process.terminate()
     code = process.wait()
-    (home / "code.new").write_text(str(code if code >= 0 else 128 - code))
-    (home / "code.new").replace(home / "code")
+    (state_dir / "code.new").write_text(str(code if code >= 0 else 128 - code))
+    (state_dir / "code.new").replace(state_dir / "code")
     return 0
 
 
 def finish() -> int:
-    """Waits for a holdfast that is still at work, removes the kubeconfig, and writes the job summary."""
-    home, code = Path(_input("home")), ""
+    """Stop holdfast if it is still running and wait for it, remove the kubeconfig, and write the job summary."""
+    state_dir, code = Path(_input("home")), ""
     text = "holdfast has left no summary. The job's log says why.\n"
     if _input("home"):
-        if (home / "log").exists():
-            (home / "stop").touch()  # in a job with a container, the runner's signal does not reach `test`
+        if (state_dir / "log").exists():
+            (state_dir / "stop").touch()  # in a job with a container, the runner's signal does not reach `test`
             deadline = time.monotonic() + _CLEAN_UP_S
-            _follow(home, lambda: (home / "code").exists() or time.monotonic() > deadline)
-            if (home / "code").exists():
-                code = (home / "code").read_text()
+            _follow_log(state_dir, lambda: (state_dir / "code").exists() or time.monotonic() > deadline)
+            if (state_dir / "code").exists():
+                code = (state_dir / "code").read_text()
             else:
-                _say("::warning::holdfast has not ended yet. Once it is killed, the janitor reverts its faults.")
-        (home / "kubeconfig").unlink(missing_ok=True)
+                _print_line("::warning::holdfast has not ended yet. Once it is killed, the janitor reverts its faults.")
+        (state_dir / "kubeconfig").unlink(missing_ok=True)
         if (summary := Path(_input("reports"), "summary.md")).exists():
             text = summary.read_bytes()[:1_000_000].decode(errors="ignore")  # GitHub drops one above 1 MiB
     with open(os.environ["GITHUB_STEP_SUMMARY"], "a", encoding="utf-8") as file:
         file.write(text)
-    _output({"exit-code": code})
+    _set_outputs({"exit-code": code})
     return 0
 
 
-def _follow(home: Path, over: Callable[[], bool]) -> None:
-    """Copies the log to the output until it is over, from where the last call has stopped."""
-    shown = home / "shown"
-    with open(home / "log", "rb") as log:
-        log.seek(int(shown.read_text()) if shown.exists() else 0)
+def _follow_log(state_dir: Path, is_done: Callable[[], bool]) -> None:
+    """Copy holdfast's log to stdout until `is_done` returns true, starting where the previous call stopped."""
+    offset_file = state_dir / "shown"
+    with open(state_dir / "log", "rb") as log:
+        log.seek(int(offset_file.read_text()) if offset_file.exists() else 0)
         while True:
-            ended = over()
+            ended = is_done()
             sys.stdout.buffer.write(log.read())
             sys.stdout.flush()
             if ended:
-                shown.write_text(str(log.tell()))
+                offset_file.write_text(str(log.tell()))
                 return
             time.sleep(_POLL_S)
 
 
 def _input(name: str) -> str:
+    """Return the value of one of the action's inputs, or "" if it is not set."""
     return os.environ.get(f"INPUT_{name.upper()}", "").strip()
 
 
-def _words(name: str) -> list[str]:
+def _split_input(name: str) -> list[str]:
+    """Split one of the action's inputs into arguments, as a shell would. Exit with an error if its quoting
+    is invalid.
+    """
     try:
         return shlex.split(_CONTINUATION.sub("", _input(name)))
     except ValueError as error:
-        _refuse(f"The input `{name}` is not quoted as in a shell: {error}.")
+        _exit_with_error(f"The input `{name}` has invalid shell quoting: {error}.")
 
 
-def _output(values: dict[str, str]) -> None:
-    end = os.urandom(16).hex()
+def _set_outputs(values: dict[str, str]) -> None:
+    """Set the outputs of this GitHub Actions step."""
+    delimiter = os.urandom(16).hex()
     with open(os.environ["GITHUB_OUTPUT"], "a", encoding="utf-8") as file:
-        file.writelines(f"{name}<<{end}\n{value}\n{end}\n" for name, value in values.items())
+        file.writelines(f"{name}<<{delimiter}\n{value}\n{delimiter}\n" for name, value in values.items())
 
 
-def _say(line: str) -> None:
+def _print_line(line: str) -> None:
     sys.stdout.write(f"{line}\n")
 
 
-def _refuse(words: str, code: int = _USAGE) -> NoReturn:
-    _say(f"::error title=holdfast::{words}")
+def _exit_with_error(message: str, code: int = _USAGE) -> NoReturn:
+    """Print a GitHub error annotation, and exit with this code."""
+    _print_line(f"::error title=holdfast::{message}")
     sys.exit(code)
 
 
@@ -176,4 +190,4 @@ if __name__ == "__main__":
     try:
         sys.exit({"install": install, "test": test, "supervise": supervise, "finish": finish}[sys.argv[1]]())
     except subprocess.CalledProcessError:
-        _refuse("holdfast could not be installed. The lines above say why.", 20)
+        _exit_with_error("holdfast could not be installed. The lines above say why.", 20)

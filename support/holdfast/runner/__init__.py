@@ -1,1 +1,1 @@
-"""How runs are selected, guarded and kept readable: tags, lint, the vocabulary of the steps."""
+"""holdfast's behave runner: scenario selection, pre-run checks, hooks, parallel workers and the console."""

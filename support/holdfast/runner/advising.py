@@ -1,4 +1,4 @@
-"""Gives a red scenario its advice, which the listener writes into the result."""
+"""Works out the advice for a failed scenario. The report's listener writes it into the result."""
 
 from __future__ import annotations
 
@@ -31,50 +31,58 @@ def note_blame(world: World, step: Any) -> None:
 
 
 def heed_fix(world: World, scenario: Any) -> None:
-    """A pass contradicts no earlier red attempt when what that one advised was changed, if only in a running server."""
-    if world.contradiction and (before := settings_before(scenario)) is not None:
-        with _quietly():
-            world.contradiction = world.contradiction if Assessment(world).settings() == before else ""
+    """Let a rerun pass if the settings that its failed attempt advised on have changed since.
+
+    Otherwise a pass contradicts that attempt and is inconclusive. A change that exists only in a running server counts
+    too.
+    """
+    if world.contradiction and (earlier_settings := settings_before(scenario)) is not None:
+        with _errors_as_attachment():
+            if Assessment(world).settings() != earlier_settings:
+                world.contradiction = ""
 
 
 @contextlib.contextmanager
 def advising_after(world: World, scenario: Any) -> Iterator[None]:
-    """Around the clean-up: only after it are the findings those of the platform, and not of the fault."""
+    """Wrap a scenario's clean-up, and afterwards add advice to the scenario if it or the clean-up has failed.
+
+    Before the clean-up, the findings would describe the injected fault instead of the platform.
+    """
     since = datetime.now(UTC) - timedelta(seconds=1 + sum(step.duration for step in scenario.all_steps))
     try:
         yield
     except Exception:
-        _advise(world, scenario, since)
+        _set_advice(world, scenario, since)
         raise
     if scenario.status.has_failed():
-        _advise(world, scenario, since)
+        _set_advice(world, scenario, since)
 
 
-def _advise(world: World, scenario: Any, since: datetime) -> None:
-    """Set `scenario.advice`, which has advice for the promise of each red step, and under "" for the whole scenario."""
-    red_steps = [step for step in scenario.all_steps if step.status.has_failed()]
-    prove = _proof(scenario, red_steps)
-    scenario.advice = {"": Advice(prove=prove)}
+def _set_advice(world: World, scenario: Any, since: datetime) -> None:
+    """Set `scenario.advice`, keyed by the promise of each failed step, and by "" for the whole scenario."""
+    failed_steps = [step for step in scenario.all_steps if step.status.has_failed()]
+    rerun_command = _rerun_command(scenario, failed_steps)
+    scenario.advice = {"": Advice(prove=rerun_command)}
     if is_stopping():
         return
     assessment = Assessment(world)
-    with _quietly():
+    with _errors_as_attachment():
         logs = tuple(logs_to_read(world, since))
-        scenario.advice[""] = Advice(prove=prove, look_at=logs)
+        scenario.advice[""] = Advice(prove=rerun_command, look_at=logs)
         findings_by_promise: dict[str, list[Finding]] = {}
-        for step in red_steps:
+        for step in failed_steps:
             findings = _findings_for(step, assessment)
             if findings is None:
                 continue
             for promise in dict.fromkeys((promise_of(step), "")):
                 findings_by_promise.setdefault(promise, []).extend(findings)
-                scenario.advice[promise] = Advice(changes_of(findings_by_promise[promise]), prove, logs)
+                scenario.advice[promise] = Advice(changes_of(findings_by_promise[promise]), rerun_command, logs)
         if scenario.advice[""].changes:
             scenario.settings = assessment.settings()
 
 
 def _findings_for(step: Any, assessment: Assessment) -> list[Finding] | None:
-    """Return the findings whose fixes a red step offers, or None if the step gets no advice of its own."""
+    """Return the findings whose fixes to suggest for a failed step, or None if the step gets no advice of its own."""
     if step.exception is None:  # such as an undefined step
         return None
     explanation = explanation_of(step.exception)
@@ -87,24 +95,24 @@ def _findings_for(step: Any, assessment: Assessment) -> list[Finding] | None:
     return assessment.bearing_on((), explanation, obstacles) if obstacles else None
 
 
-def _proof(scenario: Any, red: list[Any]) -> str:
-    """The command that runs this scenario again, and no other."""
+def _rerun_command(scenario: Any, failed_steps: list[Any]) -> str:
+    """Return the command that reruns only this scenario."""
     tags = {str(tag) for tag in scenario.effective_tags}
-    ids = [*dict.fromkeys(filter(None, map(promise_of, red)))] or [*promise_ids(tags)]
-    wanted = " or ".join(f"@{one}" for one in ids)
+    failed_promises = dict.fromkeys(filter(None, map(promise_of, failed_steps)))
+    expression = " or ".join(f"@{promise}" for promise in failed_promises or promise_ids(tags))
     if "nightly" in tags:
-        wanted = f"@nightly and ({wanted})" if wanted else "@nightly"
+        expression = f"@nightly and ({expression})" if expression else "@nightly"
+    arguments = ["--tags", expression] if expression else []
     if is_own(scenario.filename):
-        which = [str(scenario.location)]
-    else:  # its file lies in the installed package; behave takes a name for a pattern
-        which = ["--name", re.sub(r"[^\w ,'%-]", lambda sign: re.escape(sign[0]), bare_name_of(scenario))]
-    profile = subject_of(scenario.feature).profile
-    return holdfast_test(*(["--tags", wanted] if wanted else []), *which, profile=profile)
+        arguments.append(str(scenario.location))
+    else:  # The file is in the installed package, so select by name, which behave reads as a regular expression.
+        arguments += ["--name", re.sub(r"[^\w ,'%-]", lambda match: re.escape(match[0]), bare_name_of(scenario))]
+    return holdfast_test(*arguments, profile=subject_of(scenario.feature).profile)
 
 
 @contextlib.contextmanager
-def _quietly() -> Iterator[None]:
-    """Advice must never hide what went wrong before it."""
+def _errors_as_attachment() -> Iterator[None]:
+    """Attach an error in the block to the report instead of raising it, so that it cannot hide the real failure."""
     try:
         yield
     except Exception as error:

@@ -1,4 +1,4 @@
-"""What the owner of a platform has agreed to: other limits than the usual ones, and defects that are known."""
+"""Applies what a platform's owner has accepted in the profile: custom limits and known defects."""
 
 from __future__ import annotations
 
@@ -13,29 +13,34 @@ from holdfast.runner.reading.spelling import amounts
 
 
 def apply_limits(feature: Any, limits: Mapping[str, ChangedLimit]) -> None:
-    """Puts the agreed words into the sentences that promise; the description of the scenario says why."""
-    for scenario in feature.walk_scenarios() if limits else ():
+    """Put the profile's custom limits into a feature's steps, and add the reason to each scenario's description."""
+    if not limits:
+        return
+    for scenario in feature.walk_scenarios():
         for promise in sorted(limits.keys() & set(map(str, scenario.effective_tags))):
-            if told := _changed(scenario, limits[promise].words):
-                remark = f"**Agreed for this platform ({promise}): {', '.join(told)}.** {limits[promise].reason}"
+            if changes := _replace_limits(scenario, limits[promise].words):
+                # report/verdict.py parses this remark.
+                remark = f"**Agreed for this platform ({promise}): {', '.join(changes)}.** {limits[promise].reason}"
                 scenario.description = [*scenario.description, remark]
 
 
-def _changed(scenario: Any, words: Mapping[str, str]) -> list[str]:
-    """What was changed in the sentences of a scenario that promise something, in words."""
-    found: list[str] = []
-    words = {spelt: amounts(new) for old, new in words.items() for spelt in (old, amounts(old))}  # as steps are respelt
+def _replace_limits(scenario: Any, new_by_old: Mapping[str, str]) -> list[str]:
+    """Replace limits in a scenario's step texts. Return the changes, such as "60 seconds instead of 30 seconds"."""
+    replacements: dict[str, str] = {}
+    for old, new in new_by_old.items():
+        replacements[old] = amounts(new)
+        replacements[amounts(old)] = amounts(new)  # the units in steps are normalised in the same way
+    replaced: list[str] = []
     for step in promising(scenario):
-        found += whole_words(words).findall(step.name)
-        step.name = whole_words(words).sub(lambda match: words[match[0]], step.name)
-    return [f"{words[one]} instead of {one}" for one in dict.fromkeys(found)]
+        replaced += whole_words(replacements).findall(step.name)
+        step.name = whole_words(replacements).sub(lambda match: replacements[match[0]], step.name)
+    return [f"{replacements[old]} instead of {old}" for old in dict.fromkeys(replaced)]
 
 
 def known_defects(profile: Profile, tags: Collection[str], today: date) -> list[str]:
-    """What the owner knows to be broken of the promises with these tags, as long as the day for it has not passed."""
-    found = {promise: defect for promise, defect in profile.expected.items() if promise in tags}
+    """Return a message for each promise in `tags` that the profile expects to fail, unless that entry has expired."""
     return [
         f"{promise} is known to be broken, until {defect.until}: {defect.reason}"
-        for promise, defect in found.items()
-        if today <= defect.until
+        for promise, defect in profile.expected.items()
+        if promise in tags and today <= defect.until
     ]

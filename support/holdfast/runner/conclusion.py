@@ -1,4 +1,4 @@
-"""The verdict over the catalogue and the features, and the page of the catalogue made from it."""
+"""Computes a run's verdict on each promise, and writes the summary, the report and the catalogue page."""
 
 from __future__ import annotations
 
@@ -29,121 +29,143 @@ from holdfast.report.summary import markdown, summary
 from holdfast.report.verdict import Judged, Result, RunVerdict, judge, read_results
 from holdfast.runner.tags import promise_ids
 
-UNFINISHED = "The run has not ended: it is still under way, has crashed, or was killed."
+UNFINISHED = "The run has not finished: it is still in progress, has crashed, or was killed."
 _SUMMARY = "summary.md"
-_EARLIER_RUNS = 30  # that are looked through for the last word on a promise: about a month of nightly ones
+_MAX_RUNS_SEARCHED = 30  # how many runs are searched for a promise's latest verdict: about a month of nightly runs
 
 
 def scenarios_by_promise(features: Path | None = None) -> dict[str, list[str]]:
-    """Names of the scenarios, rows of outlines each for itself, that check each promise in a whole run."""
-    found: dict[str, list[str]] = {}
+    """Return, by promise id, the names of the scenarios that check it in a full run. Each outline row counts."""
+    names: dict[str, list[str]] = {}
     for file, feature in features_of(features):
         for scenario in feature.walk_scenarios():
             tags = {str(tag) for tag in scenario.effective_tags}
-            for promise in promise_ids(tags) if tags.isdisjoint(("wip", "nightly")) else ():
-                if features or not is_own(file) or promises()[promise].system == system_of(str(file)):  # as `judge`
-                    found.setdefault(promise, []).append(bare_name_of(scenario))
-    return found
+            if tags & {"wip", "nightly"}:
+                continue
+            for promise in promise_ids(tags):
+                # `judge` applies the same rule.
+                if features or not is_own(file) or promises()[promise].system == system_of(str(file)):
+                    names.setdefault(promise, []).append(bare_name_of(scenario))
+    return names
 
 
 def verdict_of(results: Path, scenarios: Mapping[str, list[str]] | None = None) -> RunVerdict:
-    """What the run with these results says of every promise of the systems that it was run for.
+    """Read a results folder, and return the verdict on every promise of the systems that were tested.
 
-    `scenarios`: those of each promise, where they are known already; to read all features takes half a second.
+    Pass the result of `scenarios_by_promise` as `scenarios` if you have it: reading all features takes half a second.
     """
-    written = {promise: len(names) for promise, names in (scenarios or scenarios_by_promise()).items()}
-    # What the project's own tests cover stands in the catalogue as such, and is no affair of a run.
-    homes = {one.id: one.system for one in promises().values() if one.id in written or not one.tests}
-    return judge(homes, written, read_results(results))
+    scenario_counts = {promise: len(names) for promise, names in (scenarios or scenarios_by_promise()).items()}
+    # Promises that only holdfast's own tests cover are marked so in the catalogue. A run does not judge them.
+    system_by_promise = {
+        promise.id: promise.system
+        for promise in promises().values()
+        if promise.id in scenario_counts or not promise.tests
+    }
+    return judge(system_by_promise, scenario_counts, read_results(results))
 
 
 def coverage_lines(verdict: RunVerdict) -> list[str]:
-    """How much of what the owners' documents name appears with a promise that was checked, and what does not."""
-    judged = {promises()[one.id].system for one in verdict.judged if one.id in promises()}
+    """Return a coverage line for each group of items in the requirements documents.
+
+    It counts the items that have a checked promise, and names the others.
+    """
+    tested_systems = {promises()[judged.id].system for judged in verdict.judged if judged.id in promises()}
     groups: dict[str, dict[str, bool]] = {}
     for part in document():
-        if part.system in judged:
-            checked = any(promises()[one].tests or _checked(verdict.of(one)) for one in part.promises)
+        if part.system in tested_systems:
+            checked = any(promises()[promise].tests or _is_conclusive(verdict.of(promise)) for promise in part.promises)
             groups.setdefault(part.group, {})[part.name] = checked and not part.untested
     lines = []
     for group, parts in groups.items():
         missing = ", ".join(name for name, checked in parts.items() if not checked)
-        counts = f"{sum(parts.values())} of {len(parts)}"
-        lines.append(f"{group} with a checked promise: {counts}{f'; not {missing}' if missing else ''}")
+        line = f"{group} with a checked promise: {sum(parts.values())} of {len(parts)}"
+        if missing:
+            line += f"; not checked: {missing}"
+        lines.append(line)
     return lines
 
 
 def conclude(run_dir: Path) -> RunVerdict:
-    """Judges a run, tells its report, and writes summary and exports beside it."""
+    """Compute and return a run's verdict, record it for the report, and write the summary and the exports."""
     verdict = verdict_of(run_dir / "results")
     if unfinished := folders.unfinished_mark(run_dir).exists():
         verdict = replace(verdict, around=[*verdict.around, Result(WHOLE, "broken", (), UNFINISHED)])
     tell(run_dir, verdict)
     results = run_dir / "results"
     run, changes = read_run(results, verdict), compare_and_keep(results)
-    told, exported = summary(run, changes.found), document_of(run, changes, finished=not unfinished)
-    for folder in _homes(run_dir):
-        write_whole(folder / _SUMMARY, told)
+    summary_text, exported = summary(run, changes.found), document_of(run, changes, finished=not unfinished)
+    for folder in _output_folders(run_dir):
+        write_whole(folder / _SUMMARY, summary_text)
         write_exports(folder, exported)
     return verdict
 
 
-def _homes(run_dir: Path) -> set[Path]:
-    """Where the files of a run go. The results of a plain `behave` have no folder of their own."""
+def _output_folders(run_dir: Path) -> set[Path]:
+    """Return the folders that get a run's output files. A run of plain `behave` has only reports/latest."""
     return {run_dir, folders.reports_dir() / "latest"} - {folders.reports_dir()}
 
 
 def message_of(run_dir: Path) -> str:
-    """What a chat is told of a run; empty when it has no results."""
+    """Return the chat message with a run's outcome, or "" if the run has no results."""
     results = run_dir / "results"
     return messages.outcome(verdict_of(results), read_failures(results)) if any(results.glob("*-result.json")) else ""
 
 
-def without_results(words: str) -> None:
-    """Puts these words in the place of an earlier run's summary and report, which would be taken for this one's."""
-    with contextlib.suppress(OSError):  # the console has said them
-        write_exports(folders.latest_dir(), document_without_results(words, finished=words != UNFINISHED))
-        write_whole(folders.reports_dir() / "latest" / _SUMMARY, f"{markdown(words)}\n")
-        write_whole(folders.reports_dir() / "latest" / "index.html", first_page.without_results(words))
+def without_results(message: str) -> None:
+    """Replace the latest summary, report and exports with a message that says why this run has no results.
+
+    Otherwise the files of an earlier run would be mistaken for this run's.
+    """
+    with contextlib.suppress(OSError):  # the console has already shown the message
+        write_exports(folders.latest_dir(), document_without_results(message, finished=message != UNFINISHED))
+        write_whole(folders.reports_dir() / "latest" / _SUMMARY, f"{markdown(message)}\n")
+        write_whole(folders.reports_dir() / "latest" / "index.html", first_page.without_results(message))
 
 
 def build_report(run_dir: Path, verdict: RunVerdict) -> Path:
-    """Renders the report of a run. Its first page and the page of the catalogue are made while the renderer works."""
+    """Render a run's report and return its path. The first page and the catalogue are built while Allure runs."""
     results = run_dir / "results"
     run = read_run(results, verdict)
-    name = ", ".join(one.name for one in run.subjects.values()) or "nothing was checked"
+    name = ", ".join(subject.name for subject in run.subjects.values()) or "nothing was checked"
 
     @cache
-    def pages() -> str:
+    def build_pages() -> str:
+        """Write the catalogue page, and return the HTML of the report's first page."""
         catalogue = catalogue_page(verdict, run_dir.name)
-        for folder in _homes(run_dir):
+        for folder in _output_folders(run_dir):
             write_whole(folder / "catalogue.html", catalogue)
         return first_page.render(run, compare_and_keep(results), read_answers(results), read_use(run_dir))
 
     try:
-        return report.build_run(run_dir, run_name=f"holdfast: {name}", first_page=pages)
+        return report.build_run(run_dir, run_name=f"holdfast: {name}", first_page=build_pages)
     except Refusal:
-        pages()  # the catalogue needs no renderer
+        build_pages()  # the catalogue needs no renderer
         raise
 
 
 def tell(run_dir: Path, verdict: RunVerdict) -> str:
-    """Puts the verdict onto the report's environment page; what stands there now."""
-    told = {"Run": run_dir.name, "Promises": ". ".join(verdict.lines()), "Catalogue of promises": "catalogue.html"}
-    report.write_environment(run_dir / "results", told)
+    """Add the verdict to the report's environment page, and return the new text of environment.properties."""
+    properties = {
+        "Run": run_dir.name,
+        "Promises": ". ".join(verdict.lines()),
+        "Catalogue of promises": "catalogue.html",
+    }
+    report.write_environment(run_dir / "results", properties)
     return (run_dir / "results" / "environment.properties").read_text(encoding="utf-8")
 
 
 def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
-    """The page: every promise with its scenarios, its last result, its sabotages and their last proofs."""
-    last, sabotages = _last_words(names := scenarios_by_promise()), lab.installed().sabotages()
-    entries, judged_now = [], {one.id for one in verdict.judged} if verdict else set()
-    for promise in sorted(
-        promises().values(), key=lambda one: one.id not in judged_now
-    ):  # what this run is about first
-        now = verdict.of(promise.id) if verdict and promise.id in judged_now else None
-        fresh = now is not None and now.state != "not checked"
-        judged, run = (now, run_name) if fresh else last.get(promise.id, (now, ""))
+    """Return the catalogue as HTML: each promise with its scenarios, latest verdict, sabotages and their results."""
+    names = scenarios_by_promise()
+    latest = _latest_verdicts(names)
+    sabotages = lab.installed().sabotages()
+    ids_in_run = {judged.id for judged in verdict.judged} if verdict else set()
+    entries = []
+    # The promises of this run come first.
+    for promise in sorted(promises().values(), key=lambda promise: promise.id not in ids_in_run):
+        current = verdict.of(promise.id) if verdict and promise.id in ids_in_run else None
+        checked_in_run = current is not None and current.state != "not checked"
+        judged, run = (current, run_name) if checked_in_run else latest.get(promise.id, (current, ""))
         entries.append(
             Entry(
                 promise.id,
@@ -164,30 +186,37 @@ def catalogue_page(verdict: RunVerdict | None, run_name: str) -> str:
 
 
 def text_of_catalogue() -> str:
-    """The catalogue for the console: one line a promise, with its last word."""
-    last = _last_words(names := scenarios_by_promise())
+    """Return the catalogue for the console: one line for each promise, with its latest verdict."""
+    names = scenarios_by_promise()
+    latest = _latest_verdicts(names)
     lines = []
     for promise in promises().values():
-        judged, run = last.get(promise.id, (None, ""))
-        without_run = own_tests_status(promise.untested) if promise.tests else "never checked"
-        word = f"{judged.state} ({folders.when_run(run)})" if judged else without_run
+        judged, run = latest.get(promise.id, (None, ""))
+        if judged:
+            state = "inconclusive" if judged.state == "not known" else judged.state
+            status = f"{state} ({folders.when_run(run)})"
+        elif promise.tests:
+            status = own_tests_status(promise.untested)
+        else:
+            status = "never checked"
         count = len(names.get(promise.id, []))
-        lines.append(f"{promise.id:8} {word:50} {count:2} scenarios  {promise.title}")
+        lines.append(f"{promise.id:8} {status:50} {count:2} scenarios  {promise.title}")
     return "\n".join(lines)
 
 
-def _last_words(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Judged, str]]:
-    """For each promise what the newest run said that judged it; runs of broken systems do not count."""
-    found: dict[str, tuple[Judged, str]] = {}
+def _latest_verdicts(scenarios: Mapping[str, list[str]]) -> dict[str, tuple[Judged, str]]:
+    """Return each promise's latest verdict and the name of its run. Runs on sabotaged systems do not count."""
+    latest: dict[str, tuple[Judged, str]] = {}
     runs = sorted((folders.reports_dir() / "runs").glob("*/results"), reverse=True)
-    healthy = [results for results in runs if not any(mark in results.parent.name for mark in ("-s-", "-h-"))]
-    for results in healthy[:_EARLIER_RUNS]:
+    regular_runs = [results for results in runs if not any(mark in results.parent.name for mark in ("-s-", "-h-"))]
+    for results in regular_runs[:_MAX_RUNS_SEARCHED]:
         verdict = verdict_of(results, scenarios)
-        for promise in dict.fromkeys(one.id for one in verdict.judged):
+        for promise in dict.fromkeys(entry.id for entry in verdict.judged):
             if (judged := verdict.of(promise)).state != "not checked":
-                found.setdefault(promise, (judged, results.parent.name))
-    return found
+                latest.setdefault(promise, (judged, results.parent.name))
+    return latest
 
 
-def _checked(judged: Judged) -> bool:
+def _is_conclusive(judged: Judged) -> bool:
+    """Return whether a promise was kept or broken, as opposed to inconclusive or not checked."""
     return judged.state in ("kept", "kept in part", "broken")

@@ -1,4 +1,4 @@
-"""Asks admission control what it would deny, by server-side dry runs of the objects and changes of a run."""
+"""Finds out what admission control would deny, with server-side dry runs of a run's objects and changes."""
 
 from __future__ import annotations
 
@@ -27,147 +27,181 @@ from holdfast.profiles import Profile
 from holdfast.profiles.observer import Source
 from holdfast.runner.in_cluster import job as in_cluster
 
-_RUN = "check"
-_ANSWERS = range(401, 500)  # status codes
-_LEVEL = "pod-security.kubernetes.io/enforce"
+_RUN_ID = "check"
+_DEFINITE_STATUSES = range(401, 500)  # status codes
+_POD_SECURITY_LABEL = "pod-security.kubernetes.io/enforce"
 
 
 class DryRuns:
-    """Each method raises Skipped with what a run would say. What the account may not do is not tried."""
+    """Server-side dry runs of everything that a run creates or changes in the cluster.
 
-    def __init__(self, live: Cluster, source: Source, home: str, profiles: Collection[Profile] = ()) -> None:
+    If admission control denies a request, the method raises Skipped with the message that a real run would give.
+    Requests that the account has no RBAC permission for are not sent.
+    """
+
+    def __init__(self, live: Cluster, source: Source, namespace: str, profiles: Collection[Profile] = ()) -> None:
         self._profiles = profiles
-        self._live, self._dry, self.source, self._home = live, live.dry(), source, home
-        self._answers: dict[tuple[str, ...], Skipped | None] = {}
-        self._rights: dict[tuple[str | None, ...], bool] = {}
-        self._administrator, self._has_namespace = may_do_anything(live), has_namespace(live)
-        self.untried: dict[str, None] = {}  # what only a run can find out, in order
+        self._live, self._dry, self.source, self._namespace = live, live.dry(), source, namespace
+        self._denials: dict[tuple[str, ...], Skipped | None] = {}
+        self._permissions: dict[tuple[str | None, ...], bool] = {}
+        self._is_admin, self._has_namespace = may_do_anything(live), has_namespace(live)
+        self.untried: dict[str, None] = {}  # an ordered set of what could not be dry-run
 
     def observer(self) -> None:
-        def ask() -> None:
+        """Dry-run the installation of the observer. Raise Skipped if it is denied."""
+
+        def dry_run() -> None:
             agents.demand_node(Placement.of(self._live, ()))
             workload = agents.workload_for(self._profiles)
             name = token.usable_name(self._live, workload.name_for(self.source))
-            self._workload(workload, name, partial(token.provide, self._dry))
+            self._dry_run_workload(workload, name, partial(token.provide, self._dry))
 
-        self._once(ask, "observer")
+        self._run_once(dry_run, "observer")
 
     def janitor(self) -> None:
-        def ask() -> None:
-            name = janitor.WORKLOAD.name_for(self.source)
-            self._workload(janitor.WORKLOAD, name, partial(janitor.prefer_control_plane, self._live))
+        """Dry-run the installation of the janitor. Raise Skipped if it is denied."""
 
-        self._once(ask, "janitor")
+        def dry_run() -> None:
+            name = janitor.WORKLOAD.name_for(self.source)
+            self._dry_run_workload(janitor.WORKLOAD, name, partial(janitor.prefer_control_plane, self._live))
+
+        self._run_once(dry_run, "janitor")
 
     def node_agent(self, node: str) -> None:
-        def ask() -> None:
-            job = ArmedJob("agent", _RUN, self.source).body({"seconds": 1}, *placed_on(node))
-            if self._job("the node agent", job) or not self._has_namespace:
-                return
-            level = (self._live.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}).get(_LEVEL, "privileged")
-            if level != "privileged":
-                words = f"the namespace {NAMESPACE} enforces Pod Security {level}"
-                raise not_admitted("the node agent", words, NAMESPACE, "apply `holdfast rights`")
+        """Dry-run the node agent's privileged Job on a node. Raise Skipped if it is denied."""
 
-        self._once(ask, "agent")
+        def dry_run() -> None:
+            job = ArmedJob("agent", _RUN_ID, self.source).body({"seconds": 1}, *placed_on(node))
+            if self._dry_run_job("the node agent", job) or not self._has_namespace:
+                return
+            level = (self._live.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}).get(
+                _POD_SECURITY_LABEL, "privileged"
+            )
+            if level != "privileged":
+                reason = f"the namespace {NAMESPACE} enforces Pod Security {level}"
+                raise not_admitted("the node agent", reason, NAMESPACE, "apply `holdfast rights`")
+
+        self._run_once(dry_run, "agent")
 
     def load(self) -> None:
-        plan, generator = load.LoadPlan("", 1, 1, {}), load.Generator(self.source, {}, [_RUN])
-        self._once(lambda: self._job(load.WHAT, load.LoadRun(self._dry, plan, generator, _RUN).job()), "load")
+        """Dry-run the load generator's Job. Raise Skipped if it is denied."""
+        plan, generator = load.LoadPlan("", 1, 1, {}), load.Generator(self.source, {}, [_RUN_ID])
+        self._run_once(
+            lambda: self._dry_run_job(load.WHAT, load.LoadRun(self._dry, plan, generator, _RUN_ID).job()), "load"
+        )
 
     def in_cluster(self) -> None:
-        job = in_cluster.Job(self._dry, f"suite-{_RUN}").body(self.source)
-        self._once(lambda: self._job(in_cluster.WHAT, job), "suite")
+        """Dry-run the Job of `holdfast test --in-cluster`. Raise Skipped if it is denied."""
+        job = in_cluster.Job(self._dry, f"suite-{_RUN_ID}").body(self.source)
+        self._run_once(lambda: self._dry_run_job(in_cluster.WHAT, job), "suite")
 
     def probe_pods(self) -> None:
-        """The system's namespace stands in for the temporary one, which a dry run does not make."""
+        """Dry-run a pod that tests NetworkPolicies. Raise Skipped if it is denied.
 
-        def ask() -> None:
-            if self._may("create", "pods", self._home):  # the pull Secret is of no interest to a policy
+        It goes into the namespace under test, because a dry run does not create the usual temporary namespace.
+        """
+
+        def dry_run() -> None:
+            if self._is_permitted("create", "pods", self._namespace):  # the pull Secret is of no interest to a policy
                 source = self.source.model_copy(update={"pull_secret": ""})
-                probe_pods.ProbePods(self._dry, _RUN, lambda *_: None, source).add_free("", self._home, _RUN)
+                probe_pods.ProbePods(self._dry, _RUN_ID, lambda *_: None, source).add_free("", self._namespace, _RUN_ID)
 
-        self._once(ask, "probe pods")
+        self._run_once(dry_run, "probe pods")
 
     def drain(self, node: str, pod: str) -> None:
-        def ask() -> None:
-            fault = drain.NodeDrained(agent.JobSettings(_RUN, self.source), node, self._home, [pod], 1.0)
+        """Dry-run a node drain that evicts this pod, and the Job that uncordons the node. Raise Skipped if denied."""
+
+        def dry_run() -> None:
+            fault = drain.NodeDrained(agent.JobSettings(_RUN_ID, self.source), node, self._namespace, [pod], 1.0)
             with admitting("a drain"):
                 fault.rehearse(self._dry)
-            self._job("the Job that lifts a cordon", fault.job())
+            self._dry_run_job("the Job that uncordons the node", fault.job())
 
-        self._once(ask, "drain", pod)
+        self._run_once(dry_run, "drain", pod)
 
     def ephemeral(self, place: Place) -> None:
-        def ask() -> None:
-            if self._may("patch", "pods", self._home, "ephemeralcontainers"):
-                ephemeral.add(self._dry, self._live.get("pods", place.pod, self._home), place, self.source.image)
+        """Dry-run adding an ephemeral container that targets this container. Raise Skipped if it is denied."""
 
-        self._once(ask, "ephemeral", str(place))
+        def dry_run() -> None:
+            if self._is_permitted("patch", "pods", self._namespace, "ephemeralcontainers"):
+                ephemeral.add(self._dry, self._live.get("pods", place.pod, self._namespace), place, self.source.image)
+
+        self._run_once(dry_run, "ephemeral", str(place))
 
     def deletion(self, pod: str) -> None:
-        if self._may("delete", "pods", self._home):
-            self._change(f"the deletion of {pod}", lambda: self._dry.delete("pods", pod, self._home))
+        """Dry-run the deletion of a pod. Raise Skipped if it is denied."""
+        if self._is_permitted("delete", "pods", self._namespace):
+            self._dry_run_change(f"the deletion of {pod}", lambda: self._dry.delete("pods", pod, self._namespace))
 
     def eviction(self, pod: str) -> None:
-        if self._may("create", "pods", self._home, "eviction"):
-            self._change(f"the eviction of {pod}", lambda: self._dry.evict(pod, self._home))
+        """Dry-run the eviction of a pod. Raise Skipped if it is denied."""
+        if self._is_permitted("create", "pods", self._namespace, "eviction"):
+            self._dry_run_change(f"the eviction of {pod}", lambda: self._dry.evict(pod, self._namespace))
 
     def release(self, kind: str, name: str, template: Json) -> None:
-        def ask() -> None:
-            body = self._live.get(kind, name, self._home)
-            Change(self._home, kind, body, "template", template).rehearse(self._dry, "strategic")
+        """Dry-run a patch of a workload's pod template. Raise Skipped if it is denied."""
 
-        if self._may("patch", kind, self._home):
-            self._change(f"this release of {name}", ask, str(template))
+        def dry_run() -> None:
+            body = self._live.get(kind, name, self._namespace)
+            Change(self._namespace, kind, body, "template", template).rehearse(self._dry, "strategic")
+
+        if self._is_permitted("patch", kind, self._namespace):
+            self._dry_run_change(f"this rollout of {name}", dry_run, str(template))
 
     def size(self, kind: str, name: str, size: Callable[[int], int], subresource: str = "") -> None:
-        """`size` gets the present number of replicas."""
+        """Dry-run scaling a workload, and raise Skipped if denied. `size` maps the current replica count to the new
+        one.
+        """
 
-        def ask() -> None:
-            body = self._live.get(kind, name, self._home)
-            change = resized(self._home, kind, body, size(body["spec"].get("replicas", 1)))
+        def dry_run() -> None:
+            body = self._live.get(kind, name, self._namespace)
+            change = resized(self._namespace, kind, body, size(body["spec"].get("replicas", 1)))
             change.rehearse(self._dry, subresource=subresource)
 
-        if self._may("patch", kind, self._home):
-            self._change(f"another size of {name}", ask, subresource, str(size(2)))
+        if self._is_permitted("patch", kind, self._namespace):
+            self._dry_run_change(f"scaling {name}", dry_run, subresource, str(size(2)))
 
     def policies(self) -> None:
-        """Each is written as it is: which rule would go is known only with the fault."""
+        """Dry-run a patch of each NetworkPolicy that has ingress rules. Raise Skipped if it is denied.
 
-        def ask() -> None:
-            for body in self._live.list("networkpolicies", self._home):
+        The patch changes nothing, because only the fault knows which rule it would remove.
+        """
+
+        def dry_run() -> None:
+            for body in self._live.list("networkpolicies", self._namespace):
                 if rules := body["spec"].get("ingress"):
                     self._dry.patch(
-                        "networkpolicies", body["metadata"]["name"], {"spec": {"ingress": rules}}, self._home
+                        "networkpolicies", body["metadata"]["name"], {"spec": {"ingress": rules}}, self._namespace
                     )
 
-        if self._may("patch", "networkpolicies", self._home):
-            self._change("a change of the NetworkPolicies", ask)
+        if self._is_permitted("patch", "networkpolicies", self._namespace):
+            self._dry_run_change("a change of the NetworkPolicies", dry_run)
 
     def note(self, error: ApiError) -> None:
-        """Among the untried, if the API server or a webhook has not answered, or takes no dry run."""
-        if error.status not in _ANSWERS:
+        """Add an error to `untried` if the API server or a webhook did not respond, or does not support dry runs."""
+        if error.status not in _DEFINITE_STATUSES:
             self.untried[f"some changes ({error})"] = None
 
-    def _workload(self, workload: OwnWorkload, name: str, prepare: Callable[[Json], None]) -> None:
-        what = f"the suite's {workload.role}"
-        may = self._is_at_home() and self._may("create", workload.kind, NAMESPACE)
-        if may and not Instance(self._live, workload.kind, name).works():
-            with admitting(what, NAMESPACE, OTHER_IMAGE):
-                self._pod(workload.rehearse(self._dry, name, self.source, prepare))
+    def _dry_run_workload(self, workload: OwnWorkload, name: str, prepare: Callable[[Json], None]) -> None:
+        """Dry-run the observer or janitor and its pod, unless it already runs or the account may not create it."""
+        description = f"holdfast's {workload.role}"
+        permitted = self._check_holdfast_namespace() and self._is_permitted("create", workload.kind, NAMESPACE)
+        if permitted and not Instance(self._live, workload.kind, name).works():
+            with admitting(description, NAMESPACE, OTHER_IMAGE):
+                self._dry_run_pod(workload.rehearse(self._dry, name, self.source, prepare))
 
-    def _job(self, what: str, job: Json) -> bool:
-        """Whether its pod was tried, too."""
-        if not (self._is_at_home() and self._may("create", "jobs", NAMESPACE)):
+    def _dry_run_job(self, description: str, job: Json) -> bool:
+        """Dry-run a Job in holdfast's namespace, and return whether its pod could be dry-run too."""
+        if not (self._check_holdfast_namespace() and self._is_permitted("create", "jobs", NAMESPACE)):
             return False
-        with admitting(what, NAMESPACE):
+        with admitting(description, NAMESPACE):
             self._dry.create("jobs", job, NAMESPACE)
-            return self._pod(job)
+            return self._dry_run_pod(job)
 
-    def _pod(self, owner: Json) -> bool:
-        if not self._may("create", "pods", NAMESPACE):
-            self.untried[f"pods in the namespace {NAMESPACE}, which this account may create only by controllers"] = None
+    def _dry_run_pod(self, owner: Json) -> bool:
+        """Dry-run a pod from a controller's template. Return False if the account may not create pods directly."""
+        if not self._is_permitted("create", "pods", NAMESPACE):
+            self.untried[f"pods in the namespace {NAMESPACE}, which this account may not create directly"] = None
             return False
         pod = pod_of(owner)
         pod["metadata"]["name"] += f"-{secrets.token_hex(2)}"
@@ -179,39 +213,46 @@ class DryRuns:
             self._dry.create("pods", pod, NAMESPACE)  # its ServiceAccount may come only with the run
         return True
 
-    def _is_at_home(self) -> bool:
+    def _check_holdfast_namespace(self) -> bool:
+        """Return whether holdfast's namespace exists. If not, dry-run its creation and record its pods as
+        unchecked.
+        """
         if not self._has_namespace:
             self.untried[f"holdfast's own pods, since there is no namespace {NAMESPACE} yet"] = None
-            if self._may("create", "namespaces", None):
+            if self._is_permitted("create", "namespaces", None):
                 body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE, "labels": MANAGED}}
-                with admitting(f"the namespace {NAMESPACE}", instead="make it beforehand as that policy wants it"):
+                with admitting(f"the namespace {NAMESPACE}", instead="create it first, as that policy requires"):
                     self._dry.create("namespaces", body)
         return self._has_namespace
 
-    def _may(self, *right: str | None) -> bool:
-        verb, kind, namespace, *part = right
-        if not self._administrator and right not in self._rights:
-            self._rights[right] = self._live.allowed(str(verb), str(kind), namespace, *map(str, part))
-        return self._administrator or self._rights[right]
+    def _is_permitted(self, *permission: str | None) -> bool:
+        """Return whether the account has an RBAC permission: verb, kind, namespace and an optional subresource."""
+        verb, kind, namespace, *subresource = permission
+        if not self._is_admin and permission not in self._permissions:
+            self._permissions[permission] = self._live.allowed(str(verb), str(kind), namespace, *map(str, subresource))
+        return self._is_admin or self._permissions[permission]
 
-    def _change(self, what: str, ask: Callable[[], object], *more: str) -> None:
-        self._once(admitting(what)(ask), what, *more)
+    def _dry_run_change(self, description: str, dry_run: Callable[[], object], *key_parts: str) -> None:
+        """Dry-run a change once, and raise Skipped if it is denied. `key_parts` distinguish it in the cache."""
+        self._run_once(admitting(description)(dry_run), description, *key_parts)
 
-    def _once(self, ask: Callable[[], object], *key: str) -> None:
-        if key not in self._answers:
-            with self._noted(key):
-                ask()
-        if why := self._answers[key]:
-            raise why
+    def _run_once(self, dry_run: Callable[[], object], *key: str) -> None:
+        """Call `dry_run` only once for each key. If it raised Skipped, raise that again on every call."""
+        if key not in self._denials:
+            with self._caching_denial(key):
+                dry_run()
+        if skipped := self._denials[key]:
+            raise skipped
 
     @contextlib.contextmanager
-    def _noted(self, key: tuple[str, ...]) -> Iterator[None]:
+    def _caching_denial(self, key: tuple[str, ...]) -> Iterator[None]:
+        """Cache the Skipped error that the block raises, or None if nothing was denied."""
         try:
             yield
-        except Skipped as why:
-            self._answers[key] = why
+        except Skipped as skipped:
+            self._denials[key] = skipped
         except ApiError as error:  # no denial, such as a disruption budget's 429
-            self._answers[key] = None
+            self._denials[key] = None
             self.note(error)
         else:
-            self._answers[key] = None
+            self._denials[key] = None

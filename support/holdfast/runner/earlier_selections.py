@@ -1,4 +1,4 @@
-"""Keeps a --name or --tags that was written for release 15a9604 from breaking more than it did there."""
+"""Keeps a --name or --tags that was written for release 15a9604 from injecting more faults than it did then."""
 
 from __future__ import annotations
 
@@ -15,80 +15,101 @@ from holdfast.runner.order import harm_of
 
 
 def narrow(scenario: Any, tags: set[str], config: Any) -> str:
-    """Takes from a selected general scenario the faults that the selection did not have then.
+    """Remove the faults from a shipped scenario that the same --name or --tags did not select in release 15a9604.
 
-    `tags`: all that are written above it. Returns a line that says what is left out; empty when nothing is.
+    `tags` are the scenario's tags, including inherited ones. Return a message that says what was removed, or "".
     """
     if not harm_of(tags):
         return ""
-    if excluded := _excluded(tags, config.tag_expression):
+    if excluded := _excluding_tags(tags, config.tag_expression):
         scenario.mark_skipped()
         return f'Left out: "{scenario.name}", since --tags excludes {excluded}.'
     if not config.name:
         return ""
-    place = _first_unasked(scenario, config)
-    if place is None:
+    step_index = _first_unselected_fault(scenario, config)
+    if step_index is None:
         return ""
-    why = f'since --name is too general. Ask for "{scenario.name}".'
-    return _cut(scenario, place, why)
+    reason = f'since --name is too general. To include it, pass --name "{scenario.name}".'
+    return _truncate_steps(scenario, step_index, reason)
 
 
 def narrow_again(scenario: Any, description: str) -> str:
-    """For `--failed`: leaves out what the result with this description did. Returns as `narrow`."""
-    places = [number for number, step in enumerate(scenario.steps) if _left_out(step) in description]
-    return _cut(scenario, places[0], "as in the first attempt.") if places else ""
+    """For `--failed`, remove the steps that the first attempt left out, according to its result's description.
+
+    Return a message that says what was removed, or "".
+    """
+    indexes = [index for index, step in enumerate(scenario.steps) if _left_out_note(step) in description]
+    return _truncate_steps(scenario, indexes[0], "as in the first attempt.") if indexes else ""
 
 
-def _cut(scenario: Any, place: int, why: str) -> str:
-    told = f"{_left_out(scenario.steps[place])}, {why}"
-    if any(step.step_type == "then" for step in scenario.steps[:place]):
-        scenario.steps, scenario.description = scenario.steps[:place], [*scenario.description, told]
+def _truncate_steps(scenario: Any, step_index: int, reason: str) -> str:
+    """Drop a scenario's steps from this index on, or skip it if no Then would remain. Return a message that
+    says so.
+    """
+    message = f"{_left_out_note(scenario.steps[step_index])}, {reason}"
+    if any(step.step_type == "then" for step in scenario.steps[:step_index]):
+        scenario.steps, scenario.description = scenario.steps[:step_index], [*scenario.description, message]
     else:
         scenario.mark_skipped()
-    return told
+    return message
 
 
-def _left_out(step: Any) -> str:
+def _left_out_note(step: Any) -> str:
+    """Return the note that a step was left out. `--failed` searches stored results for it, so it must not change."""
     return f'Left out: "{step.name}"'
 
 
 def fits(name: str, titles: Iterable[str]) -> bool:
-    """Whether a --name selects one of these titles, as text or as a regular expression."""
+    """Return whether a --name matches any of these titles, as a substring or as a regular expression."""
     return any(name in title or re.search(name, title) for title in titles)
 
 
-def _excluded(tags: set[str], selection: Any) -> str:
-    """The tags by which the selection left out every earlier scenario with this fault; else empty."""
-    ids, together = tags & promises().keys(), set(_earlier()["together"])
-    lost = {old for new, old in _earlier()["tags"].items() if new in tags}
-    joint = together if together <= ids else set()
-    if not (lost or joint):
+def _excluding_tags(tags: set[str], selection: Any) -> str:
+    """Return the tags by which --tags excluded every scenario with this fault in release 15a9604, or ""."""
+    ids, together = tags & promises().keys(), set(_load_old_release()["together"])
+    old_tags = {old for new, old in _load_old_release()["tags"].items() if new in tags}
+    inseparable = together if together <= ids else set()
+    if not (old_tags or inseparable):
         return ""
-    earlier = [ids, *(joint if one in joint else {one} for one in ids)]
-    if any(getattr(selection, "plain", selection).check(tags - ids | lost | some) for some in earlier):
+    id_groups = [ids]
+    for promise in ids:
+        id_groups.append(inseparable if promise in inseparable else {promise})
+    expression = getattr(selection, "plain", selection)
+    if any(expression.check((tags - ids) | old_tags | group) for group in id_groups):
         return ""
-    return " or ".join(f"@{tag}" for tag in sorted(lost | joint))
+    return " or ".join(f"@{tag}" for tag in sorted(old_tags | inseparable))
 
 
-def _first_unasked(scenario: Any, config: Any) -> int | None:
-    """The number of the first step with a fault that --name did not select then."""
-    formerly = [old for one in promises().values() for old, new in one.formerly.items() if new == scenario.name]
-    if formerly and not _is_meant(scenario.name, formerly, config.name):
+def _first_unselected_fault(scenario: Any, config: Any) -> int | None:
+    """Return the index of the first step whose fault --name did not select in release 15a9604, or None."""
+    old_names: list[str] = []
+    for promise in promises().values():
+        old_names.extend(old for old, new in promise.formerly.items() if new == scenario.name)
+    if old_names and not _is_selected_by_name(scenario.name, old_names, config.name):
         return 0
-    by_tag = not formerly and any(tag in promises() and tag in str(config.tags) for tag in scenario.tags)  # a new one
-    for number, step in enumerate(scenario.steps):
-        had = _earlier()["outages"].get(step.name)
-        if had is not None and not by_tag and not _is_meant(scenario.name, had, config.name):
-            return number
+    # A scenario that is new since then can also be requested by its promise id.
+    selected_by_id = not old_names and any(tag in promises() and tag in str(config.tags) for tag in scenario.tags)
+    for index, step in enumerate(scenario.steps):
+        old_scenarios = _load_old_release()["outages"].get(step.name)
+        if (
+            old_scenarios is not None
+            and not selected_by_id
+            and not _is_selected_by_name(scenario.name, old_scenarios, config.name)
+        ):
+            return index
     return None
 
 
-def _is_meant(title: str, earlier: Sequence[str], names: Iterable[str]) -> bool:
-    """Whether a name fits one of these earlier titles, or fits today's and selected nothing then."""
-    return any(fits(one, earlier) or (fits(one, [title]) and not fits(one, _earlier()["names"])) for one in names)
+def _is_selected_by_name(title: str, old_titles: Sequence[str], names: Iterable[str]) -> bool:
+    """Return whether a --name matches an old title, or matches the current one and nothing in release 15a9604."""
+    return any(
+        fits(name, old_titles) or (fits(name, [title]) and not fits(name, _load_old_release()["names"]))
+        for name in names
+    )
 
 
 @cache
-def _earlier() -> Mapping[str, Any]:
-    found: Mapping[str, Any] = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text(encoding="utf-8"))
-    return found
+def _load_old_release() -> Mapping[str, Any]:
+    """Load the scenario names, tags and outage steps of release 15a9604 from the YAML file next to this module."""
+    table: Mapping[str, Any] = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text(encoding="utf-8"))
+    return table

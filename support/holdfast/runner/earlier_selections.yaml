@@ -4,10 +4,10 @@ outages:  # a step that takes every member of a store down -> the scenarios that
   every database is restarted: [Nothing confirmed is lost when the leader crashes and then every database is restarted]
   every part of the cache is killed without warning: []
 
-tags:  # a tag of today -> the one that its scenarios had in its place
+tags:  # a current tag -> the tag that its scenarios had then
   needs.redis.failover: needs.redis.sentinel
 
-together: [PG-104, PG-105]  # where a scenario has both, they could not be selected apart
+together: [PG-104, PG-105]  # where a scenario has both, they could not be selected separately
 
 names:  # of all scenarios
   - Data can be saved again soon after the leading database crashes

@@ -1,4 +1,4 @@
-"""What a run brings into the cluster when it is first needed: the observer, and the means to break things safely."""
+"""Sets up what a run needs in the cluster, on first use: the observer, the janitor and the run's Lease."""
 
 from __future__ import annotations
 
@@ -41,14 +41,14 @@ _OPENSHIFT = "security.openshift.io/v1"  # whose restricted SCC refuses a user i
 
 @dataclass(frozen=True, slots=True)
 class LeasedFaultSession:
-    """The fault runner of a run with the life sign that tells the janitor that the run is alive."""
+    """A run's fault runner, together with the Lease that shows the janitor that the run is alive."""
 
     cluster: Cluster
     runner: FaultRunner
     lease: RunLease
 
     def check_lease(self) -> None:
-        """Raises Refusal when the cluster takes this run for dead, or somebody else has ended what it broke."""
+        """Raise Refusal if the run has lost its Lease, or if something else has reverted one of its faults."""
         self.lease.demand()
         try:
             self.runner.demand_effect()
@@ -57,47 +57,52 @@ class LeasedFaultSession:
             raise
 
     def release(self) -> None:
-        """Gives the cluster free for other runs."""
+        """Record that the run ended cleanly, and release its Lease so that other runs can inject faults."""
         with contextlib.suppress(ApiError):  # then a later run looks for left-overs and finds none
             history.ended_well(self.cluster, self.lease.run)
         self.lease.release()
 
 
 def source_of_pods(profiles: Iterable[Profile], platform: ClusterProvider, cluster: Cluster | None = None) -> Source:
-    """Where the suite's own pods come from, which all profiles of a run share. Raises Refusal when they differ."""
-    named = {profile.observer for profile in profiles}
-    if len(named) > 1:
-        sentence = "The profiles say differently where the observer comes from, and there is only one of it."
-        raise Refusal(sentence, "Let `observer` be the same in all of them.", ExitCode.USAGE)
-    source, usual = named.pop(), PUBLIC_IMAGE if platform.name == EXISTING else OWN_IMAGE
+    """Return the image and other settings for holdfast's own pods. Raise Refusal if the profiles disagree on them."""
+    sources = {profile.observer for profile in profiles}
+    if len(sources) > 1:
+        problem = "The profiles have different `observer` settings, but a run has only one observer."
+        raise Refusal(problem, "Use the same `observer` section in all of them.", ExitCode.USAGE)
+    source = sources.pop()
+    default_image = PUBLIC_IMAGE if platform.name == EXISTING else OWN_IMAGE
     if "user" not in source.model_fields_set and cluster and cluster.serves(_OPENSHIFT):
         source = source.model_copy(update={"user": 0})
-    return source.model_copy(update={"image": source.image or os.environ.get(IMAGE_VARIABLE) or usual})
+    return source.model_copy(update={"image": source.image or os.environ.get(IMAGE_VARIABLE) or default_image})
 
 
 def install_observer(
     cluster: Cluster, source: Source, limits: Limits, run: str, profiles: Collection[Profile] = ()
 ) -> Observer:
-    """The observer, ready on the nodes of the profiles' pods and two others. Raises NotInstalled, ApiError."""
+    """Install the observer, and wait until it is ready on the nodes of the tested pods and on two others.
+
+    Raises NotInstalled or ApiError.
+    """
     observer = Observer(cluster, run, profiles)
     with activity("installing the observer"):
-        without = observer.ensure(source, limits.observer_ready)
-    if without:
-        attach_text("Nodes without an observer", "\n".join(without))
+        uncovered_nodes = observer.ensure(source, limits.observer_ready)
+    if uncovered_nodes:
+        attach_text("Nodes without an observer", "\n".join(uncovered_nodes))
     return observer
 
 
 def stop_watch(
     cluster: Cluster, profile: Profile, profiles: Iterable[Profile], observer: Callable[[], Observer]
 ) -> StopWatch:
-    """The watch over the faults of one of a run's profiles: the conditions of any of them stop all."""
-    if not any(one.stop_when for one in profiles):
+    """Create the monitor for a profile's `stop_when` conditions. A condition of any profile stops the whole run."""
+    if not any(candidate.stop_when for candidate in profiles):
         return StopWatch()
     conditions = StopConditions(profile, cluster, observer) if profile.stop_when else None
-    return StopWatch(StopNote(results_dir()), conditions, _tell_stop)
+    return StopWatch(StopNote(results_dir()), conditions, _announce_stop)
 
 
-def _tell_stop(stop: RunStop | str) -> None:
+def _announce_stop(stop: RunStop | str) -> None:
+    """Report on the console and in the chat that a stop condition has ended the run."""
     tell_stop(stop)
     warning.note(stop.summary if isinstance(stop, RunStop) else stop)
 
@@ -112,20 +117,28 @@ def open_fault_session(
     in_worker: bool = False,
     stop: StopWatch | None = None,
 ) -> FaultSession:
-    """The guards of the place first, then the janitor, then the life sign; only after that can anything be broken.
+    """Prepare to inject faults: check that the target is safe, install the janitor, and acquire the run's Lease.
 
-    Raises Refusal, with nothing changed, when this is the wrong place or another run is at work in the cluster.
+    `machines` says whether the platform can inject node failures. Raises Refusal, with nothing changed, if faults are
+    not allowed in this cluster or namespace, or if another run is active there.
     """
     guards, lease = guards_of(cluster, profile, run), RunLease(cluster, run)
     guards.check_place(profile.cluster.namespace)
     lease.refuse_beside_another()
-    home, serving = profile.cluster.namespace, (name for site in profile.web.values() for name in site.workloads)
-    workers = (name for site in profile.web.values() if site.background for name in site.background.workers)
-    parts = map(profile.entry, (*serving, *workers))
-    released = {part.kind for part in parts if not why_not_released(cluster, home, part)}
-    named = janitor.ensure(cluster, profile.observer, home, limits.observer_ready, machines=machines, released=released)
+    namespace = profile.cluster.namespace
+    serving: list[str] = []
+    workers: list[str] = []
+    for site in profile.web.values():
+        serving.extend(site.workloads)
+        if site.background:
+            workers.extend(site.background.workers)
+    workloads = map(profile.entry, (*serving, *workers))
+    rollout_kinds = {workload.kind for workload in workloads if not why_not_released(cluster, namespace, workload)}
+    janitor_name = janitor.ensure(
+        cluster, profile.observer, namespace, limits.observer_ready, machines=machines, released=rollout_kinds
+    )
     with admitting("the run's Lease", NAMESPACE):
-        lease.acquire(named, home)
+        lease.acquire(janitor_name, namespace)
     with contextlib.suppress(ApiError):  # then its first fault notes it
         history.remember(cluster, "nothing yet", None, run)
     image = profile.observer.image or OWN_IMAGE
@@ -134,7 +147,7 @@ def open_fault_session(
 
 
 def guards_of(cluster: Cluster, profile: Profile, run: str) -> Guards:
-    """What must be true before a fault, as the profile says it."""
+    """Create the safety checks that run before each fault, from the profile's settings."""
     kube = profile.cluster
     return Guards(
         cluster,

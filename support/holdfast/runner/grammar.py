@@ -1,4 +1,4 @@
-"""behave's step decorators, typed, with what a step declares about itself."""
+"""Typed versions of behave's step decorators, with which a step also declares its faults and former wordings."""
 
 from __future__ import annotations
 
@@ -15,58 +15,63 @@ Step = TypeVar("Step", bound=Callable[..., None])
 
 
 class Decorator(Protocol):
-    """Registers a function under its sentence and gives it back as it is."""
+    """The decorator that `given`, `when` and `then` return."""
 
     def __call__(self, step: Step) -> Step:
-        """The function itself."""
+        """Register a step function with behave, and return it."""
 
 
 def given(
     sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: Description | None = None
 ) -> Decorator:
-    """A state, in the present tense. The options are those of `when`."""
-    return _declared(behave.given, sentence, formerly, hits, disruptive=disruptive or hits is not None)
+    """Define a Given step, which describes a state in the present tense. The arguments are the same as for `when`."""
+    return _make_step_decorator(behave.given, sentence, formerly, hits, disruptive=disruptive or hits is not None)
 
 
 def when(
     sentence: str, *, disruptive: bool = False, formerly: str | Sequence[str] = (), hits: Description | None = None
 ) -> Decorator:
-    """One actor does one thing; the step records the outcome and asserts nothing.
+    """Define a When step, in which one actor does one thing. It records the outcome and asserts nothing.
 
-    `disruptive`: it injects a fault, changes or overloads the system, so its scenario needs @disruptive.
-    `hits`: the records of its faults, or a function of the world and the step's arguments that returns them. The step
-    is disruptive then, `holdfast profile check` lists its faults, and one that reaches further is refused.
-    `formerly`: earlier wordings, which still match and are not listed.
+    `sentence`: the step's text, as a pattern for behave.
+    `disruptive`: the step injects a fault, or changes or overloads the system, so its scenario needs @disruptive.
+    `hits`: the faults that it injects and their targets, or a function of the world and the step's arguments that
+    returns them. This implies `disruptive`. `holdfast profile check` lists them, and a wider fault is rejected.
+    `formerly`: earlier wordings, which still match but are not listed.
     """
-    return _declared(behave.when, sentence, formerly, hits, disruptive=disruptive or hits is not None)
+    return _make_step_decorator(behave.when, sentence, formerly, hits, disruptive=disruptive or hits is not None)
 
 
 def then(sentence: str, *, formerly: str | Sequence[str] = ()) -> Decorator:
-    """An assertion on what can be observed from outside."""
-    return _declared(behave.then, sentence, formerly, None, disruptive=False)
+    """Define a Then step, which asserts something that can be observed from outside the system.
+
+    `sentence` is the step's pattern. `formerly` has earlier wordings, which still match but are not listed.
+    """
+    return _make_step_decorator(behave.then, sentence, formerly, None, disruptive=False)
 
 
 def is_disruptive(step: Callable[..., object]) -> bool:
-    """Whether a step function has declared that it does harm."""
+    """Return whether a step function is declared to inject a fault or otherwise disturb the system."""
     return getattr(step, "disruptive", False)
 
 
 def successor(definition: Any) -> str:
-    """Today's pattern for a step definition of behave that is a former wording; empty for a current one."""
+    """Return the current pattern of a step definition that has a former wording, or "" if it is current already."""
     return str(getattr(definition.func, "formerly", {}).get(definition.pattern, ""))
 
 
-def _declared(
-    keyword: Callable[[str], Decorator],
-    sentence: str,
+def _make_step_decorator(
+    behave_decorator: Callable[[str], Decorator],
+    current_pattern: str,
     formerly: str | Sequence[str],
     hits: Description | None,
     *,
     disruptive: bool,
 ) -> Decorator:
-    former = [formerly] if isinstance(formerly, str) else formerly
+    """Return a decorator that stores these options on a step function, and registers each of its wordings."""
+    former_patterns = [formerly] if isinstance(formerly, str) else formerly
 
-    if ":" in sentence and "Duration" not in ParseMatcher.TYPE_REGISTRY:
+    if ":" in current_pattern and "Duration" not in ParseMatcher.TYPE_REGISTRY:
         from holdfast.runner import vocabulary  # slow to import
 
         vocabulary.register_meanwhile()
@@ -77,9 +82,9 @@ def _declared(
             vars(step)["disruptive"] = True
         if hits is not None:
             vars(step)["hits"] = hits
-        vars(step).setdefault("formerly", {}).update(dict.fromkeys(former, sentence))
-        for pattern in (sentence, *former):
-            keyword(pattern)(step)
+        vars(step).setdefault("formerly", {}).update(dict.fromkeys(former_patterns, current_pattern))
+        for pattern in (current_pattern, *former_patterns):
+            behave_decorator(pattern)(step)
         return step
 
     return declare

@@ -39,13 +39,13 @@ hand_over_from_default_runner()
 
 
 def before_features(features: Any, config: Any) -> Any:
-    """Our runner's own hook: what is run, each feature once for every platform and entry that promises it."""
+    """Return the features to run, with one copy for each target. This hook is holdfast's own, not behave's."""
     return lifecycle.for_whom(features, config)
 
 
 @not_repeated_by_team_hook
 def before_all(context: Any) -> None:
-    """Makes the suite of each platform, or refuses the run with one sentence and its own exit code."""
+    """Create a `Suite` for each profile. If the run cannot start, print the reason and exit with its code."""
     try:
         refuse_foreign_start(context._runner, Path(context.config.base_dir))
         context_state.store(context, "suites", lifecycle.start(context._runner.features, context.config))
@@ -55,14 +55,14 @@ def before_all(context: Any) -> None:
 
 @not_repeated_by_team_hook
 def after_all(context: Any) -> None:
-    """Releases the run's lease on the cluster."""
+    """Release the run's Lease."""
     if "holdfast_suites" in context:
         lifecycle.stop(context.holdfast_suites)
 
 
 @not_repeated_by_team_hook
 def before_scenario(context: Any, scenario: Any) -> None:
-    """Skips with a reason what cannot run here; gives every other scenario a new world."""
+    """Skip a scenario that cannot run here, with the reason. Otherwise create its `World`."""
     tags, subject = {str(tag) for tag in scenario.effective_tags}, subject_of(scenario.feature)
     if is_requested_wip(scenario, context.config):
         tags.remove("wip")
@@ -81,14 +81,17 @@ def before_scenario(context: Any, scenario: Any) -> None:
 
 @not_repeated_by_team_hook
 def before_step(context: Any, step: Any) -> None:
-    """Limits the step's faults to what `holdfast profile check` lists for it."""
+    """Restrict the step to the faults that `holdfast profile check` lists for it."""
     if world := context_state.world_of(context):
         announce_hits(world, step_faults.announced(step, world))
 
 
 @not_repeated_by_team_hook
 def after_step(context: Any, step: Any) -> None:
-    """A step's finding counts only while the run still holds its lease."""
+    """Check that a step's result is valid, and decide whether the scenario continues.
+
+    The result is discarded if the run has lost its Lease, or if holdfast's own traffic overloaded the target.
+    """
     if getattr(context, "scenario", None) is None:  # a hook such as before_feature has called `execute_steps`
         return
     world = context_state.world_of(context)
@@ -111,7 +114,7 @@ def after_step(context: Any, step: Any) -> None:
 
 @not_repeated_by_team_hook
 def after_scenario(context: Any, scenario: Any) -> None:
-    """Evidence, clean-up, invariants; what is wrong there fails the scenario."""
+    """Collect diagnostics, clean up, and check the invariants. A failed clean-up or invariant fails the scenario."""
     if world := context_state.world_of(context):
         with stopping.watch_ended_after(scenario, world.suite.stop), advising.advising_after(world, scenario):
             lifecycle.finish(world, failed=scenario.status.has_failed(), abort=context.abort)

@@ -23,5 +23,5 @@ def installation_for(world: World) -> Installation:
         REDACTOR.register(os.environ.get(variable))
     systems = [] if world.subject else systems_in(world.suite.profile.promises)
     vocabulary.prefer(systems)
-    own = next((one.installation for one in systems if one.installation), None)
-    return resolved(own)(world) if own else GenericSystem(world)
+    installation_class = next((system.installation for system in systems if system.installation), None)
+    return resolved(installation_class)(world) if installation_class else GenericSystem(world)

@@ -1,4 +1,4 @@
-"""Which faults may run side by side: those of profiles that share nothing, where the cluster has room."""
+"""Decides which faults may run in parallel: those of independent profiles, if the cluster has enough CPU cores."""
 
 from __future__ import annotations
 
@@ -18,65 +18,78 @@ _FREE_SHARE = 0.5  # of an existing cluster's cores: it has other work, too
 
 
 class Lanes:
-    """Scenarios by profile. Those of one profile run one after the other, in their order."""
+    """One queue of scenarios (a "lane") for each profile. Lanes run in parallel, each one scenario at a time."""
 
     def __init__(self, units: Mapping[str, Sequence[Unit]] | None = None, width: int = 1) -> None:
         self.width = width  # profiles at a time
-        self._waiting = {name: deque(own) for name, own in (units or {}).items()}
-        self._lane = {unit: name for name, own in self._waiting.items() for unit in own}
+        self._waiting = {name: deque(queue) for name, queue in (units or {}).items()}
+        self._profile_by_unit = {unit: name for name, queue in self._waiting.items() for unit in queue}
 
     @property
     def profiles(self) -> list[str]:
+        """The names of the profiles that have a queue."""
         return list(self._waiting)
 
     def __len__(self) -> int:
-        """The scenarios that have not begun."""
+        """Return the number of scenarios that have not started."""
         return sum(map(len, self._waiting.values()))
 
     def __contains__(self, unit: object) -> bool:
-        return unit in self._lane
+        return unit in self._profile_by_unit
 
     def take(self, running: Collection[Unit]) -> Unit | None:
-        """The next scenario of the longest lane in which none is running; None when none may begin now."""
-        busy = {self._lane[unit] for unit in running if unit in self}
-        free = [own for name, own in self._waiting.items() if own and name not in busy]
+        """Pop the next scenario from the longest queue that has none running. Return None if none may start now."""
+        busy = {self._profile_by_unit[unit] for unit in running if unit in self}
+        free = [queue for name, queue in self._waiting.items() if queue and name not in busy]
         return max(free, key=len).popleft() if free and len(busy) < self.width else None
 
     def clear(self) -> None:
-        for own in self._waiting.values():
-            own.clear()
+        """Drop all scenarios that have not started."""
+        for queue in self._waiting.values():
+            queue.clear()
 
 
 def lanes_of(units: Mapping[Unit, str], profiles: Mapping[str, Profile], width: Callable[[], int]) -> Lanes:
-    """Lanes for these scenarios, each with its profile; empty unless two can run at a time."""
-    homes = Counter(one.cluster.namespace for one in profiles.values())
-    apart = {name for name, one in profiles.items() if homes[one.cluster.namespace] == 1 and _shares_nothing(one)}
-    hosts = {name: {store.name for store in one.outside.values()} for name, one in profiles.items()}
-    apart = {name for name in apart if not any(hosts[name] & hosts[other] for other in hosts if other != name)}
-    found: dict[str, list[Unit]] = {}
+    """Queue by profile the scenarios that may run in parallel. The result is empty unless two can run at once.
+
+    `units` maps each scenario to its profile's name. `width` returns how many may run at once.
+    """
+    namespace_counts = Counter(profile.cluster.namespace for profile in profiles.values())
+    hosts = {name: {store.name for store in profile.outside.values()} for name, profile in profiles.items()}
+    independent: set[str] = set()
+    for name, profile in profiles.items():
+        shares_host = any(hosts[name] & hosts[other] for other in hosts if other != name)
+        if namespace_counts[profile.cluster.namespace] == 1 and _shares_nothing(profile) and not shares_host:
+            independent.add(name)
+    queues: dict[str, list[Unit]] = {}
     for unit, name in units.items():
-        if name in apart and unit.local:
-            found.setdefault(name, []).append(unit)
-    most = min(len(found), width()) if len(found) > 1 else 1
-    return Lanes(found, most) if most > 1 else Lanes()
+        if name in independent and unit.local:
+            queues.setdefault(name, []).append(unit)
+    concurrency = min(len(queues), width()) if len(queues) > 1 else 1
+    return Lanes(queues, concurrency) if concurrency > 1 else Lanes()
 
 
 def _shares_nothing(profile: Profile) -> bool:
-    """An application may use a store of another namespace, which no profile tells."""
-    return not (profile.workloads or profile.web) if profile.shares_nothing is None else profile.shares_nothing
+    """Return whether a profile's system is independent of all others.
+
+    By default that holds only without applications: one may use a store in another namespace, which no profile shows.
+    """
+    if profile.shares_nothing is not None:
+        return profile.shares_nothing
+    return not (profile.workloads or profile.web)
 
 
-def room_in(where: Choice) -> int:
-    """For how many subjects at a time the cluster has a core. The nodes of holdfast's own share this machine's."""
-    if where.platform.name != EXISTING:
+def room_in(cluster_choice: Choice) -> int:
+    """Return how many targets can be tested at once, at one CPU core each. A lab cluster has this machine's cores."""
+    if cluster_choice.platform.name != EXISTING:
         return os.cpu_count() or 1
     try:
-        nodes = [node for node in where.connect().list("nodes") if is_schedulable(node)]
+        nodes = [node for node in cluster_choice.connect().list("nodes") if is_schedulable(node)]
     except ApiError:
         return 1
     # Nodes that are containers of one machine each report all its cores.
-    machines = {
+    status_by_host = {
         node["status"].get("nodeInfo", {}).get("bootID") or node["metadata"]["name"]: node["status"] for node in nodes
     }
-    cores = [amount(one["allocatable"]["cpu"]) for one in machines.values()]
+    cores = [amount(status["allocatable"]["cpu"]) for status in status_by_host.values()]
     return int(_FREE_SHARE * float(sum(cores)))

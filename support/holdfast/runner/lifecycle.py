@@ -1,4 +1,4 @@
-"""What happens before and after: of the run, and of each scenario. `environment.py` only calls this."""
+"""Set-up and tear-down of a run and of each scenario. behave's hooks call these functions."""
 
 from __future__ import annotations
 
@@ -64,96 +64,107 @@ from holdfast.scenario.suite import FaultSession, Lazy, Suite
 from holdfast.scenario.traffic.traffic_guard import TrafficFails, guard_of
 from holdfast.scenario.world import World
 
-_NUMBERS = itertools.count(1)  # of the scenarios of this process
+_SCENARIO_NUMBERS = itertools.count(1)  # of the scenarios of this process
 
 
 def for_whom(features: Sequence[Any], config: Any) -> list[Any]:
-    """The features once for everybody who promises them; says which chosen ones nobody does.
+    """Return a copy of each feature for each of its targets, and print which selected features have no target.
 
-    Raises Refusal for profiles and limits that cannot be meant, and when a cluster has to be asked who lives
-    there and does not answer.
+    Raises Refusal if a profile or limit is invalid, or if the cluster must be queried for its systems and does not
+    respond.
     """
-    where = choice.settle(lambda line: sys.stdout.write(f"{line}\n"))
-    found, hooks = for_every_subject(features, choice.settle_profiles(where)), hooks_for(where.platform)
-    undelivered = {name: hooks.why_undelivered(name) for name in {subject_of(one).profile for one in found}}
-    for feature in found:
-        if reason := undelivered[subject_of(feature).profile]:
+    cluster_choice = choice.settle(lambda line: sys.stdout.write(f"{line}\n"))
+    expanded, hooks = (
+        for_every_subject(features, choice.settle_profiles(cluster_choice)),
+        hooks_for(cluster_choice.platform),
+    )
+    deploy_problems = {
+        name: hooks.why_undelivered(name) for name in {subject_of(feature).profile for feature in expanded}
+    }
+    for feature in expanded:
+        if reason := deploy_problems[subject_of(feature).profile]:
             feature.subject = replace(subject_of(feature), missing=reason, unpromised_folder="")
-    selected = [subject_of(feature) for feature in found if order.chosen_tags([feature], config)]
+    selected = [subject_of(feature) for feature in expanded if order.chosen_tags([feature], config)]
     sys.stdout.write("".join(f"Skipped: {reason}.\n" for reason in _reasons_for_skipping(selected)))
-    return found
+    return expanded
 
 
 def _reasons_for_skipping(subjects: Sequence[Subject]) -> list[str]:
-    """Return each reason once. Several folders that no profile has share one line."""
+    """Return each distinct reason why features have no target. Folders that no profile covers share one line."""
     folder_by_reason = {subject.missing: subject.unpromised_folder for subject in subjects if subject.missing}
     folders = [folder for folder in folder_by_reason.values() if folder]
     if len(folders) <= 1:
         return list(folder_by_reason)
     other_reasons = [reason for reason, folder in folder_by_reason.items() if not folder]
-    return [f"what no profile of this run has ({', '.join(folders)})", *other_reasons]
+    return [f"the features that no profile of this run covers ({', '.join(folders)})", *other_reasons]
 
 
 def start(features: Sequence[Any], config: Any) -> Mapping[str, Suite]:
-    """The suite of each platform under test of which a chosen scenario speaks, by the name of its profile.
+    """Start the run, and return a `Suite` for each profile that has selected scenarios, by the profile's name.
 
-    Raises Refusal within five seconds when the run cannot go on at all.
+    Raises Refusal within five seconds if the run cannot start.
     """
     signal.signal(signal.SIGTERM, raised)
     settings = settings_from()
-    where = choice.settle(lambda line: sys.stdout.write(f"{line}\n"))
-    profiles = choice.settle_profiles(where)
+    cluster_choice = choice.settle(lambda line: sys.stdout.write(f"{line}\n"))
+    profiles = choice.settle_profiles(cluster_choice)
     limits = Limits().scaled(settings.patience)
-    cluster = where.connect(limits.connect)
-    source = source_of_pods(profiles.values(), where.platform, cluster)
+    cluster = cluster_choice.connect(limits.connect)
+    source = source_of_pods(profiles.values(), cluster_choice.platform, cluster)
     suites: dict[str, Suite] = {}
     tags = _tags_by_profile(features, profiles, config)
 
-    def installed() -> Observer:
-        """Often in the first poll of a wait. After a fault that wait may be a promise's, so all its time counts."""
-        with nullcontext() if any(suite.faults.made for suite in suites.values()) else not_counted():
-            return install_observer(cluster, source, limits, settings.run, [one.profile for one in suites.values()])
+    def create_observer() -> Observer:
+        """Install the observer. This often happens inside a timed wait, whose clock is paused meanwhile.
 
-    observer = Lazy(installed)
-    for name, chosen in tags.items():
-        profile = _usable(profiles[name], cluster, where.platform, chosen).model_copy(update={"observer": source})
-        watch = stop_watch(cluster, profile, [profiles[one] for one in tags], observer)
-        faults = _faults(cluster, profile, limits, settings, where.platform, watch)
-        left = _left_by_others(cluster, profile, settings.run)
+        After a fault the clock keeps running, because the wait may be measuring a promise.
+        """
+        with nullcontext() if any(suite.faults.made for suite in suites.values()) else not_counted():
+            return install_observer(cluster, source, limits, settings.run, [suite.profile for suite in suites.values()])
+
+    observer = Lazy(create_observer)
+    for name, scenario_tags in tags.items():
+        profile = _check_and_complete_profile(
+            profiles[name], cluster, cluster_choice.platform, scenario_tags
+        ).model_copy(update={"observer": source})
+        watch = stop_watch(cluster, profile, [profiles[other] for other in tags], observer)
+        faults = _faults(cluster, profile, limits, settings, cluster_choice.platform, watch)
+        notices = _leftover_notices(cluster, profile, settings.run)
         suites[name] = Suite(
-            settings, profile, cluster, where.platform, limits, observer, faults, stop=watch, left=left
+            settings, profile, cluster, cluster_choice.platform, limits, observer, faults, stop=watch, left=notices
         )
-    scenarios = [scenario for chosen in tags.values() for scenario in chosen]
+    scenarios = list(itertools.chain.from_iterable(tags.values()))
     load_generator.build_if_needed(scenarios, cluster, Steps())
-    hooks_for(where.platform).catch_up(scenarios, list(tags))
+    hooks_for(cluster_choice.platform).catch_up(scenarios, list(tags))
     config.reporters.append(NothingRunGuard(config))
-    write_environment(results_dir(), describe(suites, where) | versions_of(features, suites))
+    write_environment(results_dir(), describe(suites, cluster_choice) | versions_of(features, suites))
     titles = ", ".join(dict.fromkeys(suite.profile.title for suite in suites.values()))
-    patience = "" if settings.patience == 1 else f", with {settings.patience:g} times the usual patience"
+    patience = "" if settings.patience == 1 else f", with timeouts multiplied by {settings.patience:g}"
     sys.stdout.write(f"Run {settings.run}: {titles} in {cluster.context}{patience}.\n")
-    if left := list(dict.fromkeys(line for suite in suites.values() for line in suite.left)):
-        sys.stdout.write("".join(f"Mind: {line}\n" for line in left))
-        write_environment(results_dir(), {LEFT: " ".join(left)})
+    if notices := list(dict.fromkeys(itertools.chain.from_iterable(suite.left for suite in suites.values()))):
+        sys.stdout.write("".join(f"Note: {line}\n" for line in notices))
+        write_environment(results_dir(), {LEFT: " ".join(notices)})
     presence.begin(cluster, settings.run, {suite.profile.cluster.namespace for suite in suites.values()})
     return suites
 
 
-def _left_by_others(cluster: Cluster, profile: Profile, run: str) -> list[str]:
+def _leftover_notices(cluster: Cluster, profile: Profile, run: str) -> list[str]:
+    """Return messages about test data that earlier runs have left behind in the profile's namespace."""
     try:
         return leftovers.notices(cluster, profile.cluster.namespace, run)
     except ApiError as error:
-        return [f"Whether earlier runs have left test data is not known: {error}"]
+        return [f"Could not check whether earlier runs have left test data: {error}"]
 
 
 def suite_of(suites: Mapping[str, Suite], subject: Subject) -> Suite:
-    """The suite of the platform of which a scenario speaks."""
+    """Return the `Suite` of a target's profile, or the first one if the target has no profile."""
     return suites.get(subject.profile) or next(iter(suites.values()))
 
 
 def refuse(refusal: Refusal) -> NoReturn:
-    """Ends the program at once: one sentence and the refusal's exit code, no stack trace, no summary of nothing.
+    """Print why the run cannot start, and exit at once with that error's code, without a traceback or summary.
 
-    Not sys.exit: behave would catch it, go on to its summary and exit with 1.
+    sys.exit would not work: behave would catch it, print its summary and exit with 1.
     """
     sys.stdout.flush()
     sys.stderr.write(f"{refusal}\n")
@@ -162,41 +173,48 @@ def refuse(refusal: Refusal) -> NoReturn:
 
 
 def reason_to_skip(suite: Suite, tags: set[str], subject: str = "") -> str:
-    """Why a scenario about this entry of the profile is not run here; empty when it is.
+    """Return why a scenario with these tags must be skipped, whatever --tags says, or "" if it can run.
 
-    Whatever --tags says, this decides.
+    `subject` names the store or website that it tests. It is empty for the whole platform.
     """
     reason, profile = waived(tags, datetime.now(UTC).date()), about(suite.profile, subject)
     return reason or Needs(suite.cluster, suite.platform, profile, suite.run).lacking(needs(tags))
 
 
 def begin(suite: Suite, tags: set[str], subject: str = "") -> World:
-    """A new world for a scenario, which speaks of this entry of the profile or of the whole platform."""
-    suite.stop.close()  # an environment.py of release 0.1 has not
+    """Create the `World` for a scenario. `subject` names the store or website to test, or is "" for the platform."""
+    suite.stop.close()  # an environment.py of release 0.1 does not close it after the previous scenario
     if tags & {"disruptive", "destructive"}:
         suite.stop.refuse_after_stop()
-    first = next(iter(promise_ids(tags)), "none").replace("-", "").lower()
-    # Worker and number: two scenarios of one promise, also at the same time, never share a name.
-    name = f"{first}w{suite.settings.worker}n{next(_NUMBERS)}"
+    first_promise = next(iter(promise_ids(tags)), "none").replace("-", "").lower()
+    # The worker and the counter keep the name unique, even if two scenarios of one promise run at once.
+    name = f"{first_promise}w{suite.settings.worker}n{next(_SCENARIO_NUMBERS)}"
     world = World(suite, name, subject, changes_before=len(suite.cluster.mutations), tags=frozenset(tags))
     world.installation = installation_for(world)
     if suite.platform.name == "embedded":  # its nodes run on this host
         world.things.put(CpuTicks.now())
     expect_red(known_defects(suite.profile, tags, datetime.now(UTC).date()))
-    world.contradiction = contradiction(lambda: _set_up(world))
+    world.contradiction = contradiction(lambda: _configuration_snapshot(world))
     return world
 
 
-def _set_up(world: World) -> str:
-    """How everything is set up that the scenario speaks of: read once, before anything of it is broken."""
-    known, suite = world.suite.set_up, world.suite
-    if world.subject not in known:
-        known[world.subject] = f"{suite.profile!r} {arrangement(world.installation)} {surroundings(world.installation)}"
-    return known[world.subject]
+def _configuration_snapshot(world: World) -> str:
+    """Return the configuration of the scenario's target as text, to compare between attempts.
+
+    It is read once for each target, before any fault.
+    """
+    cached, suite = world.suite.set_up, world.suite
+    if world.subject not in cached:
+        cached[world.subject] = (
+            f"{suite.profile!r} {arrangement(world.installation)} {surroundings(world.installation)}"
+        )
+    return cached[world.subject]
 
 
 def judge(suite: Suite, step: Any, world: World | None = None) -> None:
-    """Takes back what a step has found when the cluster takes the run for dead. Raises Refusal with the reason."""
+    """Discard a step's result and raise Refusal if the run has lost its Lease, or holdfast's own node was
+    disrupted.
+    """
     try:
         suite.check_lease()
         if world:
@@ -207,7 +225,10 @@ def judge(suite: Suite, step: Any, world: World | None = None) -> None:
 
 
 def judge_traffic(world: World, step: Any) -> None:
-    """Takes back what a step has found while holdfast's own traffic overloaded the target. Raises Refusal then."""
+    """Raise Refusal if the test traffic was stopped for failing, unless the step has a valid error of its own.
+
+    The step's error is discarded if holdfast's own traffic overloaded the target.
+    """
     try:
         guard_of(world).demand_going()
     except TrafficFails as refusal:
@@ -217,60 +238,64 @@ def judge_traffic(world: World, step: Any) -> None:
 
 
 def finish(world: World, *, failed: bool, abort: Callable[[str], object]) -> None:
-    """Evidence first, then clean-up; raises what could not be undone, or what was found broken on the way.
+    """End a scenario: collect diagnostics, then clean up. Raise the first error of the clean-up or its checks.
 
-    Ctrl-C does not interrupt it: `abort` is called afterwards, so that nothing more is run.
+    Ctrl-C does not interrupt the clean-up. `abort` is called afterwards instead, so that no other scenario runs.
     """
     if not failed:
-        _keep_durations(world, abort)
+        _wait_out_durations(world, abort)
     with put_off(abort):
         try:
-            _finish(world, failed=failed)
+            _diagnose_and_clean_up(world, failed=failed)
         except Refusal as refusal:
             if refusal.exit_code == ExitCode.INTERRUPTED:
                 abort(refusal.sentence)
             raise
 
 
-def _keep_durations(world: World, abort: Callable[[str], object]) -> None:
-    """Whatever interrupts this wait, the clean-up follows."""
+def _wait_out_durations(world: World, abort: Callable[[str], object]) -> None:
+    """Wait out the durations that the scenario's steps state. Ctrl-C aborts the run, but the clean-up still
+    follows.
+    """
     try:
-        with contextlib.suppress(Refusal):  # `_finish` raises it again
+        with contextlib.suppress(Refusal):  # `_diagnose_and_clean_up` raises it again
             keep_durations(world)
     except KeyboardInterrupt:
         abort("KeyboardInterrupt")
 
 
-def _finish(world: World, *, failed: bool) -> None:
+def _diagnose_and_clean_up(world: World, *, failed: bool) -> None:
+    """Collect diagnostics after a failure, run the clean-ups, attach their logs, and raise the first error."""
     world.suite.stop.let_clean_up()
     if is_stopping():  # evidence would only delay the revert
         interrupted.end_traffic(world)
     elif failed:
-        _collect(world)
+        _collect_diagnostics(world)
     keep = world.suite.settings.keep
-    done = world.clean_ups.run(keep=keep == "all" or (keep == "failed" and failed))
-    _tell_outages(world)
+    clean_up_results = world.clean_ups.run(keep=keep == "all" or (keep == "failed" and failed))
+    _publish_outages(world)
     for notice in world.suite.left:
         attach_caveat(notice)
     changes = world.suite.cluster.mutations[world.changes_before :]
     if changes:
-        attach_text("What the suite changed in the cluster", "\n".join(changes))
+        attach_text("What holdfast changed in the cluster", "\n".join(changes))
     if world.remarks:
         attach_text("Remarks", "\n".join(world.remarks))
-    if done:
-        attach_text("Clean-up", "\n".join(map(str, done)))
-    red = failed or bool(world.contradiction) or any(entry.error for entry in done)
-    demand_node(world, red=red)
-    # A scenario that is red for a reason of its own says nothing of an invariant that was kept in it.
-    also_checked(promise for promise, kept in world.invariants.items() if not (kept and red))
+    if clean_up_results:
+        attach_text("Clean-up", "\n".join(map(str, clean_up_results)))
+    any_failure = failed or bool(world.contradiction) or any(entry.error for entry in clean_up_results)
+    demand_node(world, red=any_failure)
+    # A scenario that failed for another reason is no evidence that an invariant holds.
+    also_checked(promise for promise, kept in world.invariants.items() if not (kept and any_failure))
     world.suite.check_lease()
-    raise_first(done)
+    raise_first(clean_up_results)
     world.suite.stop.demand(although_cleaning=True)
     if world.contradiction and not failed:
         raise Unknown(world.contradiction)
 
 
-def _tell_outages(world: World) -> None:
+def _publish_outages(world: World) -> None:
+    """Add the outages that the scenario's traffic has measured to the report."""
     incident, injector = world.find_incident(Incident), find_injector(world)
     traffic = world.find_traffic()
     if incident and incident.traffic is not traffic:
@@ -280,40 +305,45 @@ def _tell_outages(world: World) -> None:
 
 
 def stop(suites: Mapping[str, Suite]) -> None:
-    """Gives the cluster free when the run has taken it."""
+    """End the run, and release any Lease that it holds."""
     for suite in suites.values():
         if suite.faults.made:
             suite.faults.made.release()
     presence.end()
 
 
-def describe(suites: Mapping[str, Suite], where: Choice) -> dict[str, str]:
-    """What the report's environment page says of this run."""
+def describe(suites: Mapping[str, Suite], cluster_choice: Choice) -> dict[str, str]:
+    """Return the properties for the report's environment page: profiles, cluster, settings and command."""
     suite = next(iter(suites.values()))
     cluster, settings = suite.cluster, dict(line.split(" ", 1) for line in suite.settings.lines())
-    known = {"profile": ", ".join(suites), "context": f"{cluster.context}, because {where.why}"}
-    known |= {"platform": suite.platform.name, "Kubernetes": cluster.version(), "server": cluster.server}
-    return {**known, **settings, "limits": "; ".join(suite.limits.lines()), COMMAND: holdfast_test()}
+    properties = {"profile": ", ".join(suites), "context": f"{cluster.context}, because {cluster_choice.why}"}
+    properties |= {"platform": suite.platform.name, "Kubernetes": cluster.version(), "server": cluster.server}
+    return {**properties, **settings, "limits": "; ".join(suite.limits.lines()), COMMAND: holdfast_test()}
 
 
 def _tags_by_profile(
     features: Sequence[Any], profiles: Mapping[str, Profile], config: Any
 ) -> Mapping[str, list[set[str]]]:
-    """The tags of each chosen scenario, by the profile of which it speaks; at least one profile."""
-    usual = next(iter(profiles))
-    found: dict[str, list[set[str]]] = {}
+    """Return the tags of each selected scenario, grouped by profile. The result has at least one profile."""
+    default_profile = next(iter(profiles))
+    tags_by_profile: dict[str, list[set[str]]] = {}
     for feature in features:
         subject = subject_of(feature)
         if not subject.missing and (tags := order.chosen_tags([feature], config)):
-            found.setdefault(subject.profile or usual, []).extend(tags)
-    return found or {usual: []}
+            tags_by_profile.setdefault(subject.profile or default_profile, []).extend(tags)
+    return tags_by_profile or {default_profile: []}
 
 
-def _usable(profile: Profile, cluster: Cluster, platform: ClusterProvider, chosen: Sequence[set[str]]) -> Profile:
-    """The profile with what the cluster knows. Raises Refusal when scenarios with these tags cannot be run there."""
+def _check_and_complete_profile(
+    profile: Profile, cluster: Cluster, platform: ClusterProvider, scenario_tags: Sequence[set[str]]
+) -> Profile:
+    """Return the profile, completed with values from the cluster.
+
+    Raises Refusal if its namespace is missing, or the account lacks permissions for scenarios with these tags.
+    """
     refuse_absent_system(cluster, profile, platform)
-    absent = rbac.without_means(profile, machines=platform.node_faults is not None)
-    rbac.demand(cluster, profile, rbac.uses_of(chosen, absent))
+    inapplicable = rbac.without_means(profile, machines=platform.node_faults is not None)
+    rbac.demand(cluster, profile, rbac.uses_of(scenario_tags, inapplicable))
     return completed(profile, cluster)
 
 
@@ -325,42 +355,52 @@ def _faults(
     platform: ClusterProvider,
     watch: StopWatch | None = None,
 ) -> Lazy[FaultSession]:
-    def opened() -> FaultSession:
-        how = {"machines": platform.node_faults is not None, "in_worker": bool(settings.worker)}
-        desk = open_fault_session(cluster, profile, limits, settings.run, stop=watch, **how)
-        where = f'in the namespace "{profile.cluster.namespace}" of "{cluster.context}"'
-        with contextlib.suppress(OSError):  # the desk must reach whoever releases it
-            warning.note(f"Faults begin: run {settings.run} breaks things on purpose {where}. holdfast halt stops it.")
-        return desk
+    """Return a fault session that is opened on first use, and then warns the chat that faults are starting."""
 
-    return Lazy(opened)
+    def open_session() -> FaultSession:
+        session = open_fault_session(
+            cluster,
+            profile,
+            limits,
+            settings.run,
+            stop=watch,
+            machines=platform.node_faults is not None,
+            in_worker=bool(settings.worker),
+        )
+        target = f'in the namespace "{profile.cluster.namespace}" of "{cluster.context}"'
+        with contextlib.suppress(OSError):  # the caller must get the session, or nobody would release it
+            warning.note(f"Faults begin: run {settings.run} breaks things on purpose {target}. holdfast halt stops it.")
+        return session
+
+    return Lazy(open_session)
 
 
 def refuse_absent_system(cluster: Cluster, profile: Profile, platform: ClusterProvider) -> None:
-    """Raises Refusal when the system of this profile is not there, or lives where nothing may be tested."""
+    """Raise Refusal if the profile's namespace is missing, cannot be read, or is `default` or `kube-*`."""
     namespace = profile.cluster.namespace
     if namespace == "default" or namespace.startswith("kube-"):
-        sentence = f'The suite does not work in the namespace "{namespace}".'
-        raise Refusal(sentence, "Let the system live in one of its own.", ExitCode.UNSAFE_TARGET)
+        problem = f'holdfast does not run tests in the namespace "{namespace}".'
+        raise Refusal(problem, "Deploy the system in a namespace of its own.", ExitCode.UNSAFE_TARGET)
     try:
         cluster.get("namespaces", namespace)
     except NotFound as error:
-        sentence = f'The cluster "{cluster.context}" runs no {profile.title} (namespace "{namespace}").'
-        foreign = (
+        problem = f'The cluster "{cluster.context}" does not run {profile.title} (namespace "{namespace}").'
+        general_remedy = (
             "It has no such namespace: check `cluster.namespace` in the profile. "
             "Choose another cluster with HOLDFAST_CONTEXT, or holdfast's own with HOLDFAST_PLATFORM=embedded."
         )
         command = "" if platform.name == EXISTING else lab.installed().up_command(namespace)
-        remedy = f"Run `{command}`." if command else foreign
-        raise Refusal(sentence, remedy, ExitCode.NO_PLATFORM) from error
+        remedy = f"Run `{command}`." if command else general_remedy
+        raise Refusal(problem, remedy, ExitCode.NO_PLATFORM) from error
     except ApiError as error:
-        sentence = f'The context "{cluster.context}" may not read the namespace "{namespace}" ({error.reason}).'
-        raise Refusal(sentence, "Use an account that may.", ExitCode.MISSING_RIGHT) from error
+        problem = f'The context "{cluster.context}" may not read the namespace "{namespace}" ({error.reason}).'
+        raise Refusal(problem, "Use an account with that permission.", ExitCode.MISSING_RIGHT) from error
 
 
-def _collect(world: World) -> None:
+def _collect_diagnostics(world: World) -> None:
+    """Attach a diagnosis and the state of the namespace to the result of a failed scenario."""
     profile = world.suite.profile
-    _explain(world)
+    _diagnose_platform(world)
     try:
         selectors = [part.selector for part in profile.entries.values()]
         attach_all(collect(world.suite.cluster, profile.cluster.namespace, selectors))
@@ -368,21 +408,21 @@ def _collect(world: World) -> None:
         attach_text("Diagnostics could not be collected", f"{type(error).__name__}: {error}")
 
 
-def _explain(world: World) -> None:
-    """The cause that a person would otherwise search for, if a look at the platform finds one."""
+def _diagnose_platform(world: World) -> None:
+    """Inspect the platform for likely causes of a failure, and add them to the scenario's result."""
     try:
         causes = [*faults_of_others(world.installation), *unexplained_restarts(world)]
-        found = known_causes(world.installation)
+        problems = known_causes(world.installation)
         if fault_lasts(world):  # what was found may be the run's own doing
-            meanwhile = found
+            meanwhile = problems
         else:
-            causes += found
+            causes += problems
             meanwhile = [] if causes else logged_errors(world.installation)
     except Exception as error:  # a diagnosis must never hide what went wrong before it
         attach_text("The platform could not be diagnosed", f"{type(error).__name__}: {error}")
         return
-    if began := world.things.find(CpuTicks):
-        meanwhile = [*began.steal_since(), *meanwhile]
+    if ticks_at_start := world.things.find(CpuTicks):
+        meanwhile = [*ticks_at_start.steal_since(), *meanwhile]
     explain(causes, meanwhile)
     attach_text(
         "Diagnosis of the platform",

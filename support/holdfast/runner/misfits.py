@@ -1,4 +1,4 @@
-"""Finds steps that make no sense for their subject: of another system, about a missing part, with a wrong verb."""
+"""Finds steps that do not apply to their target: another system's, about a missing part, or an unsupported fault."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -30,50 +31,63 @@ from holdfast.scenario.injection.victim import Victim, fault_words_in
 _PARAMETER = re.compile(r"\{(\w+):(\w+)\}")
 
 
-def misfits(scenarios: Sequence[Any], known: StepRegistry) -> list[str]:
-    """A line with the reason and the remedy for each such step of these scenarios, and for each undescribed fault."""
-    subjects = cache(partial(_subjects, vocabulary.readable(profile_names())))
-    first: dict[Path, str] = {}  # the files of one folder have the same subjects
-    files = [first.setdefault(Path(one.feature.filename).parent, str(one.feature.filename)) for one in scenarios]
-    pairs = zip(scenarios, files, strict=True)
-    running = [(one, [of for of in subjects(file) if not of.skips(one)]) for one, file in pairs]
-    steps = [(step, of) for one, of in running for step in one.all_steps]
-    definitions = [(step, of, known.find_step_definition(step)) for step, of in steps if of]
-    check = _Check(vocabulary.registered())
-    found = [line for step, of, definition in definitions if definition for line in check.lines(step, definition, of)]
-    found += dict.fromkeys(line for one, of in running for line in _in_journey(one, of, known))
-    if undefined := [(step, of) for step, of, definition in definitions if not definition]:
-        with vocabulary.everything():  # they may be those of a system that is not in play
-            check = _Check(vocabulary.registered())
-            for step, of in undefined:
+def misfits(scenarios: Sequence[Any], step_registry: StepRegistry) -> list[str]:
+    """Return an error message for each step that does not apply to its target, or does not declare its faults."""
+    subjects_for = cache(partial(_find_targets, vocabulary.readable(profile_names())))
+    first_file_by_folder: dict[Path, str] = {}  # all files in a folder have the same targets
+    targeted: list[tuple[Any, list[_Target]]] = []
+    for scenario in scenarios:
+        filename = str(scenario.feature.filename)
+        file = first_file_by_folder.setdefault(Path(filename).parent, filename)
+        targeted.append((scenario, [subject for subject in subjects_for(file) if not subject.skips(scenario)]))
+    definitions: list[tuple[Any, list[_Target], Any]] = []
+    for scenario, subjects in targeted:
+        if subjects:
+            definitions.extend(
+                (step, subjects, step_registry.find_step_definition(step)) for step in scenario.all_steps
+            )
+
+    checker = _StepChecker(vocabulary.registered())
+    errors: list[str] = []
+    for step, subjects, definition in definitions:
+        if definition:
+            errors += checker.find_errors(step, definition, subjects)
+    journey_errors: list[str] = []
+    for scenario, subjects in targeted:
+        journey_errors += _find_journey_errors(scenario, subjects, step_registry)
+    errors += dict.fromkeys(journey_errors)
+    if undefined := [(step, subjects) for step, subjects, definition in definitions if not definition]:
+        with vocabulary.everything():  # they may belong to a system that this run has not loaded
+            checker = _StepChecker(vocabulary.registered())
+            for step, subjects in undefined:
                 if definition := registry.find_step_definition(step):
-                    found += check.lines(step, definition, of)
-    return [*undescribed(known), *found]
+                    errors += checker.find_errors(step, definition, subjects)
+    return [*undescribed(step_registry), *errors]
 
 
-def _in_journey(scenario: Any, subjects: Sequence[_Subject], known: StepRegistry) -> Iterator[str]:
-    """Actions that lack a value, and those that cannot be meant because a shipped sentence has the same words."""
-    profiles = [one.profile for one in subjects if one.profile]
+def _find_journey_errors(scenario: Any, subjects: Sequence[_Target], step_registry: StepRegistry) -> Iterator[str]:
+    """Yield an error for each journey action that lacks a value, or that has the same text as a shipped step."""
+    profiles = [subject.profile for subject in subjects if subject.profile]
     if not step_text.names(vocabulary.registered().profiles):
         return
-    steps, others = [], []
+    action_steps, other_steps = [], []
     for step in scenario.all_steps:
-        first = known.find_step_definition(step)
-        of_actions = (one for one in known.steps[step.step_type] if ":SiteAction}" in one.pattern)
-        if not (match := next(filter(None, (one.match(step.name) for one in of_actions)), None)):
-            others.append(step)
-            continue
-        if ":SiteAction}" in first.pattern:
-            steps.append((step, match))
-        elif not vocabulary.owners_of(first.location.filename):  # a system's own steps may share words with its actions
-            yield f'{step.location}: "{step.name}" is a shipped sentence, too. Give the action another name.'
+        definition = step_registry.find_step_definition(step)
+        actions = (action for action in step_registry.steps[step.step_type] if ":SiteAction}" in action.pattern)
+        match = next(filter(None, (action.match(step.name) for action in actions)), None)
+        if not match:
+            other_steps.append(step)
+        elif ":SiteAction}" in definition.pattern:
+            action_steps.append((step, match))
+        elif not vocabulary.owners_of(definition.location.filename):  # a system's steps may overlap with its actions
+            yield f'{step.location}: "{step.name}" is also a shipped step. Rename the action in your profile.'
     for profile in profiles:
-        yield from rehearsal.mistakes(profile, steps)
-        yield from rehearsal.misaimed(profile, steps, others)
+        yield from rehearsal.mistakes(profile, action_steps)
+        yield from rehearsal.misaimed(profile, action_steps, other_steps)
 
 
-class _Subject:
-    """What a feature speaks of. Without a profile only its systems are known; None stands for any."""
+class _Target:
+    """What a feature tests. Without a profile only its systems are known, and `systems=None` means any system."""
 
     def __init__(self, title: str, systems: Sequence[str] | None, profile: Profile | None) -> None:
         self.title, self.systems, self.profile = title, systems, profile
@@ -82,102 +96,122 @@ class _Subject:
         self.words = vocabulary.words_by_owner(scope)[""]
 
     def skips(self, scenario: Any) -> bool:
-        """Whether the profile lacks what a @needs tag of the scenario names: its steps may then speak of that."""
-        words = (need.name.removeprefix("needs.") for need in needs(map(str, scenario.effective_tags)))
-        return self.profile is not None and any(map(self.profile.lacking, words))
+        """Return whether the profile lacks something that the scenario's @needs tags require, so that it is
+        skipped.
+        """
+        requirements = (need.name.removeprefix("needs.") for need in needs(map(str, scenario.effective_tags)))
+        return self.profile is not None and any(map(self.profile.lacking, requirements))
 
-    def lacks(self, sentence: str) -> str:
-        """The kind of store or the website that a general step names, if the profile has none of those named."""
+    def find_missing_part(self, step_name: str) -> str:
+        """Return a noun such as "cache" or "website" that a step mentions and the profile lacks, or ""."""
         if not (profile := self.profile):
             return ""
-        if any(site.uses for site in profile.web.values()):  # the run puts in each of these, which may be a queue
-            sentence = sentence.replace(ANY_STORE, "")
-        has: dict[str, object]
-        has = {noun: profile.section(noun) or noun in profile.entries for noun in profile.nouns}
-        has |= dict.fromkeys(("website", "application", "customers"), profile.web or profile.workloads)
-        named = [noun for noun in has if whole_words([noun]).search(sentence)]
-        missing = [noun for noun in named if not has[noun]]
-        pairs = (f"{one} {joint} {other}" for one in named for other in named for joint in ("and", "or"))
-        either = any(pair in sentence for pair in pairs)  # "every database and cache"
-        return missing[0] if missing and not (either and missing != named) else ""
+        if any(site.uses for site in profile.web.values()):  # the run substitutes each used store, even a queue
+            step_name = step_name.replace(ANY_STORE, "")
+        present: dict[str, object] = {noun: profile.section(noun) or noun in profile.entries for noun in profile.nouns}
+        present |= dict.fromkeys(("website", "application", "customers"), profile.web or profile.workloads)
+        mentioned = [noun for noun in present if whole_words([noun]).search(step_name)]
+        missing = [noun for noun in mentioned if not present[noun]]
+        # For "every database and cache", either of the two is enough.
+        has_pair = any(" ".join(phrase) in step_name for phrase in product(mentioned, ("and", "or"), mentioned))
+        if not missing or (has_pair and missing != mentioned):
+            return ""
+        return missing[0]
 
 
-def _subjects(chosen: Mapping[str, Profile], file: str) -> list[_Subject]:
+def _find_targets(selected_profiles: Mapping[str, Profile], file: str) -> list[_Target]:
+    """Return the targets that a feature file would run against, or none if the run skips the file."""
     folder = system_of(file)
-    profiles = {name: profile for name, profile in chosen.items() if runs_for(file, profile)}
-    if not any(
-        one.promises_of_each(folder) for one in profiles.values()
-    ):  # as the run does: those that name a team's folder, if any does
-        profiles = {name: one for name, one in profiles.items() if folder in one.promises} or profiles
-    in_play = vocabulary.registered()
-    if folder in SYSTEMS and folder not in (one.name for one in in_play.systems):
+    profiles = {name: profile for name, profile in selected_profiles.items() if runs_for(file, profile)}
+    if not any(profile.promises_of_each(folder) for profile in profiles.values()):
+        # As in a real run, a team's folder applies only to the profiles that name it, if any does.
+        profiles = {name: profile for name, profile in profiles.items() if folder in profile.promises} or profiles
+    scope = vocabulary.registered()
+    if folder in SYSTEMS and folder not in (system.name for system in scope.systems):
         return []  # no profile of the run promises it, so it is skipped
-    if folder in GENERAL and chosen and not profiles and folder not in in_play.folders:
-        return []  # the same; its words are not registered
+    if folder in GENERAL and selected_profiles and not profiles and folder not in scope.folders:
+        return []  # also skipped, and its words are not registered
     if not profiles and folder in known_profiles():
         profiles = vocabulary.readable([folder])
-    found = []
+    targets = []
     for name, profile in profiles.items():
         title = f"the profile {Path(name).name}"
         if profile.promises_of_each(folder):
-            found += [_Subject(f"{entry} of {title}", (), about(profile, entry)) for entry in profile.section(folder)]
+            targets += [_Target(f"{entry} of {title}", (), about(profile, entry)) for entry in profile.section(folder)]
         else:
-            found.append(_Subject(title, [one.name for one in systems_in(profile.promises)], profile))
-    systems = [folder] if folder in SYSTEMS else () if folder in GENERAL else None
-    return found or [_Subject(f"a feature of {folder}", systems, None)]
+            targets.append(_Target(title, [system.name for system in systems_in(profile.promises)], profile))
+    systems: list[str] | None = None
+    if folder in SYSTEMS:
+        systems = [folder]
+    elif folder in GENERAL:
+        systems = []
+    return targets or [_Target(f"a feature of {folder}", systems, None)]
 
 
-class _Check:
-    """Who owns the steps and words of a scope."""
+class _StepChecker:
+    """Checks steps against their targets. It knows which system or store defines each step and word in a scope."""
 
     def __init__(self, scope: Scope) -> None:
         self._words = vocabulary.words_by_owner(scope)
-        self._systems = [one.name for one in scope.systems]
-        self._kinds = {file.resolve(): key for key in scope.kinds for file in vocabulary.kind_step_files(key)}
+        self._systems = [system.name for system in scope.systems]
+        self._store_kind_by_file: dict[Path, str] = {}
+        for key in scope.kinds:
+            for file in vocabulary.kind_step_files(key):
+                self._store_kind_by_file[file.resolve()] = key
 
-    def lines(self, step: Any, definition: Any, subjects: Sequence[_Subject]) -> Iterator[str]:
-        """One for each subject that the step does not fit."""
+    def find_errors(self, step: Any, definition: Any, subjects: Sequence[_Target]) -> Iterator[str]:
+        """Yield an error message for each target that the step does not apply to."""
         for subject in subjects:
-            if why := self._why(step, definition, subject):
-                yield f'{step.location}: "{step.name}" {why}'
+            if reason := self._why_inapplicable(step, definition, subject):
+                yield f'{step.location}: "{step.name}" {reason}'
 
-    def _why(self, step: Any, definition: Any, subject: _Subject) -> str:
-        owners, types = vocabulary.owners_of(definition.location.filename), dict(_PARAMETER.findall(definition.pattern))
-        possible = [name for name in self._systems if subject.systems is None or name in subject.systems]
-        remedy = f"`holdfast steps {next(iter(subject.systems or owners or ()), 'WORD')}` lists what fits."
-        if owners and not (possible := [name for name in possible if name in owners]):
+    def _why_inapplicable(self, step: Any, definition: Any, subject: _Target) -> str:
+        """Return why a step does not apply to a target, worded to follow the step's text, or "" if it applies."""
+        owners = vocabulary.owners_of(definition.location.filename)
+        types = dict(_PARAMETER.findall(definition.pattern))
+        candidates = [name for name in self._systems if subject.systems is None or name in subject.systems]
+        search_term = next(iter(subject.systems or owners or ()), "WORD")
+        remedy = f"`holdfast steps {search_term}` lists the available steps."
+        if owners and not (candidates := [name for name in candidates if name in owners]):
             return f"is a step of {' and '.join(owners)}, not of {subject.title}. {remedy}"
-        key = self._kinds.get(Path(definition.location.filename).resolve())
+        key = self._store_kind_by_file.get(Path(definition.location.filename).resolve())
         if key and subject.profile and not subject.profile.section(key):
-            return f"is a step of {KINDS[key].title}, which {subject.title} does not have. {_parts(subject)}"
+            return (
+                f"is a step of {KINDS[key].title}, which {subject.title} does not have. {_missing_part_hint(subject)}"
+            )
         is_general = owners == []
-        vocabulary.prefer(systems_in(possible))
+        vocabulary.prefer(systems_in(candidates))
         arguments = definition.match(step.name).arguments or ()
         for argument in arguments:
-            kind, word = types.get(argument.name, ""), argument.original
-            having = [name for name, lists in self._words.items() if word in lists.get(kind, ())]
-            if fitting := [name for name in possible if name in having]:
-                possible, is_general = (possible, is_general) if "" in having else (fitting, False)
-            elif "" in having and word not in subject.words.get(kind, ()):
-                return f'speaks of "{word}", which {subject.title} does not have. {_parts(subject)}'
-            elif having and "" not in having:
-                home = " and ".join(possible) if subject.systems is None else subject.title
-                return f'has "{word}", which are words of {" and ".join(having)}, not of {home}. {remedy}'
-        told = {one.name: one.value for one in arguments}
-        if isinstance(told.get("victim"), Victim) and (why := _impossible(told)):
-            return f"cannot be done: {why}."
-        if is_general and (noun := subject.lacks(step.name)):
-            return f"speaks of the {noun}, which {subject.title} does not have. {_parts(subject)}"
+            type_name, word = types.get(argument.name, ""), argument.original
+            word_owners = [name for name, lists in self._words.items() if word in lists.get(type_name, ())]
+            is_general_word = "" in word_owners
+            if matching := [name for name in candidates if name in word_owners]:
+                if not is_general_word:
+                    candidates, is_general = matching, False
+            elif is_general_word and word not in subject.words.get(type_name, ()):
+                return f'refers to "{word}", which {subject.title} does not have. {_missing_part_hint(subject)}'
+            elif word_owners and not is_general_word:
+                target = " and ".join(candidates) if subject.systems is None else subject.title
+                return f'uses "{word}", which is defined for {" and ".join(word_owners)}, not for {target}. {remedy}'
+        values = {argument.name: argument.value for argument in arguments}
+        if isinstance(values.get("victim"), Victim) and (reason := _why_fault_unsupported(values)):
+            return f"cannot be done: {reason}."
+        if is_general and (noun := subject.find_missing_part(step.name)):
+            return f"refers to the {noun}, which {subject.title} does not have. {_missing_part_hint(subject)}"
         return ""
 
 
-def _impossible(told: Mapping[str, Any]) -> str:
-    """Why a step with a victim cannot be done with these arguments; empty when it can."""
-    why: str = told["victim"].impossible(*fault_words_in(told))
-    return why or out_of_range(float(told.get("share", 100)), told.get("late", 0.0), told.get("span", 0.0))
+def _why_fault_unsupported(arguments: Mapping[str, Any]) -> str:
+    """Return why the fault that these step arguments describe cannot be injected, or "" if it can."""
+    reason: str = arguments["victim"].impossible(*fault_words_in(arguments))
+    return reason or out_of_range(
+        float(arguments.get("share", 100)), arguments.get("late", 0.0), arguments.get("span", 0.0)
+    )
 
 
-def _parts(subject: _Subject) -> str:
+def _missing_part_hint(subject: _Target) -> str:
+    """Return the advice for a step that names a workload or store that the profile lacks."""
     if not (parts := ", ".join(subject.words["Part"])):
         return "Add what is missing to the profile; `holdfast discover` prints it."
     return f"Name one of its parts ({parts}), or add what is missing to the profile."

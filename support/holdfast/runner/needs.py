@@ -1,8 +1,9 @@
-"""Does this platform have what a scenario needs? Decided in one place, each answer with its reason."""
+"""Checks whether the platform meets a scenario's @needs tags, and gives the skip reason if it does not."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from itertools import chain
 from typing import Any, TypeVar, cast
 
 from behave.model_type import Status
@@ -34,7 +35,7 @@ T = TypeVar("T")
 
 
 def skip_if_told(scenario: Any, step: Any) -> None:
-    """A step that has raised Skipped is no error: its scenario is skipped from there on, with the reason."""
+    """If a step has raised Skipped, clear its error and skip the rest of the scenario with that reason."""
     if isinstance(step.exception, Skipped):
         reason, step.exception, step.error_message = str(step.exception), None, None
         step.status = Status.skipped
@@ -42,99 +43,123 @@ def skip_if_told(scenario: Any, step: Any) -> None:
 
 
 def decisive(needs: Iterable[Tag]) -> list[Tag]:
-    """Those that must be met: with @needs.node_loss the node agent may stand in for the platform."""
-    asked = list(needs)
-    if any(one.name == "needs.node_loss" for one in asked):
-        return [one for one in asked if one.name not in ("needs.node_power", "needs.node_network")]
-    return asked
+    """Return the @needs tags that must be met.
+
+    @needs.node_loss replaces the tags for node power and network, because the node agent can simulate the loss.
+    """
+    tags = list(needs)
+    if any(tag.name == "needs.node_loss" for tag in tags):
+        return [tag for tag in tags if tag.name not in ("needs.node_power", "needs.node_network")]
+    return tags
 
 
 class Needs:
-    """Asks the live cluster, the platform and the profile; each question at most once in a run."""
+    """Checks @needs tags against the cluster, its provider and the profile. It caches facts about the cluster."""
 
     def __init__(self, cluster: Cluster, platform: ClusterProvider, profile: Profile, run: str = "run") -> None:
         self._cluster, self._platform, self._profile, self._run = cluster, platform, profile, run
-        self._known: dict[str, Any] = {}
+        self._cache: dict[str, Any] = {}
 
     def about(self, profile: Profile) -> Needs:
-        """The same for one subject of the profile; what is known of the cluster is shared."""
+        """Return a checker for another profile, such as one narrowed to a single store, that shares this
+        one's cache.
+        """
         narrowed = Needs(self._cluster, self._platform, profile, self._run)
-        narrowed._known = self._known
+        narrowed._cache = self._cache
         return narrowed
 
     def lacking(self, needs: Iterable[Tag]) -> str:
-        """Why a scenario with these needs cannot run here; empty when it can."""
-        return "; ".join(dict.fromkeys(filter(None, map(self._lacking, decisive(needs)))))
+        """Return why a scenario with these @needs tags cannot run here, or "" if it can."""
+        return "; ".join(dict.fromkeys(filter(None, map(self._why_unmet, decisive(needs)))))
 
-    def _lacking(self, need: Tag) -> str:
-        word = need.name.removeprefix("needs.")
-        special: dict[str, Callable[[], str]] = {
-            "nodes.2": lambda: self._machines(2),
-            "nodes.3": lambda: self._machines(3),
-            "node_power": self._node_faults,
-            "node_network": self._node_faults,
-            "node_loss": self._node_loss,
-            "node_agent": self._node_agent,
-            "drain": lambda: self._once("drain", lambda: why_no_drain(self._cluster, self._profile)),
+    def _why_unmet(self, need: Tag) -> str:
+        """Return why one @needs tag is not met, or "" if it is."""
+        name = need.name.removeprefix("needs.")
+        checks: dict[str, Callable[[], str]] = {
+            "nodes.2": lambda: self._why_too_few_nodes(2),
+            "nodes.3": lambda: self._why_too_few_nodes(3),
+            "node_power": self._why_no_node_faults,
+            "node_network": self._why_no_node_faults,
+            "node_loss": self._why_no_node_loss,
+            "node_agent": self._why_no_node_agent,
+            "drain": lambda: self._cached("drain", lambda: why_no_drain(self._cluster, self._profile)),
             "zones": lambda: why_no_zones(self._nodes),
-            "metrics": lambda: self._once("metrics", self._metrics),
-            "ingress": self._ingress,
-            "network_policies": self._network_policies,
-            "own.clusters": lambda: self._profile.lacking(word) or self._without_rights("clusters"),
-            "sized_volumes": self._sized_volumes,
-            "freezing": self._freezing,
-            "growth": self._growth,
-            "rollout": self._rollout,
+            "metrics": lambda: self._cached("metrics", self._why_no_metrics),
+            "ingress": self._why_no_ingress,
+            "network_policies": self._why_no_network_policies,
+            "own.clusters": lambda: self._profile.lacking(name) or self._why_not_permitted("clusters"),
+            "sized_volumes": self._why_no_sized_volumes,
+            "freezing": self._why_no_freezing,
+            "growth": self._why_no_autoscaler,
+            "rollout": self._why_no_rollout,
             "load_generator": lambda: optional.why_unavailable(optional.VEGETA),
         }
-        if word in special:
-            return special[word]()
-        key, _, part = word.partition(".")
-        if part == "fail_over" and (
-            why := self._profile.lacking(word) or opt_in.why_run_cannot_fail_over(self._profile)
+        if name in checks:
+            return checks[name]()
+        key, _, ability = name.partition(".")
+        if ability == "fail_over" and (
+            reason := self._profile.lacking(name) or opt_in.why_run_cannot_fail_over(self._profile)
         ):
-            return why
-        if key in KINDS and part in KINDS[key].asks:
-            return KINDS[key].asks[part](self._cluster, self._profile)
-        home = self._profile.cluster.namespace
-        return self._profile.lacking(word) or lab.installed().lacking(self._cluster, home, need.name)
+            return reason
+        if key in KINDS and ability in KINDS[key].asks:
+            return KINDS[key].asks[ability](self._cluster, self._profile)
+        namespace = self._profile.cluster.namespace
+        return self._profile.lacking(name) or lab.installed().lacking(self._cluster, namespace, need.name)
 
-    def _machines(self, number: int) -> str:
-        fit = [body for body in self._nodes if is_schedulable(body) and (not is_reserved(body) or self._is_used(body))]
-        return (
-            "" if len(fit) >= number else f"needs {number} nodes, {len(fit)} are ready and neither cordoned nor tainted"
+    def _why_too_few_nodes(self, required: int) -> str:
+        """Return a skip reason if fewer nodes than required can run the system's pods, or ""."""
+        usable = [
+            node
+            for node in self._nodes
+            if is_schedulable(node) and (not is_reserved(node) or self._hosts_tested_pod(node))
+        ]
+        if len(usable) >= required:
+            return ""
+        return f"needs {required} nodes, {len(usable)} are ready and neither cordoned nor tainted"
+
+    def _hosts_tested_pod(self, node: Json) -> bool:
+        """Return whether a node runs a pod of the system under test. A tainted node may be reserved for
+        that system.
+        """
+        namespace, workloads = (
+            self._profile.cluster.namespace,
+            self._website_workloads or self._profile.entries.values(),
         )
-
-    def _is_used(self, machine: Json) -> bool:
-        """A node that is reserved may be reserved for this very system."""
-        home, parts = self._profile.cluster.namespace, self._serving or self._profile.entries.values()
-        pods = (pod for part in parts for pod in instances(self._cluster, home, part))
-        return any(pod["spec"].get("nodeName") == machine["metadata"]["name"] for pod in pods)
+        pods = chain.from_iterable(instances(self._cluster, namespace, workload) for workload in workloads)
+        return any(pod["spec"].get("nodeName") == node["metadata"]["name"] for pod in pods)
 
     @property
     def _nodes(self) -> list[Json]:
-        return self._once("nodes", lambda: self._cluster.list("nodes"))
+        """The cluster's nodes, listed once."""
+        return self._cached("nodes", lambda: self._cluster.list("nodes"))
 
-    def _once(self, what: str, ask: Callable[[], T]) -> T:
-        if what not in self._known:
-            self._known[what] = ask()
-        return cast(T, self._known[what])
+    def _cached(self, key: str, compute: Callable[[], T]) -> T:
+        """Return the cached value for a key, and compute it on first use."""
+        if key not in self._cache:
+            self._cache[key] = compute()
+        return cast(T, self._cache[key])
 
-    def _node_faults(self) -> str:
-        given = self._platform.node_faults
-        return "" if given else f"the platform {self._platform.name} cannot make nodes fail"
+    def _why_no_node_faults(self) -> str:
+        """Return a skip reason if the cluster's provider cannot power off or disconnect nodes, or ""."""
+        supported = self._platform.node_faults
+        return "" if supported else f"the platform {self._platform.name} cannot make nodes fail"
 
-    def _node_loss(self) -> str:
-        if not (why := self._node_faults()):
+    def _why_no_node_loss(self) -> str:
+        """Return a skip reason if neither the provider nor the node agent can simulate the loss of a node, or ""."""
+        if not (reason := self._why_no_node_faults()):
             return ""
-        instead = self._profile.lacking("destructive") or self._node_agent()
-        return f"{why}, nor can the node's pods be cut off instead ({instead})" if instead else ""
+        fallback_problem = self._profile.lacking("destructive") or self._why_no_node_agent()
+        return f"{reason}, nor can the node's pods be cut off instead ({fallback_problem})" if fallback_problem else ""
 
-    def _node_agent(self) -> str:
-        return self._once("agent", lambda: why_no_agent(self._cluster, self._profile))
+    def _why_no_node_agent(self) -> str:
+        """Return why the node agent cannot be used, or "" if it can."""
+        return self._cached("agent", lambda: why_no_agent(self._cluster, self._profile))
 
-    def _metrics(self) -> str:
-        """One that is there and does not answer is no lack: that the system can do with it is what is promised."""
+    def _why_no_metrics(self) -> str:
+        """Return a skip reason if no metrics API is registered, or "".
+
+        An API that is registered but does not respond is no reason to skip: the scenario is meant to detect that.
+        """
         try:
             self._cluster.get("apiservices", "v1beta1.metrics.k8s.io")
         except ApiError as error:
@@ -143,53 +168,76 @@ class Needs:
             return hooks_for(self._platform).why_no_metrics()
         return ""
 
-    def _network_policies(self) -> str:
-        if told := self._profile.lacking("network_policies") or self._without_rights("fences"):
-            return told
+    def _why_no_network_policies(self) -> str:
+        """Return why NetworkPolicies cannot be tested on this cluster, or "" if they can."""
+        if reason := self._profile.lacking("network_policies") or self._why_not_permitted("fences"):
+            return reason
         return netpol_preflight.lacking(self._cluster, self._run, self._profile.observer)
 
-    def _without_rights(self, use: str) -> str:
-        return self._once(use, lambda: rbac.why_not(self._cluster, self._profile, use))
+    def _why_not_permitted(self, group: str) -> str:
+        """Return a skip reason if the account lacks a permission of this group in rbac.yaml, or ""."""
+        return self._cached(group, lambda: rbac.why_not(self._cluster, self._profile, group))
 
-    def _sized_volumes(self) -> str:
-        """Without a ready pod to ask, nothing is lacking: the fault itself refuses a volume without a size."""
-        part = next((one for one in self._profile.section(DATABASE).values() if one.volume), None)
-        place = self._member_of(part)
-        return volumes.lacking(self._cluster, place, part.volume.path) if part and part.volume and place else ""
+    def _why_no_sized_volumes(self) -> str:
+        """Return a skip reason if the database's volume is not limited to the size of its claim, or "".
 
-    def _freezing(self) -> str:
-        """Checked on the website's backend, else on the database or queue: a cache can pause its clients instead."""
+        Without a ready pod to check, this returns "": the fault itself rejects a volume without a size limit.
+        """
+        workload = next((database for database in self._profile.section(DATABASE).values() if database.volume), None)
+        container = self._find_ready_container(workload)
+        return (
+            volumes.lacking(self._cluster, container, workload.volume.path)
+            if workload and workload.volume and container
+            else ""
+        )
+
+    def _why_no_freezing(self) -> str:
+        """Return why the target's processes cannot be frozen, or "" if they can.
+
+        It checks the website's backend, or else the database or queue. A cache can pause its clients instead.
+        """
         profile = self._profile
-        if not self._node_agent():
+        if not self._why_no_node_agent():
             return ""
-        serving = [name for site in profile.web.values() for name in site.workloads]
+        serving = list(chain.from_iterable(site.workloads for site in profile.web.values()))
         name = next(iter([*serving[-1:], *profile.section(DATABASE), *profile.section(QUEUE)]), "")
-        place = self._member_of(profile.entries.get(name))
-        if (told := profile.lacking("exec")) or place is None:
-            return told
-        why = unstoppable(self._cluster, place, component_of(profile, name).processes_of(profile.entry(name)))
-        return f"{why}; otherwise {self._node_agent()}" if why else ""
+        container = self._find_ready_container(profile.entries.get(name))
+        if (exec_problem := profile.lacking("exec")) or container is None:
+            return exec_problem
+        reason = unstoppable(self._cluster, container, component_of(profile, name).processes_of(profile.entry(name)))
+        return f"{reason}; otherwise {self._why_no_node_agent()}" if reason else ""
 
-    def _member_of(self, part: WorkloadSection | None) -> Place | None:
-        """A ready instance, None when there is none."""
-        home = self._profile.cluster.namespace
-        pods = instances(self._cluster, home, part) if part else []
-        ready = [body["metadata"]["name"] for body in pods if is_ready(body)]
-        return Place(home, ready[0], part.container, part.port) if part and ready else None
+    def _find_ready_container(self, workload: WorkloadSection | None) -> Place | None:
+        """Return the container in a ready pod of the workload, or None if no pod is ready."""
+        namespace = self._profile.cluster.namespace
+        pods = instances(self._cluster, namespace, workload) if workload else []
+        ready = [pod["metadata"]["name"] for pod in pods if is_ready(pod)]
+        return Place(namespace, ready[0], workload.container, workload.port) if workload and ready else None
 
     @property
-    def _serving(self) -> list[WorkloadSection]:
-        """What serves the websites, from the Ingress inwards."""
-        return [self._profile.entry(name) for site in self._profile.web.values() for name in site.workloads]
+    def _website_workloads(self) -> list[WorkloadSection]:
+        """The workloads that serve the websites, in order from the Ingress to the backend."""
+        names = chain.from_iterable(site.workloads for site in self._profile.web.values())
+        return [self._profile.entry(name) for name in names]
 
-    def _growth(self) -> str:
-        scaled = any(part.autoscaler for part in self._serving)
-        return "" if scaled else "the profile names no autoscaler of what serves the website"
+    def _why_no_autoscaler(self) -> str:
+        """Return a skip reason if none of the website's workloads has an autoscaler in the profile, or ""."""
+        scaled = any(workload.autoscaler for workload in self._website_workloads)
+        return "" if scaled else "the profile names no autoscaler for the website's workloads"
 
-    def _rollout(self) -> str:
-        home = self._profile.cluster.namespace
-        return next(filter(None, (why_not_released(self._cluster, home, part) for part in self._serving)), "")
+    def _why_no_rollout(self) -> str:
+        """Return why holdfast cannot roll out a new version of the website's workloads, or "" if it can."""
+        namespace = self._profile.cluster.namespace
+        return next(
+            filter(
+                None, (why_not_released(self._cluster, namespace, workload) for workload in self._website_workloads)
+            ),
+            "",
+        )
 
-    def _ingress(self) -> str:
-        found = self._cluster.list("ingresses", self._profile.cluster.namespace)
-        return "" if found or any(one.address for one in self._profile.web.values()) else "there is no public entrance"
+    def _why_no_ingress(self) -> str:
+        """Return a skip reason if there is neither an Ingress nor a website with a public address, or ""."""
+        ingresses = self._cluster.list("ingresses", self._profile.cluster.namespace)
+        if ingresses or any(site.address for site in self._profile.web.values()):
+            return ""
+        return "there is no Ingress, and the profile gives no public address"

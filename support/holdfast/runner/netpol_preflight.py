@@ -1,6 +1,6 @@
-"""Are network policies enforced on this cluster? Decided by two connections between pods of the suite's own.
+"""Checks whether the cluster enforces NetworkPolicies, with two connections between holdfast's own pods.
 
-They stand apart from the system under test: a system whose own fences are open must be found out, not excused.
+These pods are separate from the system under test, so that a system with ineffective policies fails and is not skipped.
 """
 
 from __future__ import annotations
@@ -19,23 +19,24 @@ from holdfast.kube.admission import NotAdmitted
 from holdfast.observer.probe_pods import CONTAINER, ECHO_PORT, ProbePods, remove_left
 from holdfast.profiles.observer import Source
 
-_EFFECT_S = 15.0  # seconds that any platform gets to enforce a new policy; ours takes less than one
-_ANSWER_S = 2.0  # seconds for one connection between neighbours
-_NOT_ENFORCED = "NetworkPolicies are not enforced here: a connection that a policy forbids was made"
+_ENFORCEMENT_TIMEOUT_S = 15.0  # for a new policy to take effect; the embedded cluster needs less than a second
+_CONNECT_TIMEOUT_S = 2.0
+_NOT_ENFORCED = "NetworkPolicies are not enforced here: a connection that a policy forbids succeeded"
 
 
 @cache
 def lacking(cluster: Cluster, run: str, source: Source) -> str:
-    """Why fences cannot be judged here; empty when they are enforced. Asked once in a run, by pods from this source.
+    """Return why NetworkPolicies cannot be tested here, or "" if the cluster enforces them.
 
-    Raises Unknown when not even a permitted connection can be made.
+    The check runs once in a run, in pods with the image of `source`. Raises Unknown if even a permitted connection
+    fails.
     """
     remove_left(cluster)
     clean_ups = CleanUps()
     try:
-        return judge(_attempts(ProbePods(cluster, run, clean_ups.add, source)))
-    except NotAdmitted as why:
-        return str(why)
+        return judge(_start_test_pods(ProbePods(cluster, run, clean_ups.add, source)))
+    except NotAdmitted as error:
+        return str(error)
     finally:
         clean_ups.run()
 
@@ -43,35 +44,44 @@ def lacking(cluster: Cluster, run: str, source: Source) -> str:
 Attempts = Callable[[], dict[str, Outcome]]
 
 
-def _attempts(strangers: ProbePods) -> Attempts:
-    namespace = strangers.namespace()
-    caller = strangers.add("caller", namespace, "caller")
-    known = {
-        "free": strangers.add("free", namespace, "free"),
-        "fenced": strangers.add_isolated("x", namespace, "fenced"),
+def _start_test_pods(probe_pods: ProbePods) -> Attempts:
+    """Start a client pod, an open pod and an isolated pod. Return a function that tries to connect to the last two."""
+    namespace = probe_pods.namespace()
+    caller = probe_pods.add("caller", namespace, "caller")
+    servers = {
+        "free": probe_pods.add("free", namespace, "free"),
+        "fenced": probe_pods.add_isolated("x", namespace, "fenced"),
     }
-    addresses = strangers.wait([caller, *known.values()])
-    ways = [ConnectionTarget(word, addresses[one.name], ECHO_PORT) for word, one in known.items()]
+    addresses = probe_pods.wait([caller, *servers.values()])
+    targets = [ConnectionTarget(name, addresses[pod.name], ECHO_PORT) for name, pod in servers.items()]
 
-    def attempts() -> dict[str, Outcome]:
-        tried = knock(strangers.cluster, namespace, caller.name, CONTAINER, ways, _ANSWER_S)
-        return {one.way.name: one.outcome for one in tried}
+    def try_connections() -> dict[str, Outcome]:
+        results = knock(probe_pods.cluster, namespace, caller.name, CONTAINER, targets, _CONNECT_TIMEOUT_S)
+        return {result.way.name: result.outcome for result in results}
 
-    return attempts
+    return try_connections
 
 
-def judge(attempts: Attempts) -> str:
-    """Why fences cannot be judged; empty when the fenced pod is out of reach and the free one is not."""
+def judge(try_connections: Attempts) -> str:
+    """Wait until only the isolated pod is unreachable, and return "". Return a skip reason if both stay reachable.
+
+    Raises Unknown for any other outcome.
+    """
 
     def observe(_: Deadline) -> tuple[Outcome, Outcome]:
-        seen = attempts()
-        return seen["free"], seen["fenced"]
+        outcomes = try_connections()
+        return outcomes["free"], outcomes["fenced"]
 
     enforced = (Outcome.ANSWERED, Outcome.BLOCKED)
     try:
-        eventually(observe, equal_to(enforced), _EFFECT_S, "A permitted connection must be made, a forbidden one not")
+        eventually(
+            observe,
+            equal_to(enforced),
+            _ENFORCEMENT_TIMEOUT_S,
+            "A permitted connection must succeed, and a forbidden one must be blocked",
+        )
     except Broken as error:
-        last = attempts()
+        last = try_connections()
         if last["free"] is Outcome.ANSWERED and last["fenced"] is Outcome.ANSWERED:
             return _NOT_ENFORCED
         raise Unknown(f"it is unknown whether NetworkPolicies are enforced here.\n{error}") from error

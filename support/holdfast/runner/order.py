@@ -1,4 +1,4 @@
-"""In which order scenarios run: harmless ones beside each other, at random; those that break things last and alone."""
+"""Orders the scenarios: harmless ones first, shuffled and in parallel, then disruptive ones, one at a time."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import copy
 import os
 import random
 import secrets
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -15,25 +15,25 @@ from holdfast.runner.subjects import subject_of
 
 SEED_VARIABLE = "HOLDFAST_SEED"
 DEFAULT_JOBS = "holdfast_default_jobs"  # for behave's -D: the user has asked neither for workers nor for a random order
-_SEEDS = 1_000_000  # a number that a person can type again; more orders than anybody will ever try
-# The later, the more it breaks: what a destructive scenario leaves in doubt must not spoil the verdict of another.
-_ALONE = {"serial": 1, "disruptive": 1, "needs.cluster_for_itself": 2, "destructive": 2}
-_WHOLE_CLUSTER = frozenset(("needs.load_generator", "needs.node_power", "needs.node_network", "needs.drain"))
+_SEED_LIMIT = 1_000_000  # short enough to retype, and more orders than anybody will try
+# Higher levels run later, so that the after-effects of a destructive scenario cannot spoil another verdict.
+_DISRUPTION_LEVELS = {"serial": 1, "disruptive": 1, "needs.cluster_for_itself": 2, "destructive": 2}
+_CLUSTER_WIDE_TAGS = frozenset(("needs.load_generator", "needs.node_power", "needs.node_network", "needs.drain"))
 
 
 @dataclass(frozen=True, slots=True)
 class Unit:
-    """What a worker runs in one piece: one scenario, by its place among the features and in its feature."""
+    """A worker's unit of work: one scenario, identified by its feature's index and its index in that feature."""
 
     feature: int
     scenario: int
-    harm: int = 0  # 0: may run beside others
+    harm: int = 0  # see `harm_of`; at 0 it may run in parallel with others
     slow: bool = False
     local: bool = False  # whether it disturbs nothing beyond its own namespace
 
     @property
     def key(self) -> tuple[int, int]:
-        """As it travels between processes."""
+        """The feature and scenario indexes, which identify the scenario in messages between processes."""
         return self.feature, self.scenario
 
 
@@ -44,81 +44,98 @@ class Order:
     seed: int
     beside: Sequence[Unit]
     alone: Sequence[Unit]
-    apart: int = 0  # between the two: scenarios that run beside those of other profiles
+    apart: int = 0  # how many scenarios run between the two groups, in parallel with those of other profiles
 
     def __str__(self) -> str:
-        before = len(self.beside) + self.apart
-        groups = [
-            (len(self.beside), " beside each other" if len(self.beside) > 1 else ""),
-            (self.apart, " beside those of other profiles"),
-            (len(self.alone), {0: " alone", 1: " alone after it"}.get(before, " alone after them")),
-        ]
-        (number, how), *others = [one for one in groups if one[0]] or [(0, "")]
-        parts = [f"{number} scenario{'s' * (number != 1)}{how}", *(f"{count}{words}" for count, words in others)]
-        return f"{', '.join(parts)}; at random with seed {self.seed} (the same order again: --seed {self.seed})"
+        groups: list[tuple[int, str]] = []
+        if self.beside:
+            groups.append((len(self.beside), " in parallel" if len(self.beside) > 1 else ""))
+        if self.apart:
+            groups.append((self.apart, " in parallel across profiles"))
+        if self.alone:
+            groups.append((len(self.alone), " in sequence" if len(self.alone) > 1 else " alone"))
+        (count, mode), *later_groups = groups or [(0, "")]
+        noun = "scenario" if count == 1 else "scenarios"
+        text = f"{count} {noun}{mode}"
+        for count, mode in later_groups:
+            text += f", then {count}{mode}"
+        return f"{text}; shuffled with seed {self.seed} (to repeat this order: --seed {self.seed})"
 
 
 def harm_of(tags: Collection[str]) -> int:
-    """How much a scenario with these tags may disturb others: 0 not at all."""
-    return max((rank for tag, rank in _ALONE.items() if tag in tags), default=0)
+    """Return how much a scenario with these tags disturbs others: 0 not at all, 1 disruptive, 2 destructive."""
+    return max((rank for tag, rank in _DISRUPTION_LEVELS.items() if tag in tags), default=0)
 
 
 def order_of(features: Sequence[Any], config: Any, seed: int) -> Order:
-    """All scenarios that the selection asks for, shuffled by the seed."""
-    units = [
-        _unit(place, number, {str(tag) for tag in scenario.effective_tags})
-        for place, feature in enumerate(features)
-        for number, scenario in enumerate(feature.walk_scenarios())
-        if is_chosen(scenario, config)
-    ]
+    """Shuffle the selected scenarios with the seed, and split them into parallel and serial ones."""
+    units: list[Unit] = []
+    for feature_index, feature in enumerate(features):
+        for scenario_index, scenario in enumerate(feature.walk_scenarios()):
+            if is_chosen(scenario, config):
+                units.append(_make_unit(feature_index, scenario_index, {str(tag) for tag in scenario.effective_tags}))
     random.Random(seed).shuffle(units)  # noqa: S311 (an order, not a secret)
-    # Among equals system by system, in the order of the features: what one is still recovering from is its own affair.
-    platforms = [subject_of(feature).profile for feature in features]
-    alone = sorted(
-        (unit for unit in units if unit.harm), key=lambda unit: (unit.harm, platforms.index(platforms[unit.feature]))
+    # Within a level, test system by system in the order of the features, so that a slow recovery affects only that one.
+    profiles = [subject_of(feature).profile for feature in features]
+    serial = sorted(
+        (unit for unit in units if unit.harm), key=lambda unit: (unit.harm, profiles.index(profiles[unit.feature]))
     )
     skipped = [bool(subject_of(feature).missing) for feature in features]  # last: they fill a worker's idle time
-    beside = sorted((unit for unit in units if not unit.harm), key=lambda unit: (skipped[unit.feature], not unit.slow))
-    return Order(seed, beside, alone)
+    parallel = sorted(
+        (unit for unit in units if not unit.harm), key=lambda unit: (skipped[unit.feature], not unit.slow)
+    )
+    return Order(seed, parallel, serial)
 
 
-def _unit(feature: int, scenario: int, tags: Collection[str]) -> Unit:
+def _make_unit(feature: int, scenario: int, tags: Collection[str]) -> Unit:
+    """Create a worker's unit of work from a scenario's indexes and tags."""
     harm = harm_of(tags)
-    return Unit(feature, scenario, harm, "slow" in tags, local=harm == 1 and _WHOLE_CLUSTER.isdisjoint(tags))
+    return Unit(feature, scenario, harm, "slow" in tags, local=harm == 1 and _CLUSTER_WIDE_TAGS.isdisjoint(tags))
 
 
 def is_chosen(scenario: Any, config: Any) -> bool:
-    """Whether tags, names and line numbers of the command line ask for a scenario."""
+    """Return whether the tags, names and line numbers on the command line select a scenario."""
     by_tags = scenario.should_run_with_tags(config.tag_expression)
     return bool(by_tags and scenario.should_run_with_name_select(config) and not scenario.should_skip)
 
 
 def chosen_tags(features: Iterable[Any], config: Any) -> list[set[str]]:
-    """The tags of each scenario that the command line asks for."""
-    scenarios = (scenario for feature in features for scenario in feature.walk_scenarios())
-    return [{str(tag) for tag in one.effective_tags} for one in scenarios if is_chosen(one, config)]
+    """Return the tags of each selected scenario."""
+    return [{str(tag) for tag in scenario.effective_tags} for scenario in selected_scenarios(features, config)]
+
+
+def selected_scenarios(features: Iterable[Any], config: Any) -> Iterator[Any]:
+    """Yield the scenarios of these features that the command line selects."""
+    for feature in features:
+        for scenario in feature.walk_scenarios():
+            if is_chosen(scenario, config):
+                yield scenario
 
 
 def seed_from(environment: Mapping[str, str] | None = None) -> int:
-    """The seed that was asked for, else one at random. Raises Refusal USAGE when it is no number."""
+    """Return the seed in HOLDFAST_SEED, or a random one. Raise Refusal if the value is not a number."""
     text = (os.environ if environment is None else environment).get(SEED_VARIABLE, "")
     if not text:
-        return secrets.randbelow(_SEEDS)
+        return secrets.randbelow(_SEED_LIMIT)
     if not text.isdigit():
-        remedy = "Give a whole number, as an earlier run has printed it."
-        raise Refusal(f'The seed "{text}" is no number.', remedy, ExitCode.USAGE)
+        remedy = "Use a whole number, such as the seed that an earlier run printed."
+        raise Refusal(f'The seed "{text}" is not a number.', remedy, ExitCode.USAGE)
     return int(text)
 
 
 def narrowed(container: Any, wanted: Any) -> Any:
-    """The feature with this one scenario only, still inside its rule and outline; the scenario itself is no copy."""
+    """Return a copy of a feature or rule with only the wanted scenario, still inside its rule and outline.
+
+    The scenario itself is not copied.
+    """
     kept = copy.copy(container)
-    kept.run_items = [_piece(item, wanted) for item in container.run_items if _holds(item, wanted)]
+    kept.run_items = [_narrow_item(item, wanted) for item in container.run_items if _contains_scenario(item, wanted)]
     kept.scenarios = [item for item in kept.run_items if item.type != "rule"]  # what hooks iterate over
     return kept
 
 
-def _piece(item: Any, wanted: Any) -> Any:
+def _narrow_item(item: Any, wanted: Any) -> Any:
+    """Return a copy of a rule or outline with only the wanted scenario, or `item` itself if it is that scenario."""
     if item is wanted:
         return item
     if item.type == "rule":
@@ -129,7 +146,8 @@ def _piece(item: Any, wanted: Any) -> Any:
     return outline
 
 
-def _holds(item: Any, wanted: Any) -> bool:
+def _contains_scenario(item: Any, wanted: Any) -> bool:
+    """Return whether a rule, outline or scenario is or contains the wanted scenario."""
     if item.type == "rule":
         return any(scenario is wanted for scenario in item.walk_scenarios())
     return item is wanted or (item.type == "scenario_outline" and any(row is wanted for row in item.scenarios))

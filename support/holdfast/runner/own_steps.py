@@ -1,4 +1,4 @@
-"""Lets a team's step win over a shipped sentence, so that a release can add sentences without breaking a feature."""
+"""Lets a team's step override a shipped step, so that a release can add steps without breaking a team's features."""
 
 from __future__ import annotations
 
@@ -21,63 +21,82 @@ registry = the_step_registry
 
 
 class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
-    """Outside the shipped features, a step of a team or a plugin takes the place of a shipped one with its wording.
+    """A registry in which a team's or plugin's step overrides a shipped step with the same wording.
 
-    One whose pattern merely covers a shipped sentence, too, loses as it does in behave, unless the victim `yields`.
+    Shipped features always use the shipped step. A team's pattern that merely matches a shipped step as well loses, as
+    it does in behave, unless the step's victim has `yields` set.
     """
 
-    _searched: dict[str, list[Any]] | None = None  # the definitions for which `_found` holds
-    _found: dict[tuple[str, str], Any]
+    _cached_definitions: dict[str, list[Any]] | None = None  # the definitions for which `_match_cache` holds
+    _match_cache: dict[tuple[str, str], Any]
 
     def add_step_definition(self, keyword: str, step_text: str, func: Callable[..., None]) -> None:
-        """Raises AmbiguousStep only between two shipped steps, or two others."""
+        """Register a step. Raise AmbiguousStep for a conflict, unless it is between a shipped step and a team's."""
         try:
             super().add_step_definition(keyword, step_text, func)
         except AmbiguousStep:
-            known, added = self.steps[keyword.lower()], make_step_matcher(func, step_text, keyword.lower())
+            definitions, added = self.steps[keyword.lower()], make_step_matcher(func, step_text, keyword.lower())
             if _is_shipped(added):
-                rivals = [definition for definition in known if definition.matches(step_text)]
-                if any(map(_is_shipped, rivals)):
+                competing = [definition for definition in definitions if definition.matches(step_text)]
+                if any(map(_is_shipped, competing)):
                     raise
                 # environment.py has imported the team's steps before the shipped ones were loaded.
-                known[:] = [*(definition for definition in known if definition not in rivals), added, *rivals]
-                for definition in rivals:
+                definitions[:] = [
+                    *(definition for definition in definitions if definition not in competing),
+                    added,
+                    *competing,
+                ]
+                for definition in competing:
                     definition.replaces = True
                 return
-            others = StepRegistry()
-            others.steps[keyword.lower()] = own = [one for one in known if not _is_shipped(one)]
-            before = len(own)
-            others.add_step_definition(keyword, step_text, func)
-            for definition in own[before:]:  # none if its module is imported a second time
+            team_registry = StepRegistry()
+            team_registry.steps[keyword.lower()] = team_definitions = [
+                candidate for candidate in definitions if not _is_shipped(candidate)
+            ]
+            count_before = len(team_definitions)
+            team_registry.add_step_definition(keyword, step_text, func)
+            for definition in team_definitions[count_before:]:  # none if its module is imported a second time
                 definition.replaces = True
-                known.append(definition)
+                definitions.append(definition)
 
     def find_step_definition(self, step: Any) -> Any:
-        """The definition that runs this step, or None."""
-        first = self._first(step)
+        """Return the definition that runs this step, or None."""
+        first = self._find_first_definition(step)
         if first is None:
             return None
-        in_shipped_feature = _lies_in("features", getattr(step, "filename", ""))
+        in_shipped_feature = _is_in_shipped_folder("features", getattr(step, "filename", ""))
         if in_shipped_feature and not _is_shipped(first):  # environment.py has imported the team's steps first
             shipped = filter(_is_shipped, self.steps[step.step_type])
             return next((definition for definition in shipped if definition.match(step.name)), first)
         if in_shipped_feature or not _is_shipped(first):
             return first
-        yields = any(getattr(one.value, "yields", False) for one in first.match(step.name).arguments or ())
-        known = (*self.steps[step.step_type], *self.steps["step"])
-        rivals = (one for one in known if (yields or _replaces(one, first)) and one.match(step.name))
-        return next((one for one in rivals if not _is_shipped(one)), first)
+        yields = any(getattr(argument.value, "yields", False) for argument in first.match(step.name).arguments or ())
+        definitions = (*self.steps[step.step_type], *self.steps["step"])
+        competing = (
+            candidate
+            for candidate in definitions
+            if (yields or _replaces(candidate, first)) and candidate.match(step.name)
+        )
+        return next((candidate for candidate in competing if not _is_shipped(candidate)), first)
 
-    def _first(self, step: Any) -> Any:
-        """behave's answer, remembered: it tries hundreds of patterns, and each check before a run asks again."""
-        if self._searched != self.steps:
-            self._searched, self._found = {kind: [*known] for kind, known in self.steps.items()}, {}
-        if (key := (step.step_type, step.name)) not in self._found:
-            self._found[key] = super().find_step_definition(step)
-        return self._found[key]
+    def _find_first_definition(self, step: Any) -> Any:
+        """Return the first definition that matches a step, or None.
+
+        The result is cached, because behave tries hundreds of patterns and every pre-run check repeats the search.
+        """
+        if self._cached_definitions != self.steps:
+            self._cached_definitions, self._match_cache = (
+                {kind: [*definitions] for kind, definitions in self.steps.items()},
+                {},
+            )
+        if (key := (step.step_type, step.name)) not in self._match_cache:
+            self._match_cache[key] = super().find_step_definition(step)
+        return self._match_cache[key]
 
     def find_match(self, step: Any) -> Any:
-        """That definition's function with the step's arguments, or None."""
+        """Return behave's match for a step, which has the function and its arguments, or None if the step
+        is undefined.
+        """
         definition = self.find_step_definition(step)
         if definition is None:
             return None
@@ -95,23 +114,30 @@ def _replaces(definition: Any, shipped: Any) -> bool:
 
 
 def _run_with_holdfast_values(run: Callable[[Any], None], context: Any) -> None:
+    """Run a step while `context.world` and the like have holdfast's values, even if the team uses those names."""
     with holdfast_values(context):
         run(context)
 
 
 def prefer_own_steps() -> None:
-    """Changes behave's one registry in place, because its decorators and its runner are bound to that object."""
+    """Make a team's steps override shipped steps with the same wording.
+
+    behave's registry is changed in place, because its decorators and its runner are bound to that object.
+    """
     registry.__class__ = _OwnStepsFirst
 
 
 def _is_shipped(definition: Any) -> bool:
-    return _lies_in("steps", definition.location.filename)
+    """Return whether a step definition comes with holdfast."""
+    return _is_in_shipped_folder("steps", definition.location.filename)
 
 
-def _lies_in(folder: str, file: str) -> bool:
+def _is_in_shipped_folder(folder: str, file: str) -> bool:
+    """Return whether a file is inside this folder of holdfast's installation, such as "steps"."""
     return bool(file) and _is_below(os.path.join(os.getcwd(), file), shipped_dir(), folder)
 
 
 @cache
-def _is_below(file: str, home: Path, folder: str) -> bool:
-    return Path(file).resolve().is_relative_to((home / folder).resolve())
+def _is_below(file: str, root: Path, folder: str) -> bool:
+    """Return whether a file is inside `root / folder`, after resolving symbolic links."""
+    return Path(file).resolve().is_relative_to((root / folder).resolve())

@@ -1,8 +1,8 @@
 """Runs behave's scenarios in several processes: `behave --runner=holdfast.runner.parallel:ParallelRunner --jobs 2`.
 
-The parent loads features, hooks and steps, then forks workers; each of them runs the hooks of the run for itself, so
-no connection and no thread is older than its process. All share one folder of results. The parent hands out scenarios,
-prints what each one printed in one piece, and makes the summary and the exit code from what the workers told.
+The parent loads features, hooks and steps, and then forks the workers. Each worker runs `before_all` and `after_all`
+itself, so it inherits no connection and no thread. All share one results folder. The parent assigns the scenarios,
+prints each scenario's output in one piece, and builds the summary and the exit code from the workers' messages.
 """
 
 from __future__ import annotations
@@ -40,49 +40,52 @@ from holdfast.runner.transfer import mark_lost, unpack
 from holdfast.runner.worker import Console, work
 
 _FORK = multiprocessing.get_context("fork")
-_LAST_S = (
-    60.0  # seconds for a worker to end after its last word: calls under way in its threads have limits of their own
-)
+# How long a worker may take to exit after its last message. Calls in its threads have their own timeouts.
+_EXIT_TIMEOUT_S = 60.0
 
 
 @dataclass(slots=True)
 class _Worker:
+    """The parent's record of one worker process."""
+
     number: int
     channel: Connection
     console: Console
-    unit: Unit | None  # what it runs now
-    held: str = ""  # what it has printed of a red scenario, while others print, too
+    unit: Unit | None  # the scenario that it is running
+    deferred_output: str = ""  # of a failed scenario; held back while other workers print too
     begun: bool = False
     told_to_end: bool = False
     ended: bool = False
-    in_lanes: bool = False  # whether it has lived beside faults of other workers, whose end releases its Lease
+    shared_lease: bool = False  # whether other workers injected faults meanwhile; their exit releases its Lease too
     process: Any = None
 
-    def take_held(self) -> str:
-        text, self.held = self.held, ""
+    def take_deferred_output(self) -> str:
+        """Return the output that was held back, and clear it."""
+        text, self.deferred_output = self.deferred_output, ""
         return text
 
 
 class ParallelRunner(HoldfastRunner):
-    """behave's runner with workers. Its own process is connected to nothing while they live."""
+    """A behave runner that runs scenarios in worker processes. The parent keeps no connection open meanwhile."""
 
     def run_all(self) -> bool:
-        """Runs the chosen scenarios; whether the run has failed."""
+        """Run the selected scenarios, in workers if possible. Return whether the run failed."""
         if self._why_one_process:
-            _say(f"Running in one process, in the order of the files, because {self._why_one_process}.\n")
+            _print_and_flush(f"Running in one process, in the order of the files, because {self._why_one_process}.\n")
             return super().run_all()
         _prepare_results()
         order = order_of(self.features, self.config, seed_from())
         if not (order.beside or order.alone):
             return self._run_nothing()
-        # Once: a kubeconfig may change before the last worker reads it.
-        where = choice.settle(lambda line: _say(f"{line}\n"))
-        crew = _Crew(self, order, where)
-        failed = crew.run()
-        self._report()
+        # Choose the cluster once, here: the kubeconfig may change before the last worker reads it.
+        cluster_choice = choice.settle(lambda line: _print_and_flush(f"{line}\n"))
+        pool = _WorkerPool(self, order, cluster_choice)
+        failed = pool.run()
+        self._run_reporters()
         return failed
 
     def run(self) -> bool:
+        """Run behave, undo any redirection of the output afterwards, and return whether the run failed."""
         with ExitStack() as self._redacting:
             return super().run()
 
@@ -102,21 +105,24 @@ class ParallelRunner(HoldfastRunner):
             if not output.name:
                 output.stream = sys.stdout
 
-    def work(self, worker: _Worker, channel: Connection, others: Sequence[Connection]) -> None:
-        """In a worker's process: its life."""
-        for other in others:
-            other.close()  # a worker must notice when its parent is gone, not keep the line open for another
+    def work(self, worker: _Worker, channel: Connection, inherited_pipes: Sequence[Connection]) -> None:
+        """Run scenarios in a forked worker process, after closing the pipes that it has inherited from the parent."""
+        for other in inherited_pipes:
+            other.close()  # otherwise a worker would not notice when the parent dies
         self.config.outputs, self.config.format = self._outputs, self._formats
         assert worker.unit is not None
         work(self, worker.number, channel, worker.console, worker.unit.key)
 
     def _run_nothing(self) -> bool:
-        """Nothing was chosen: the hook of the run may still say why, such as an unknown tag."""
+        """Handle an empty selection. `before_all` still runs, because it may report the cause, such as an
+        unknown tag.
+        """
         failed = super().run_all()
         NothingRunGuard(self.config).end()
         return failed
 
-    def _report(self) -> None:
+    def _run_reporters(self) -> None:
+        """Pass the workers' results to behave's reporters, which write the summary and the JUnit file."""
         reporters = [*self.config.reporters, NothingRunGuard(self.config)]
         for feature in self.features:
             for scenario in feature.walk_scenarios():
@@ -128,37 +134,44 @@ class ParallelRunner(HoldfastRunner):
             reporter.end()
 
 
-class _Crew:
-    """The workers of one run and what is left for them to do."""
+class _WorkerPool:
+    """The worker processes of a run, and the queues of scenarios that remain."""
 
-    def __init__(self, runner: ParallelRunner, order: Order, where: choice.Choice) -> None:
+    def __init__(self, runner: ParallelRunner, order: Order, cluster_choice: choice.Choice) -> None:
         self._runner, self._config = runner, runner.config
-        self._profiles, self._room = where.profiles, hooks_for(where.platform).scheduler(where.profiles)
-        self._beside, self._alone = deque(order.beside), deque(order.alone)
+        self._profiles, self._scheduler = (
+            cluster_choice.profiles,
+            hooks_for(cluster_choice.platform).scheduler(cluster_choice.profiles),
+        )
+        self._parallel, self._serial = deque(order.beside), deque(order.alone)
         self._jobs = max(1, int(self._config.jobs))
         self._workers: list[_Worker] = []
         self._idle: list[_Worker] = []
-        self._failed = self._begun_once = False
-        self._numbers = 0
-        self._width = 1 if not order.beside else min(self._jobs, len(order.beside))
-        self._order, self._where, self._lanes = order, where, Lanes()
-        total = sum(map(self._is_promised, [*order.beside, *order.alone]))
+        self._failed = self._header_printed = False
+        self._last_worker_number = 0
+        self._max_workers = 1 if not order.beside else min(self._jobs, len(order.beside))
+        self._order, self._cluster_choice, self._lanes = order, cluster_choice, Lanes()
+        total = sum(map(self._has_target, [*order.beside, *order.alone]))
         self._console = WorkersConsole(self._config, total, shown=runner.has_console)
 
     def _plan(self) -> None:
-        """Takes what may run side by side out of what runs alone, and says how the run goes."""
-        promised = {unit: self._profile_of(unit) for unit in filter(self._is_promised, self._alone)}
-        self._lanes = lanes_of(promised, self._profiles, lambda: min(self._jobs, room_in(self._where)))
-        self._alone = deque(unit for unit in self._alone if unit not in self._lanes)
-        beside, alone = (list(filter(self._is_promised, units)) for units in (self._beside, self._alone))
-        told, width = Order(self._order.seed, beside, alone, len(self._lanes)), max(self._width, self._lanes.width)
-        _say(f"{told}; {width} workers.\n" if width > 1 else f"{told}; one worker.\n")
+        """Move the disruptive scenarios of independent profiles into parallel queues, and print the run's plan."""
+        profile_by_unit = {unit: self._profile_of(unit) for unit in filter(self._has_target, self._serial)}
+        self._lanes = lanes_of(profile_by_unit, self._profiles, lambda: min(self._jobs, room_in(self._cluster_choice)))
+        self._serial = deque(unit for unit in self._serial if unit not in self._lanes)
+        parallel, serial = (list(filter(self._has_target, units)) for units in (self._parallel, self._serial))
+        order, worker_count = (
+            Order(self._order.seed, parallel, serial, len(self._lanes)),
+            max(self._max_workers, self._lanes.width),
+        )
+        _print_and_flush(f"{order}; {worker_count} workers.\n" if worker_count > 1 else f"{order}; one worker.\n")
 
-    def _is_promised(self, unit: Unit) -> bool:
+    def _has_target(self, unit: Unit) -> bool:
+        """Return whether a profile of this run covers the scenario's feature."""
         return not subject_of(self._runner.features[unit.feature]).missing
 
     def run(self) -> bool:
-        """Works until nothing is left; whether anything has failed."""
+        """Run all queued scenarios, and return whether any failed."""
         for thread in threading.enumerate():
             if thread.name == RENEWAL:  # a credential plugin may be at work in the background
                 thread.join()
@@ -167,227 +180,254 @@ class _Crew:
         with self._console.opened(), handled_by(raised):
             try:
                 self._plan()
-                self._make_room_at_once()
-                while self._staff():
-                    self._listen()
+                self._reserve_host_early()
+                while self._start_workers():
+                    self._poll_workers()
             except KeyboardInterrupt:
-                self._stop()
+                self._handle_interrupt()
             finally:
-                self._room.give_back()
+                self._scheduler.give_back()
         return self._failed
 
-    def _make_room_at_once(self) -> None:
-        """A system that will have the machine for itself has it from the start, where no other one is tested."""
-        units = filter(self._is_promised, [*self._beside, *self._alone])
-        if self._alone and not self._lanes and len({self._namespace_of(unit) for unit in units}) == 1:
-            self._make_room(self._alone[0])
+    def _reserve_host_early(self) -> None:
+        """If only one system is tested and it has serial scenarios, give it the host's full capacity from
+        the start.
+        """
+        units = filter(self._has_target, [*self._parallel, *self._serial])
+        if self._serial and not self._lanes and len({self._namespace_of(unit) for unit in units}) == 1:
+            self._reserve_host(self._serial[0])
 
-    def _staff(self) -> bool:
-        """Starts workers while there is something for them to do; whether any is running."""
-        while self._beside and len(self._workers) < self._width:
-            self._start(self._beside.popleft())
-        while self._lanes_begin() and len(self._workers) < self._lanes.width and (unit := self._next_in_lane()):
-            self._start(unit)
-        if not self._workers and self._alone:
-            self._start(self._next_alone())
+    def _start_workers(self) -> bool:
+        """Start as many workers as the queues allow, and return whether any worker is running."""
+        while self._parallel and len(self._workers) < self._max_workers:
+            self._fork_worker(self._parallel.popleft())
+        while self._lanes_may_start() and len(self._workers) < self._lanes.width and (unit := self._next_in_lane()):
+            self._fork_worker(unit)
+        if not self._workers and self._serial:
+            self._fork_worker(self._next_serial())
         return bool(self._workers)
 
-    def _start(self, unit: Unit) -> None:
-        ours, theirs = _FORK.Pipe()
-        self._numbers += 1
-        with self._console.forking(self._numbers) as events:
-            worker = _Worker(self._numbers, ours, Console(events), unit)
+    def _fork_worker(self, unit: Unit) -> None:
+        """Fork a worker that begins with this scenario."""
+        parent_end, worker_end = _FORK.Pipe()
+        self._last_worker_number += 1
+        with self._console.forking(self._last_worker_number) as events:
+            worker = _Worker(self._last_worker_number, parent_end, Console(events), unit)
             self._workers.append(worker)
-            channels = [each.channel for each in self._workers]
-            worker.process = _FORK.Process(target=self._runner.work, args=(worker, theirs, channels))
+            channels = [other.channel for other in self._workers]
+            worker.process = _FORK.Process(target=self._runner.work, args=(worker, worker_end, channels))
             worker.process.start()
-        theirs.close()
+        worker_end.close()
 
-    def _listen(self) -> None:
+    def _poll_workers(self) -> None:
+        """Wait for the workers' messages and handle them. Then update the console, and assign work to idle workers."""
         ready = wait([worker.channel for worker in self._workers], self._console.every_s)
-        for worker in [each for each in self._workers if each.channel in ready]:
+        for worker in [other for other in self._workers if other.channel in ready]:
             try:
-                self._hear(worker, *worker.channel.recv())
+                self._handle_message(worker, *worker.channel.recv())
             except (EOFError, OSError):
-                self._gone(worker)
+                self._reap_worker(worker)
         if not self._console.catch_up():  # as after `| head`: what runs now is the last
             self._runner.unread = self._failed = True
-            self._drop_rest()
-        self._hand_out()
+            self._clear_queues()
+        self._assign_work()
 
-    def _hear(self, worker: _Worker, word: str, *told: Any) -> None:
-        if word == "begun":
+    def _handle_message(self, worker: _Worker, kind: str, *payload: Any) -> None:
+        """Handle a worker's message: "begun", "red" (a step failed), "done" (a scenario finished) or "ended"."""
+        if kind == "begun":
             worker.begun = True
-            _say(told[0] if not self._begun_once else "")  # every worker says the same of the run
-            self._begun_once = True
-        elif word == "red":
-            worker.held = told[0]
-            if len(self._running()) == 1:
-                _say(worker.take_held())
-        elif word == "done":
-            _, state, text = told
+            if not self._header_printed:  # every worker prints the same header
+                _print_and_flush(payload[0])
+            self._header_printed = True
+        elif kind == "red":
+            worker.deferred_output = payload[0]
+            if len(self._running_units()) == 1:
+                _print_and_flush(worker.take_deferred_output())
+        elif kind == "done":
+            _, state, output = payload
             assert worker.unit is not None
-            promised = self._is_promised(worker.unit)  # of the others it was said once that they are skipped
-            self._done(worker, state)
-            _say(worker.take_held() + text if promised else "")
+            has_target = self._has_target(worker.unit)  # the others were reported as skipped at the start
+            self._record_result(worker, state)
+            if has_target:
+                _print_and_flush(worker.take_deferred_output() + output)
         else:
+            failed, output = payload
             worker.ended = True
-            self._failed |= told[0]
-            _say(told[1])
+            self._failed |= failed
+            _print_and_flush(output)
 
-    def _done(self, worker: _Worker, state: dict[str, Any]) -> None:
+    def _record_result(self, worker: _Worker, state: dict[str, Any]) -> None:
+        """Copy a finished scenario's result into the parent's model, and mark its worker as idle."""
         assert worker.unit is not None
-        feature, scenario = self._model(worker.unit)
+        feature, scenario = self._find_scenario(worker.unit)
         unpack(feature, scenario, state)
         undefined = [step for step in scenario.all_steps if step.status.name == "undefined"]
         self._runner.undefined_steps.extend(undefined)
-        for other in self._workers if worker.unit in self._lanes else ():
-            other.in_lanes = True
+        if worker.unit in self._lanes:
+            for other in self._workers:
+                other.shared_lease = True
         worker.unit = None
         self._idle.append(worker)
-        red = scenario.status.has_failed() or bool(state["around"])
-        self._failed |= red
-        if red and self._config.stop:
-            self._drop_rest()
+        failed = scenario.status.has_failed() or bool(state["around"])
+        self._failed |= failed
+        if failed and self._config.stop:
+            self._clear_queues()
 
-    def _hand_out(self) -> None:
-        """Gives idle workers what they may do now. What runs alone waits until all other processes have ended."""
+    def _assign_work(self) -> None:
+        """Give each idle worker a scenario, or tell it to exit. Serial scenarios wait until only one worker
+        is left.
+        """
         while self._idle:
             staying = [worker for worker in self._workers if not worker.told_to_end]
-            if self._beside:
-                self._send(self._idle.pop(), self._beside.popleft())
-            elif self._lanes or any(unit in self._lanes for unit in self._running()):
+            if self._parallel:
+                self._send(self._idle.pop(), self._parallel.popleft())
+            elif self._lanes or any(unit in self._lanes for unit in self._running_units()):
                 # Idle ones wait: all workers share the run's Lease, and one that ends releases it.
-                if not (self._lanes_begin() and (unit := self._next_in_lane())):
+                if not (self._lanes_may_start() and (unit := self._next_in_lane())):
                     return
                 self._send(self._idle.pop(), unit)
-            elif len(staying) > 1 or not self._alone or self._idle[-1].in_lanes:
+            elif len(staying) > 1 or not self._serial or self._idle[-1].shared_lease:
                 self._send(self._idle.pop(), None)
             elif len(self._workers) == 1:
-                self._send(self._idle.pop(), self._next_alone())
+                self._send(self._idle.pop(), self._next_serial())
             else:
                 return
 
-    def _running(self) -> list[Unit]:
+    def _running_units(self) -> list[Unit]:
+        """Return the scenarios that the workers are running now."""
         return [worker.unit for worker in self._workers if worker.unit]
 
-    def _lanes_begin(self) -> bool:
-        """Whether no harmless scenario is left, which a fault would disturb."""
-        return not self._beside and all(unit in self._lanes for unit in self._running())
+    def _lanes_may_start(self) -> bool:
+        """Return whether parallel faults may start: no harmless scenario is left that they would disturb."""
+        return not self._parallel and all(unit in self._lanes for unit in self._running_units())
 
     def _next_in_lane(self) -> Unit | None:
-        if unit := self._lanes.take(self._running()):
-            self._room.make_for(*(self._profiles[name].cluster.namespace for name in self._lanes.profiles))
+        """Pop a disruptive scenario that can run in parallel now, and reserve host capacity. Return None if
+        none can.
+        """
+        if unit := self._lanes.take(self._running_units()):
+            self._scheduler.make_for(*(self._profiles[name].cluster.namespace for name in self._lanes.profiles))
         return unit
 
-    def _next_alone(self) -> Unit:
-        self._make_room(unit := self._alone.popleft())
+    def _next_serial(self) -> Unit:
+        """Pop the next scenario that must run alone, and reserve the host's capacity for its system."""
+        unit = self._serial.popleft()
+        self._reserve_host(unit)
         return unit
 
-    def _make_room(self, unit: Unit) -> None:
-        """Only the system of which this scenario speaks is awake: the others would take a share of the machine."""
+    def _reserve_host(self, unit: Unit) -> None:
+        """On a lab cluster, pause all systems except the one that this scenario tests, so that it has the
+        whole host.
+        """
         if namespace := self._namespace_of(unit):
-            self._room.make_for(namespace)
+            self._scheduler.make_for(namespace)
 
     def _namespace_of(self, unit: Unit) -> str:
+        """Return the namespace that a scenario tests, or "" if it has no profile."""
         profile = self._profiles.get(self._profile_of(unit))
         return profile.cluster.namespace if profile else ""
 
     def _profile_of(self, unit: Unit) -> str:
+        """Return the name of the profile that a scenario runs with."""
         return subject_of(self._runner.features[unit.feature]).profile
 
     def _send(self, worker: _Worker, unit: Unit | None) -> None:
+        """Send a worker its next scenario, or None to make it exit."""
         worker.unit, worker.told_to_end = unit, unit is None
         try:
             worker.channel.send(unit.key if unit else None)
         except OSError:
-            return  # it has died; the next listening finds its end
+            return  # the worker has died, which the next poll detects
 
-    def _gone(self, worker: _Worker) -> None:
-        """A process has ended: in good order, by a refusal of its own, or it was killed."""
-        worker.process.join(_LAST_S)
+    def _reap_worker(self, worker: _Worker) -> None:
+        """Reap a worker that has closed its pipe, whether it finished normally, could not start, or was killed."""
+        worker.process.join(_EXIT_TIMEOUT_S)
         if worker.process.is_alive():
             worker.process.kill()
             worker.process.join()
         worker.channel.close()
         self._workers.remove(worker)
         self._console.forget(worker.number)
-        self._idle = [each for each in self._idle if each is not worker]
+        self._idle = [other for other in self._idle if other is not worker]
         code = worker.process.exitcode
         if worker.ended and code == 0:
             if worker.unit is not None:
-                self._drop_rest()  # the run's own hook failed, or the run was stopped: nothing more can be run
+                self._clear_queues()  # the run's own hook failed, or the run was stopped: nothing more can be run
             return
         self._failed = True
-        words = worker.take_held() + worker.console.take()
+        output = worker.take_deferred_output() + worker.console.take()
         if not worker.begun and code > 0:
-            self._refuse(code, words)
-        _say(words)
-        self._lose(worker, f"signal {-code}" if code < 0 else f"exit code {code}")
+            self._exit_on_startup_failure(code, output)
+        _print_and_flush(output)
+        self._report_dead_worker(worker, f"signal {-code}" if code < 0 else f"exit code {code}")
 
-    def _lose(self, worker: _Worker, how: str) -> None:
-        words = f"Not judged: the process that ran this scenario has died ({how})."
+    def _report_dead_worker(self, worker: _Worker, cause: str) -> None:
+        """Report that a worker has died, and record its scenario as inconclusive."""
+        message = f"Inconclusive: the process that ran this scenario has died ({cause})."
         if worker.unit is None:
-            _say(f"Worker {worker.number} has died ({how}).\n")
+            _print_and_flush(f"Worker {worker.number} has died ({cause}).\n")
             return
-        _, scenario = self._model(worker.unit)
-        mark_lost(scenario, words)
-        report_lost(self._config, scenario, words)
-        self._console.lost(worker.number, scenario, words)
+        _, scenario = self._find_scenario(worker.unit)
+        mark_lost(scenario, message)
+        report_lost(self._config, scenario, message)
+        self._console.lost(worker.number, scenario, message)
         if not worker.begun or self._config.stop:
-            self._drop_rest()
+            self._clear_queues()
 
-    def _refuse(self, code: int, words: str) -> None:
-        """A worker cannot run at all and has said why: so cannot the others, and one of them says it."""
-        sys.stderr.write(words)
-        self._kill_all()  # none of them has begun, or it will be found dead by the janitor
+    def _exit_on_startup_failure(self, code: int, output: str) -> None:
+        """Print the output of a worker that could not start, and exit with its code. The others would fail alike."""
+        sys.stderr.write(output)
+        self._kill_workers()  # if one has started after all, the janitor reverts its faults
         raise SystemExit(code)
 
-    def _drop_rest(self) -> None:
-        self._beside.clear()
+    def _clear_queues(self) -> None:
+        """Empty the queues, so that no other scenario starts."""
+        self._parallel.clear()
         self._lanes.clear()
-        self._alone.clear()
+        self._serial.clear()
 
-    def _stop(self) -> None:
-        """Ctrl-C: every worker ends its scenario in good order, evidence and clean-up first."""
+    def _handle_interrupt(self) -> None:
+        """Handle Ctrl-C: let every worker clean up its scenario and exit. A second Ctrl-C kills them."""
         self._failed = True
-        self._drop_rest()
+        self._clear_queues()
         self._runner.abort(reason="KeyboardInterrupt")
         try:
-            _say(f"\nStopping: what runs now is ended in good order. {ONCE_MORE}\n")
-            self._end_all()
+            _print_and_flush(f"\nStopping: the running scenarios are being cleaned up. {ONCE_MORE}\n")
+            self._terminate_workers()
         except KeyboardInterrupt:
             with handled_by(lambda *_: None):  # there is no quicker way
-                self._kill_all()
-                for worker in (one for one in self._workers if one.unit):
-                    _say(worker.take_held())
-                    self._lose(worker, "a second signal; the janitor reverts its faults")
+                self._kill_workers()
+                for worker in (other for other in self._workers if other.unit):
+                    _print_and_flush(worker.take_deferred_output())
+                    self._report_dead_worker(worker, "a second signal; the janitor reverts its faults")
 
-    def _end_all(self) -> None:
+    def _terminate_workers(self) -> None:
+        """Send SIGTERM to every worker, and wait until all have exited."""
         for worker in self._workers:
             if worker.process.is_alive():
                 os.kill(worker.process.pid, signal.SIGTERM)
         while self._workers:
-            self._listen()
+            self._poll_workers()
 
-    def _kill_all(self) -> None:
+    def _kill_workers(self) -> None:
         for worker in self._workers:
             worker.process.kill()
             worker.process.join()
 
-    def _model(self, unit: Unit) -> tuple[Any, Any]:
+    def _find_scenario(self, unit: Unit) -> tuple[Any, Any]:
+        """Return behave's feature and scenario objects for a unit of work."""
         feature = self._runner.features[unit.feature]
         return feature, feature.walk_scenarios()[unit.scenario]
 
 
 def _prepare_results() -> None:
-    """One folder for all workers; that of an earlier run without a folder of its own is emptied here, once."""
+    """Make all workers share one results folder. If it is the default folder, clear the previous run's results."""
     if RUN_DIR_VARIABLE not in os.environ:
         result_files.clear(results_dir())
         os.environ[RUN_DIR_VARIABLE] = str(reports_dir())
 
 
-def _say(text: str) -> None:
+def _print_and_flush(text: str) -> None:
     sys.stdout.write(text)
     sys.stdout.flush()
 

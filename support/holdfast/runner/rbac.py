@@ -1,9 +1,13 @@
-"""The RBAC permissions of a run: checked before it begins, and printed as roles for an administrator."""
+"""The RBAC permissions of a run: checked before it starts, and printed as roles for an administrator.
+
+rbac.yaml divides them into permission groups, such as `faults` or `metrics`.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from functools import cache
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -21,9 +25,9 @@ from holdfast.runner.subjects import runs_for
 
 _TABLE = Path(__file__).with_name("rbac.yaml")
 ALWAYS, RESTORES = "look", "restores"
-_WELCOME = ("metrics", "causes", "forwarding", "tidying")  # always granted, demanded only where a scenario needs it
-# Tags of scenarios -> the use of the table that they need beyond it.
-_USES = {
+_ALWAYS_GRANTED = ("metrics", "causes", "forwarding", "tidying")  # required only if a scenario needs them
+# A scenario's tag -> the additional permission group that it needs.
+_GROUP_BY_TAG = {
     "disruptive": "faults",
     "destructive": "faults",
     "needs.metrics": "metrics",
@@ -32,161 +36,200 @@ _USES = {
     "needs.node_power": "machines",
     "needs.node_network": "machines",
 }
-# Printed with `faults` and never demanded: an account without them skips only what needs them.
+# Granted together with `faults`, but optional: without them, only the scenarios that need them are skipped.
 _WITH_FAULTS = ("crashes", "rollouts", "drains", "node_agent", "uninstall")
 # These change things cluster-wide: printed only with `allow.namespaces`, and an account without them skips.
 IN_NAMESPACES = ("fences", "clusters")
 AGENT = Permission("create", "pods", NAMESPACE, "exec")  # only the node agent needs it
-_SHOWN = 6  # permissions named in one error; an account that lacks more has no role at all
+_MAX_LISTED = 6  # permissions named in one error; an account that lacks more has no role at all
 _WIDTH = 120  # columns of the printed manifest
 
 
 def uses() -> list[str]:
-    """What rights are for, in the table's order: `look` is part of every run."""
-    return list(_table())
+    """Return the names of all permission groups in rbac.yaml, in order. Every run needs the group `look`."""
+    return list(_load_table())
 
 
 def uses_of(tags: Iterable[Collection[str]], absent: Collection[str] = ()) -> list[str]:
-    """The uses that scenarios with these tags have, but for those whose means are absent: they are skipped."""
-    each = ({_use_of(tag) for tag in one} for one in tags)
-    found = {use for some in each if not (RESTORES in some and RESTORES in absent) for use in some} - set(absent)
-    return [use for use in uses() if use == ALWAYS or use in found]
+    """Return the permission groups that scenarios with these tags need, except for the `absent` groups."""
+    needed: set[str] = set()
+    for scenario_tags in tags:
+        groups = {_group_for_tag(tag) for tag in scenario_tags}
+        if RESTORES in groups and RESTORES in absent:
+            continue  # the scenario is skipped, so it needs none of its groups
+        needed |= groups - set(absent)
+    return [group for group in uses() if group == ALWAYS or group in needed]
 
 
-def _use_of(tag: str) -> str:
-    return RESTORES if tag.startswith("needs.") and tag.endswith(".restore") else _USES.get(tag, "")
+def _group_for_tag(tag: str) -> str:
+    """Return the permission group that a scenario's tag requires, or ""."""
+    return RESTORES if tag.startswith("needs.") and tag.endswith(".restore") else _GROUP_BY_TAG.get(tag, "")
 
 
 def uses_promised(profile: Profile, *, machines: bool = True) -> list[str]:
-    """The uses that the scenarios have that this platform promises. `machines`: whether any could be made to fail."""
-    promised = [feature for file, feature in features_that_may_run() if runs_for(file, profile)]
-    tags = [{str(tag) for tag in one.effective_tags} for feature in promised for one in feature.walk_scenarios()]
+    """Return the permission groups that a profile's scenarios need. `machines`: whether node faults are possible."""
+    tags: list[set[str]] = []
+    for file, feature in features_that_may_run():
+        if runs_for(file, profile):
+            tags.extend(set(map(str, scenario.effective_tags)) for scenario in feature.walk_scenarios())
     return uses_of(tags, without_means(profile, machines=machines))
 
 
 def without_means(profile: Profile, *, machines: bool) -> list[str]:
-    """The uses whose scenarios are skipped on this platform. `machines`: whether any could be made to fail."""
-    outside = profile.outside.values()
-    only_asked = outside and not (profile.entries or profile.web)
-    means = {
-        "faults": not only_asked or any(one.fail_over or getattr(one, "restore", None) for one in outside),
-        "machines": machines and not only_asked,
+    """Return the permission groups that are not needed, because this platform skips their scenarios.
+
+    `machines` says whether the platform can inject node failures.
+    """
+    external_stores = profile.outside.values()
+    only_external = external_stores and not (profile.entries or profile.web)
+    applicable = {
+        "faults": not only_external
+        or any(store.fail_over or getattr(store, "restore", None) for store in external_stores),
+        "machines": machines and not only_external,
         "fences": not profile.lacks.network_policies,
         "clusters": profile.own.get("clusters"),
-        RESTORES: _copies(profile),
+        RESTORES: _restore_targets(profile),
     }
-    return [use for use, there in means.items() if not there]
+    return [group for group, applies in applicable.items() if not applies]
 
 
-def rights_of(profile: Profile, chosen: Iterable[str]) -> list[Permission]:
-    """Each right of these uses, once."""
-    places, copies = _places(profile), _copies(profile)
-    chosen = [use for use in chosen if use != RESTORES or copies]
-    of_stores = [rules for store in profile.stores.values() for rules in store.rbac()]
-    found = (
-        _right(verb, kind, places[place])
-        for use in chosen
-        for place, rules in (*_table()[use].items(), *(("system", one.get(use, {})) for one in of_stores))
-        if place in places
-        for verbs, kinds in rules.items()
-        for verb in verbs.split()
-        for kind in kinds
-    )
-    return list(dict.fromkeys([*found, *(_in_copies(profile) if RESTORES in chosen else ())]))
+def rights_of(profile: Profile, groups: Iterable[str]) -> list[Permission]:
+    """Return the RBAC permissions in these groups for a profile, without duplicates."""
+    namespaces, restore_targets = _namespaces_by_scope(profile), _restore_targets(profile)
+    groups = [group for group in groups if group != RESTORES or restore_targets]
+    store_tables = list(chain.from_iterable(store.rbac() for store in profile.stores.values()))
+    permissions: list[Permission] = []
+    for group in groups:
+        for scope, rules in _load_table()[group].items():
+            if scope in namespaces:
+                permissions += _expand_rules(rules, namespaces[scope])
+        for table in store_tables:
+            permissions += _expand_rules(table.get(group, {}), namespaces["system"])
+    if RESTORES in groups:
+        permissions += _restore_permissions(profile)
+    return list(dict.fromkeys(permissions))
 
 
-def _copies(profile: Profile) -> list[tuple[str, Sequence[str]]]:
-    """Each namespace for a restored copy, with the custom resources that are made there."""
-    return [one for store in profile.stores.values() for one in store.restored_in().items()]
+def _expand_rules(rules: Mapping[str, Iterable[str]], namespace: str | None) -> Iterator[Permission]:
+    """Yield a permission for each verb and resource in rules such as `{"get list": ["pods"]}`."""
+    for verbs, resources in rules.items():
+        for verb in verbs.split():
+            for resource in resources:
+                yield _parse_permission(verb, resource, namespace)
 
 
-def _in_copies(profile: Profile) -> Iterator[Permission]:
-    for place, custom in _copies(profile):
-        for verbs, kinds in _table()[RESTORES]["copies"].items():
-            yield from (_right(verb, kind, place) for verb in verbs.split() for kind in kinds)
-        for kind in custom:
-            yield from (Permission(verb, kind, place) for verb in ("get", "list", "create", "delete"))
+def _restore_targets(profile: Profile) -> list[tuple[str, Sequence[str]]]:
+    """Return each namespace that a backup is restored into, with the kinds of custom resource created there."""
+    return list(chain.from_iterable(store.restored_in().items() for store in profile.stores.values()))
+
+
+def _restore_permissions(profile: Profile) -> Iterator[Permission]:
+    """Yield the permissions that are needed to restore the profile's backups into their namespaces."""
+    for namespace, custom_kinds in _restore_targets(profile):
+        yield from _expand_rules(_load_table()[RESTORES]["copies"], namespace)
+        for kind in custom_kinds:
+            yield from (Permission(verb, kind, namespace) for verb in ("get", "list", "create", "delete"))
             yield Permission("get", kind, profile.cluster.namespace)
 
 
-def demand(cluster: Cluster, profile: Profile, chosen: Iterable[str]) -> None:
-    """Raises Refusal MISSING_RIGHT, naming what the account may not, when it lacks a right of these uses."""
+def demand(cluster: Cluster, profile: Profile, groups: Iterable[str]) -> None:
+    """Raise Refusal, with the missing permissions, if the account lacks any in these permission groups."""
     if may_do_anything(cluster):
         return
-    demanded = rights_of(profile, (use for use in chosen if use not in IN_NAMESPACES))
-    missing = [str(right) for right in lacking(cluster, demanded)]
+    required = rights_of(profile, (group for group in groups if group not in IN_NAMESPACES))
+    missing = [str(permission) for permission in lacking(cluster, required)]
     if missing:
-        more = f" and {len(missing) - _SHOWN} more" if len(missing) > _SHOWN else ""
+        more = f" and {len(missing) - _MAX_LISTED} more" if len(missing) > _MAX_LISTED else ""
         raise Refusal(
-            f"This account may not {', '.join(missing[:_SHOWN])}{more}.",
-            "Have them granted: `holdfast rights` prints the roles; or choose scenarios that need less.",
+            f"This account may not {', '.join(missing[:_MAX_LISTED])}{more}.",
+            "Have an administrator apply the roles that `holdfast rights` prints, or select other scenarios.",
             ExitCode.MISSING_RIGHT,
         )
 
 
-def why_not(cluster: Cluster, profile: Profile, use: str) -> str:
-    """Why the scenarios of a use that needs `allow.namespaces` are skipped; empty when the account may all of it."""
+def why_not(cluster: Cluster, profile: Profile, group: str) -> str:
+    """Return a skip reason if the account lacks a permission of a cluster-wide permission group, or ""."""
     if may_do_anything(cluster):
         return ""
-    allowing = profile.model_copy(update={"allow": profile.allow.model_copy(update={"namespaces": "asked"})})
-    if not (missing := lacking(cluster, rights_of(allowing, [use]))):
+    opted_in = profile.model_copy(update={"allow": profile.allow.model_copy(update={"namespaces": "asked"})})
+    if not (missing := lacking(cluster, rights_of(opted_in, [group]))):
         return ""
-    consent = "" if profile.allow.namespaces else " if the profile has `allow: {namespaces: ...}`"
-    return f"this account may not {missing[0]} in the whole cluster: `holdfast rights` prints the roles{consent}"
+    opt_in_hint = "" if profile.allow.namespaces else " if the profile has `allow: {namespaces: ...}`"
+    return f"this account may not {missing[0]} in the whole cluster: `holdfast rights` prints the roles{opt_in_hint}"
 
 
 def manifest(needed: Iterable[tuple[Profile, Iterable[str]]], user: str = "", *, privileged: bool = False) -> str:
-    """The suite's namespace and roles with exactly the rights of these profiles and uses, as YAML for `kubectl apply`.
+    """Return YAML for `kubectl apply`: holdfast's namespace, and roles for each profile and its permission groups.
 
-    They are given to `user`, or else to an account of the cluster made for the suite. `privileged`: the namespace
-    admits privileged pods although none of these profiles needs that.
+    The roles are bound to `user`, or else to holdfast's ServiceAccount. With `privileged`, the namespace admits
+    privileged pods even if none of these profiles needs that.
     """
-    by_home: dict[str, list[Permission]] = {}
-    every_use: set[str] = set()
-    for profile, chosen in needed:
-        every_use.update(granted := _granted(chosen))
-        by_home.setdefault(profile.cluster.namespace, []).extend(rights_of(profile, granted))
-    rights = {right for some in by_home.values() for right in some}
-    bodies = rbac_manifest.shared(user, privileged=privileged or AGENT in rights)
-    bodies += [body for home, some in by_home.items() for body in rbac_manifest.roles(home, some, user)]
-    bodies += drain.account() if Permission("patch", "nodes") in rights else []
-    bodies += janitor._node_reader() if "machines" in every_use else []
+    by_namespace: dict[str, list[Permission]] = {}
+    all_groups: set[str] = set()
+    for profile, groups in needed:
+        granted = _with_optional_groups(groups)
+        all_groups.update(granted)
+        by_namespace.setdefault(profile.cluster.namespace, []).extend(rights_of(profile, granted))
+    all_permissions = set(chain.from_iterable(by_namespace.values()))
+    bodies = rbac_manifest.shared(user, privileged=privileged or AGENT in all_permissions)
+    for namespace, permissions in by_namespace.items():
+        bodies += rbac_manifest.roles(namespace, permissions, user)
+    if Permission("patch", "nodes") in all_permissions:
+        bodies += drain.account()
+    if "machines" in all_groups:
+        bodies += janitor._node_reader()
     return yaml.safe_dump_all(bodies, sort_keys=False, width=_WIDTH)
 
 
-def _granted(chosen: Iterable[str]) -> list[str]:
-    """With the uses that no run demands before it begins."""
-    found = [*chosen, *_WELCOME]
-    return [*found, *_WITH_FAULTS] if "faults" in found else found
+def _with_optional_groups(groups: Iterable[str]) -> list[str]:
+    """Return these permission groups and the optional ones, which are granted but not required for a run."""
+    granted = [*groups, *_ALWAYS_GRANTED]
+    return [*granted, *_WITH_FAULTS] if "faults" in granted else granted
 
 
 @cache
-def _table() -> Mapping[str, Mapping[str, Mapping[str, list[str]]]]:
-    found: Mapping[str, Any] = yaml.safe_load(_TABLE.read_text(encoding="utf-8"))
-    return found
+def _load_table() -> Mapping[str, Mapping[str, Mapping[str, list[str]]]]:
+    """Load rbac.yaml: permission group -> scope -> verbs -> resources."""
+    table: Mapping[str, Any] = yaml.safe_load(_TABLE.read_text(encoding="utf-8"))
+    return table
 
 
-def _places(profile: Profile) -> dict[str, str | None]:
-    """Word of the table -> namespace, None for the whole cluster; an unnamed ingress controller is looked up."""
-    home = profile.cluster.namespace
-    places: dict[str, str | None] = {"cluster": None, "system": home, "own": NAMESPACE}
-    places |= {section: home for section in ("web", "quota") if getattr(profile, section)}
-    places |= {"daemonsets": home} if any(one.daemonset for one in profile.entries.values()) else {}
-    places |= {"web_anywhere": None} if profile.web else {}
-    if profile.allow.namespaces:
-        places |= {"namespaces": None} | ({"clusters": None} if profile.own.get("clusters") else {})
-        places |= {"pull_secret": None, "own_pull_secret": NAMESPACE} if profile.observer.pull_secret else {}
-    places |= {"agent": NAMESPACE} if profile.allow.node_agent else {}
-    if profile.allow.cordons and not (profile.lacks.evict or profile.lacks.destructive):
-        places |= {"nodes": None} | ({"all_pods": None} if profile.allow.drain else {})
+def _namespaces_by_scope(profile: Profile) -> dict[str, str | None]:
+    """Map each scope in rbac.yaml that applies to the profile to its namespace, or to None for the whole cluster."""
+    namespace = profile.cluster.namespace
+    scopes: dict[str, str | None] = {"cluster": None, "system": namespace, "own": NAMESPACE}
+    scopes |= {section: namespace for section in ("web", "quota") if getattr(profile, section)}
+    if any(workload.daemonset for workload in profile.entries.values()):
+        scopes["daemonsets"] = namespace
+    if profile.web:
+        scopes["web_anywhere"] = None
     for site in profile.web.values():
         if not (site.address or site.service):
-            places["entrance"] = site.entrance
-    return places
+            scopes["entrance"] = site.entrance  # if it is not named, the ingress controller is searched for
+    return scopes | _opt_in_scopes(profile)
 
 
-def _right(verb: str, word: str, namespace: str | None) -> Permission:
-    kind, _, name = word.partition("@")
+def _opt_in_scopes(profile: Profile) -> dict[str, str | None]:
+    """Map each scope in rbac.yaml that the profile's `allow` enables to its namespace, or to None for the cluster."""
+    scopes: dict[str, str | None] = {}
+    if profile.allow.namespaces:
+        scopes["namespaces"] = None
+        if profile.own.get("clusters"):
+            scopes["clusters"] = None
+        if profile.observer.pull_secret:
+            scopes |= {"pull_secret": None, "own_pull_secret": NAMESPACE}
+    if profile.allow.node_agent:
+        scopes["agent"] = NAMESPACE
+    if profile.allow.cordons and not (profile.lacks.evict or profile.lacks.destructive):
+        scopes["nodes"] = None
+        if profile.allow.drain:
+            scopes["all_pods"] = None
+    return scopes
+
+
+def _parse_permission(verb: str, resource: str, namespace: str | None) -> Permission:
+    """Create a permission for a resource as rbac.yaml writes it, such as `pods/exec` or `roles@holdfast-janitor`."""
+    kind, _, name = resource.partition("@")
     if "." in kind.partition("/")[0] and kind.count("/") > 1:  # <group>/<version>/<plural>
         return Permission(verb, kind, namespace, "", name)
     kind, _, subresource = kind.partition("/")

@@ -1,14 +1,25 @@
-# What the suite asks of a cluster: `holdfast rights` prints it as roles, a run asks for it before it
-# begins. Per use and place: verbs, and the kinds (with the part of an object after a slash, a name after an @).
-# Places: `system` is the namespace of the system under test, `entrance` that of the public way in, `own` the suite's.
-# `web`, `quota` and `daemonsets` are `system` again, for a profile that has such a thing; `agent` is `own` again with
-# allow.node_agent. `cluster` and, for a website, `web_anywhere` are the whole cluster, and only ever read.
-# A right to change anything cluster-wide stands under a place that needs a consent: `nodes` (allow.cordon), `all_pods`
-# (allow.drain) or `namespaces` (allow.namespaces). With the last, `clusters` is for a system that is given namespaces as
-# its clusters, and `pull_secret` and `own_pull_secret` are for a profile that names one.
-# A store adds what it needs itself: `rbac()` of its section.
+# The RBAC permissions that holdfast needs. `holdfast rights` prints them as roles, and a run checks them at its start.
+# The layout is permission group -> scope -> verbs -> resources. A subresource follows a slash, and a name follows an @.
+# A store adds its own permissions with `rbac()` in its profile section.
+#
+# Scopes in one namespace:
+#   system                        the namespace under test
+#   web, quota, daemonsets        the same, if the profile has a website, a quota or a DaemonSet
+#   entrance                      the ingress controller's namespace
+#   own                           holdfast's namespace
+#   agent                         the same, with allow.node_agent
+#   own_pull_secret               the same, with allow.namespaces, if the profile names a pull secret
+# Cluster-wide scopes that only read:
+#   cluster                       always
+#   web_anywhere                  if the profile has a website
+# Cluster-wide scopes that can change something, and therefore need an opt-in:
+#   nodes                         allow.cordon
+#   all_pods                      allow.drain
+#   namespaces                    allow.namespaces
+#   clusters                      allow.namespaces, for a system that uses namespaces as its clusters
+#   pull_secret                   allow.namespaces, if the profile names a pull secret
 
-look:  # every run: read the system, ask it from inside, bring the observer
+look:  # every run: read the system, query it from inside its pods, and install the observer
   cluster:
     get: [namespaces, apiservices]
     list: [nodes]
@@ -23,31 +34,31 @@ look:  # every run: read the system, ask it from inside, bring the observer
     get: [daemonsets]
   quota:
     list: [resourcequotas, limitranges]
-    create delete: [pods]  # an instance that is never run, to see what the quota refuses
+    create delete: [pods]  # a pod that never runs, to see what the quota rejects
   entrance:
     list: [pods]
   own:
     get: [daemonsets, configmaps]
-    list: [pods, leases, events]  # who is alive, what dead runs have left, why the observer may not run
+    list: [pods, leases, events]  # live runs, leftovers of dead runs, and why the observer cannot start
     create patch: [configmaps, daemonsets]
     # Plans and results of probes go to the observer through the API server.
     get create delete: [pods/proxy]
 
-metrics:  # scenarios tagged @needs.metrics; without it the report of all others does not say what the system used
+metrics:  # scenarios tagged @needs.metrics. Without it, the report shows no resource usage for the others
   system:
     list: [podmetrics]
 
-causes:  # never demanded: without it an IngressClass that no controller serves is only suspected, and only Ingresses are read
+causes:  # optional. Without it, an IngressClass without a controller cannot be confirmed, and only Ingresses are read
   web_anywhere:
     list: [ingressclasses]
   web:
     list: [httproutes, ingressroutes, routes]
 
-forwarding:  # never demanded: the way to the observer where the API server reaches no pod port
+forwarding:  # optional: reaches the observer where the API server cannot connect to pod ports
   own:
     get create: [pods/portforward]
 
-tidying:  # never demanded: without it the observer's token is kept in a ConfigMap, and what is superseded is only stopped
+tidying:  # optional. Without it, the observer's token is kept in a ConfigMap, and old versions are stopped, not deleted
   own:
     get create delete: [secrets]
     list delete: [daemonsets, configmaps]
@@ -58,13 +69,13 @@ faults:  # scenarios tagged @disruptive or @destructive
     get: [networkpolicies]
     patch: [deployments, deployments/scale, statefulsets, networkpolicies]
     create: [pods/eviction]
-    delete: [pods, replicasets]  # the version of a release that could not start
-    list create patch: [roles, rolebindings]  # of the janitor, who mends here
+    delete: [pods, replicasets]  # the ReplicaSet of a rollout that could not start
+    list create patch: [roles, rolebindings]  # for the janitor, which reverts faults here
   own:
-    get list create patch delete: [configmaps, leases]  # intents and signs of life
+    get list create patch delete: [configmaps, leases]  # fault records and heartbeats
     get create patch: [deployments, serviceaccounts, roles, rolebindings]  # the janitor
-    get create patch delete: [jobs, secrets]  # the load
-    list: [jobs]  # as the janitor may: nobody can give away what he has not
+    get create patch delete: [jobs, secrets]  # the load generator
+    list: [jobs]  # for the janitor's role: an account can grant only the permissions that it has
     get: [pods/log]
 
 uninstall:  # printed with `faults`. Without it, `holdfast uninstall` leaves the janitor to an administrator
@@ -74,11 +85,11 @@ uninstall:  # printed with `faults`. Without it, `holdfast uninstall` leaves the
     get: [roles, rolebindings]
     delete: ["roles@holdfast-janitor", "rolebindings@holdfast-janitor"]
 
-rollouts:  # printed with `faults`. Without it, only the release of a DaemonSet is skipped
+rollouts:  # printed with `faults`. Without it, only the rollout of a DaemonSet is skipped
   daemonsets:
     patch: [daemonsets]
 
-crashes:  # printed with `faults`. Without it, only a crash that no shell in the container can deliver is skipped
+crashes:  # printed with `faults`. Without it, only crashes that need an ephemeral container are skipped
   system:
     patch: [pods/ephemeralcontainers]
   clusters:
@@ -97,18 +108,18 @@ node_agent:  # printed with `faults`, and the namespace then admits privileged p
   agent:
     get create: [pods/exec]
 
-fences:  # scenarios tagged @needs.network_policies: strangers in a namespace of their own, whose name is made for them
+fences:  # scenarios tagged @needs.network_policies: probe pods in a temporary namespace with a generated name
   namespaces:
     create delete: [namespaces, networkpolicies]
     list: [namespaces]  # those that killed runs have left
     get create delete: [pods]
     get create: [pods/exec]
-  pull_secret:  # each stranger gets a copy
+  pull_secret:  # each probe pod gets a copy
     create delete: [secrets]
   own_pull_secret:
     get: [secrets]
 
-clusters:  # scenarios tagged @needs.own.clusters: namespaces that a system is given as clusters; nobody can give what he has not
+clusters:  # @needs.own.clusters: namespaces that a system uses as clusters. holdfast needs what it grants there
   namespaces:
     get list create delete: [namespaces]
     get list create patch delete: [deployments, services, configmaps]
@@ -120,7 +131,7 @@ clusters:  # scenarios tagged @needs.own.clusters: namespaces that a system is g
 restores:  # scenarios tagged @needs.<store>.restore; `copies` is each namespace that a profile names for a restored copy
   cluster:
     list: [storageclasses]  # one that retains volumes would keep the copy's data
-    get: [persistentvolumes]  # to see that they go
+    get: [persistentvolumes]  # to check that they are deleted
   system:
     get: [jobs]  # no object of a copy may have a live one's name
   copies:
@@ -128,10 +139,10 @@ restores:  # scenarios tagged @needs.<store>.restore; `copies` is each namespace
                              statefulsets, jobs, networkpolicies]
     get: [pods/log]
     list: [events]
-    get create patch: [roles, rolebindings]  # of the janitor, who removes the copy of a dead run
+    get create patch: [roles, rolebindings]  # for the janitor, which removes the copy of a dead run
     delete: ["roles@holdfast-janitor-copy"]
 
-machines:  # scenarios tagged @needs.node_power or @needs.node_network: the janitor looks whether machines are back
+machines:  # scenarios tagged @needs.node_power or @needs.node_network: the janitor checks that the nodes are back
   cluster:
     get: [nodes]
-    list: [clusterroles, clusterrolebindings]  # to see that it has its role, which is printed with this use
+    list: [clusterroles, clusterrolebindings]  # to check that the janitor has its role, printed with this group

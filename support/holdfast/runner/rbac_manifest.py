@@ -1,4 +1,4 @@
-"""Permissions as RBAC objects, named so that applying one team's never changes another's."""
+"""Builds RBAC objects from permissions. Their names ensure that applying one team's never changes another's."""
 
 from __future__ import annotations
 
@@ -17,57 +17,74 @@ _ACCOUNT = "suite"
 
 
 def shared(user: str, *, privileged: bool) -> list[Json]:
-    """holdfast's namespace, and the ServiceAccount unless a user is bound."""
-    namespace = _metadata(NAMESPACE, None)
-    namespace["labels"] |= _PRIVILEGED if privileged else {}
-    account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": _metadata(_ACCOUNT, NAMESPACE)}
-    return [{"apiVersion": "v1", "kind": "Namespace", "metadata": namespace}, *([] if user else [account])]
+    """Return the manifests that all teams share: holdfast's namespace and, without a `user`, its ServiceAccount."""
+    metadata = _metadata(NAMESPACE, None)
+    if privileged:
+        metadata["labels"] |= _PRIVILEGED
+    manifests: list[Json] = [{"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}]
+    if not user:
+        manifests.append({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": _metadata(_ACCOUNT, NAMESPACE)})
+    return manifests
 
 
 def is_privileged(namespace: Json) -> bool:
+    """Return whether a namespace is labelled with the Pod Security level `privileged`."""
     return bool(_PRIVILEGED.items() <= (namespace["metadata"].get("labels") or {}).items())
 
 
-def name_of(home: str, place: str | None, user: str) -> str:
-    """Of the role in `place` for the system in the namespace `home`. A namespace's name has no dot."""
+def name_of(system_namespace: str, role_namespace: str | None, user: str) -> str:
+    """Return the name of a role, unique to the tested namespace and the user.
+
+    Dots separate its parts, because a namespace's name cannot contain one.
+    """
     if user:
-        return f"{_NAME}.{home}.{hashlib.sha256(user.encode()).hexdigest()[:10]}"
-    return _NAME if place == home else f"{_NAME}.{home}"
+        return f"{_NAME}.{system_namespace}.{hashlib.sha256(user.encode()).hexdigest()[:10]}"
+    return _NAME if role_namespace == system_namespace else f"{_NAME}.{system_namespace}"
 
 
-def roles(home: str, rights: Iterable[Permission], user: str) -> Iterator[Json]:
-    """A role and its binding for each namespace of these permissions, and for the cluster."""
+def roles(system_namespace: str, permissions: Iterable[Permission], user: str) -> Iterator[Json]:
+    """Yield a Role and its binding for each namespace of these permissions, and a ClusterRole for
+    cluster-wide ones.
+    """
     account = {"kind": "ServiceAccount", "name": _ACCOUNT, "namespace": NAMESPACE}
     subject = {"kind": "User", "name": user, "apiGroup": _API} if user else account
-    by_place: dict[str | None, list[Permission]] = {}
-    for right in dict.fromkeys(rights):
-        by_place.setdefault(right.namespace, []).append(right)
-    for place, some in by_place.items():
-        kind, metadata = "Role" if place else "ClusterRole", _metadata(name_of(home, place, user), place)
-        metadata["labels"][RIGHTS_FOR] = home
+    by_namespace: dict[str | None, list[Permission]] = {}
+    for permission in dict.fromkeys(permissions):
+        by_namespace.setdefault(permission.namespace, []).append(permission)
+    for role_namespace, role_permissions in by_namespace.items():
+        kind, metadata = (
+            "Role" if role_namespace else "ClusterRole",
+            _metadata(name_of(system_namespace, role_namespace, user), role_namespace),
+        )
+        metadata["labels"][RIGHTS_FOR] = system_namespace
         head = {"apiVersion": f"{_API}/v1", "kind": kind, "metadata": metadata}
-        yield {**head, "rules": _rules(some)}
+        yield {**head, "rules": _rules(role_permissions)}
         reference = {"apiGroup": _API, "kind": kind, "name": metadata["name"]}
         yield {**head, "kind": f"{kind}Binding", "roleRef": reference, "subjects": [subject]}
 
 
-def _rules(rights: Collection[Permission]) -> list[Json]:
-    """Rules of RBAC: kinds of one group with the same verbs share one."""
+def _rules(permissions: Collection[Permission]) -> list[Json]:
+    """Convert permissions into RBAC rules. Resources of one API group with the same verbs share a rule."""
     verbs: dict[tuple[str, str, str], list[str]] = {}
-    for right in rights:
-        known = kind_of(right.kind)
-        resource = f"{known.plural}/{right.subresource}" if right.subresource else known.plural
-        verbs.setdefault((known.group, resource, right.name), []).append(right.verb)
-    shared: dict[tuple[str, tuple[str, ...], str], list[str]] = {}
+    for permission in permissions:
+        kind = kind_of(permission.kind)
+        resource = f"{kind.plural}/{permission.subresource}" if permission.subresource else kind.plural
+        verbs.setdefault((kind.group, resource, permission.name), []).append(permission.verb)
+    resources_by_rule: dict[tuple[str, tuple[str, ...], str], list[str]] = {}
     for (group, resource, name), allowed in verbs.items():
-        shared.setdefault((group, tuple(sorted(allowed)), name), []).append(resource)
-    return [
-        {"apiGroups": [group], "resources": sorted(resources), "verbs": list(allowed)}
-        | ({"resourceNames": [name]} if name else {})
-        for (group, allowed, name), resources in sorted(shared.items())
-    ]
+        resources_by_rule.setdefault((group, tuple(sorted(allowed)), name), []).append(resource)
+    rules: list[Json] = []
+    for (group, rule_verbs, name), resources in sorted(resources_by_rule.items()):
+        rule = {"apiGroups": [group], "resources": sorted(resources), "verbs": list(rule_verbs)}
+        if name:
+            rule["resourceNames"] = [name]
+        rules.append(rule)
+    return rules
 
 
 def _metadata(name: str, namespace: str | None) -> Json:
-    own = {"name": name, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
-    return own | ({"namespace": namespace} if namespace else {})
+    """Return the metadata of an object that is labelled as managed by holdfast."""
+    metadata: Json = {"name": name, "labels": {"app.kubernetes.io/managed-by": "holdfast"}}
+    if namespace:
+        metadata["namespace"] = namespace
+    return metadata

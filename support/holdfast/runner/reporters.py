@@ -14,23 +14,26 @@ from holdfast.runner import workspace
 
 
 class TimedSummary(SummaryReporter):  # type: ignore[misc]
-    """behave's own, which begins to count when the first feature has ended, and adds some scenarios twice."""
+    """behave's summary with the run's real duration. behave starts its clock late, and counts some scenarios twice."""
 
     def __init__(self, config: Any) -> None:
         super().__init__(config)
-        self._begun = time.monotonic()
+        self._started_at = time.monotonic()
 
     @property
     def duration(self) -> float:
         """Seconds since the run began."""
-        return time.monotonic() - self._begun
+        return time.monotonic() - self._started_at
 
     @duration.setter
     def duration(self, _: float) -> None:
-        """behave adds the length of each feature here."""
+        """Ignore the value. behave tries to add each feature's duration here."""
 
     def _do_print_problematic_scenarios(self, kind: str, scenarios: list[Any], stream: Any = None) -> None:
-        shown = [SimpleNamespace(location=workspace.shown(one.location), name=one.name) for one in scenarios]
+        """List the failed scenarios with locations that can be passed back on the command line."""
+        shown = [
+            SimpleNamespace(location=workspace.shown(scenario.location), name=scenario.name) for scenario in scenarios
+        ]
         super()._do_print_problematic_scenarios(kind, shown, stream)
 
 

@@ -1,4 +1,4 @@
-"""`holdfast test --failed`: what was red in the last run is run again, and its report shows both attempts."""
+"""`holdfast test --failed` reruns the failed and inconclusive scenarios. The report shows both attempts."""
 
 from __future__ import annotations
 
@@ -17,55 +17,60 @@ from holdfast.report.redaction import redact
 from holdfast.report.verdict import result_of
 from holdfast.runner.earlier_selections import narrow_again
 
-ARGUMENTS = ("-D", "only_failed=yes")  # for behave, beside the folder of the run in HOLDFAST_RUN_DIR
-DONE = "done"  # for behave's -D: scenarios that this run has judged already in a pod that was lost, with commas
-OWN = "*"  # among folders of features: a user's own, which run for any profile
-RED_STEP = ".red"  # ends the name of a file beside the results
+ARGUMENTS = ("-D", "only_failed=yes")  # for behave; HOLDFAST_RUN_DIR names the folder of the run
+DONE = "done"  # for behave's -D: the comma-separated ids of the scenarios that a lost runner pod had finished
+OWN = "*"  # in a set of feature folders: the user's own features, which run for any profile
+RED_STEP = ".red"  # the suffix of the file that records a failed step, in the results folder
 
 
 def last_run() -> tuple[Path, set[str]]:
-    """The folder of the last run, and the folders of the features that were red in it. Raises Refusal without any."""
+    """Return the last run's folder, and the feature folders that had failures. Raise Refusal if nothing failed."""
     results = report.newest_results()
-    red = [result_of(told) for told in red_results(results).values()]
-    if not red:
-        sentence = f"Nothing was red in the last run ({results.parent.name}), so nothing is run again."
-        raise Refusal(sentence, "Without --failed everything is run.", ExitCode.NOTHING_RUN)
-    return results.parent, {OWN if one.own else one.folder for one in red}
+    failed = [result_of(document) for document in red_results(results).values()]
+    if not failed:
+        problem = f"Nothing failed in the last run ({results.parent.name}), so there is nothing to rerun."
+        raise Refusal(problem, "Leave out --failed to run everything.", ExitCode.NOTHING_RUN)
+    return results.parent, {OWN if result.own else result.folder for result in failed}
 
 
 def note_red_step(config: Any, scenario: Any, step: Any) -> None:
-    """In a pod, writes down at once that a step was red: its result comes only after the clean-up."""
+    """In an in-cluster run, record a failed step at once: the pod may be lost before the result is written."""
     if DONE in config.userdata and step.status.has_failed():
         (results_dir() / f"{history_id_of(scenario)}{RED_STEP}").write_text(redact(step.name), encoding="utf-8")
 
 
 def leave_out(features: Iterable[Any], config: Any) -> None:
-    """Leaves out every scenario that is done and, with ARGUMENTS, that was not red in the end in this run's results.
+    """Deselect the scenarios that an earlier runner pod has finished and, with --failed, those that did not fail.
 
-    One that was red when its pod was lost gets no second chance: it is reported.
+    A scenario that had a failed step when its pod was lost is reported, and is not run again.
     """
-    red = red_results(results_dir()) if config.userdata.getbool("only_failed") else None
-    if red is None and DONE not in config.userdata:
+    failed = red_results(results_dir()) if config.userdata.getbool("only_failed") else None
+    if failed is None and DONE not in config.userdata:
         return
-    scenarios = [one for feature in features for one in feature.walk_scenarios()]
-    _tell_renamed(red or {}, set(map(history_id_of, scenarios)))
+    scenarios: list[Any] = []
+    for feature in features:
+        scenarios += feature.walk_scenarios()
+    _warn_about_renamed(failed or {}, set(map(history_id_of, scenarios)))
     for scenario in scenarios:
-        name = history_id_of(scenario)
-        if name in config.userdata.get(DONE, "") or (red is not None and name not in red):
+        history_id = history_id_of(scenario)
+        if history_id in config.userdata.get(DONE, "") or (failed is not None and history_id not in failed):
             scenario.mark_skipped()
-        elif (note := results_dir() / f"{name}{RED_STEP}").exists():
-            step = note.read_text(encoding="utf-8")
-            report_lost(config, scenario, f'The step "{step}" was red; then the pod was lost that knew why.')
+        elif (marker := results_dir() / f"{history_id}{RED_STEP}").exists():
+            step = marker.read_text(encoding="utf-8")
+            report_lost(config, scenario, f'The step "{step}" failed, and the details were lost with the runner pod.')
             scenario.mark_skipped()
-        elif red and (told := narrow_again(scenario, red[name].get("description", ""))):
-            sys.stdout.write(f"{told}\n")
+        elif failed and (message := narrow_again(scenario, failed[history_id].get("description", ""))):
+            sys.stdout.write(f"{message}\n")
 
 
-def _tell_renamed(red: Mapping[str, Any], existing: set[str]) -> None:
-    """A result is found again by the titles of its feature and scenario. Raises Refusal when none is."""
-    if ids := sorted({one for name in red.keys() - existing for one in result_of(red[name]).promises}):
-        sentence = "Red results match no scenario of these features: they were renamed since, as by an upgrade."
+def _warn_about_renamed(failed: Mapping[str, Any], existing: set[str]) -> None:
+    """Warn about failed results whose feature and scenario titles no longer exist. Raise Refusal if none exists."""
+    unmatched_promises: set[str] = set()
+    for history_id in failed.keys() - existing:
+        unmatched_promises.update(result_of(failed[history_id]).promises)
+    if ids := sorted(unmatched_promises):
+        problem = "Scenarios that failed in the last run were not found. An upgrade or an edit may have renamed them."
         remedy = f"Run their promises: holdfast test --tags '@{' or @'.join(ids)}'."
-        if existing.isdisjoint(red):
-            raise Refusal(sentence, remedy, ExitCode.NOTHING_RUN)
-        sys.stdout.write(f"{sentence} {remedy}\n")
+        if existing.isdisjoint(failed):
+            raise Refusal(problem, remedy, ExitCode.NOTHING_RUN)
+        sys.stdout.write(f"{problem} {remedy}\n")

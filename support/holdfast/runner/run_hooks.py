@@ -1,4 +1,4 @@
-"""What the maker of a cluster does around a run. On an existing cluster that is nothing."""
+"""Hooks with which the lab prepares its test clusters for a run. On an existing cluster they change nothing."""
 
 # ruff: noqa: ARG002 - the arguments are for the subclass
 
@@ -23,18 +23,18 @@ class RunRequest:
 
     run: str  # its id
     arguments: Sequence[str]  # for behave
-    nodes: int  # of a cluster that has to be made
-    red_folders: Set[str] | None  # with --failed: the folders of the features that were red
+    nodes: int  # how many, if a cluster has to be created
+    red_folders: Set[str] | None  # with --failed: the feature folders that had failures
 
 
 class Scheduler:
-    """Decides which systems run while a scenario has the cluster for itself. This one leaves all as they are."""
+    """Pauses other systems while a scenario needs the whole cluster. This base class pauses nothing."""
 
     def make_for(self, *namespaces: str) -> None:
-        """Gives the host's capacity to the systems of these namespaces."""
+        """Give the host's capacity to the systems in these namespaces, by pausing the others."""
 
     def give_back(self) -> None:
-        """Undoes `make_for`."""
+        """Resume the systems that `make_for` has paused."""
 
 
 class RunHooks:
@@ -42,28 +42,30 @@ class RunHooks:
 
     @contextmanager
     def prepared(self, where: Choice, request: RunRequest, steps: Steps) -> Iterator[None]:
-        """Keeps the cluster ready for `holdfast test` during the block. Raises Refusal."""
+        """Keep the cluster ready for `holdfast test` during the block. Raise Refusal if that is not possible."""
         where.connect()
         yield
 
     def catch_up(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:
-        """Installs what scenarios with these tags still need when behave has started."""
+        """Once behave has started, install any missing components that the scenarios need. Each is given by
+        its tags.
+        """
 
     def scheduler(self, profiles: Collection[str]) -> Scheduler:
-        """Returns the scheduler for a run with the profiles of these names."""
+        """Return the scheduler that shares the host between the systems of these profiles."""
         return Scheduler()
 
     def why_undelivered(self, profile: str) -> str:
-        """Says why `prepared` had to leave out the system of a profile; empty if it did not."""
+        """Return why a profile's system could not be deployed, or "" if there was no problem."""
         return ""
 
     def why_no_metrics(self) -> str:
-        """Gives the reason for skipping a scenario when the cluster serves no metrics API."""
+        """Return the skip reason for a cluster that serves no metrics API."""
         return "there is no metrics API"
 
 
 def hooks_for(platform: ClusterProvider) -> RunHooks:
-    """Returns the hooks for a cluster. Only one that the lab has made loads the lab's."""
+    """Return the run hooks for a cluster. The lab's hooks are imported only for a cluster that it has created."""
     if platform.name == EXISTING:
         return RunHooks()
     return cast(RunHooks, resolve_name(lab.installed().run_hooks)(platform))

@@ -35,7 +35,7 @@ from holdfast.report.folders import refuse_unwritable, results_dir
 from holdfast.report.labels import separate_duplicates, system_of
 from holdfast.runner import formatter_setup, outline_rows, shared_faults, team_hooks, workspace
 from holdfast.runner.console.formatter import ConsoleFormatter
-from holdfast.runner.order import harm_of, is_chosen
+from holdfast.runner.order import harm_of, selected_scenarios
 from holdfast.runner.reading import allure_plan, mistakes, selection, topics
 from holdfast.runner.reading.spelling import respell
 from holdfast.runner.reporters import replace_reporters
@@ -52,8 +52,7 @@ from holdfast.runner.workspace import refuse_foreign_start as refuse_foreign_sta
 # behave has no setting for how it reads a file, and knows neither byte order marks nor no-break spaces.
 parser.parse_file = lambda filename, language=None: read(Path(filename), language)
 
-_PUT_OFF = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are skipped whatever the selection says
-_UNKNOWN = "a sentence does not exist."
+_DISABLING_TAG = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are skipped whatever the selection says
 
 
 class HoldfastRunner(Runner):  # type: ignore[misc]
@@ -66,8 +65,8 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def __init__(self, config: Any) -> None:
         super().__init__(config)
         self.has_console = workspace.has_console(config) and not config.dry_run
-        self.unread = False  # whether the console's reader has gone
-        self._reports = any(name.endswith(":HoldfastFormatter") for name in config.format or ())
+        self.unread = False  # whether the reader of the console has closed the pipe
+        self._writes_report = any(name.endswith(":HoldfastFormatter") for name in config.format or ())
         self._loading = ExitStack()
         self.uses_holdfast = False  # stays False for an unrelated behave project, with its own hooks, tags and steps
         self.loaded_environment: dict[str, Any] | None = None  # set by `handover`, so that environment.py runs once
@@ -78,36 +77,40 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         sys.stdout = cast(TextIO, WithoutRunnerName(sys.stdout))
 
     def run(self) -> bool:
-        """Whether the run has failed. A refusal ends the program with its sentence and its own exit code."""
+        """Run behave, and return whether the run failed. Raise SystemExit where holdfast has a more
+        specific exit code.
+        """
         if isinstance(sys.stdout, WithoutRunnerName):
             sys.stdout = sys.stdout.stream
         print_anything()
         end_with_caller()
-        self._until_the_end("The run ended before its results were written.\nThe console says why.")
+        self._write_placeholder_junit("The run ended before its results were written.\nThe console says why.")
         try:
             with self._loading:
                 self._loading.enter_context(loading())
                 failed = self._run_on_console() if self.has_console else bool(super().run())
         except Refusal as refusal:
-            self._until_the_end(f"The tests could not begin: {refusal}")
+            self._write_placeholder_junit(f"The tests could not begin: {refusal}")
             sys.stdout.flush()
             sys.stderr.write(f"{refusal}\n")
             raise SystemExit(int(refusal.exit_code)) from refusal
         finally:
             use_workspace_of(None)
-        self._tell_unknown_sentences()
+        self._print_undefined_steps()
         if self.unread:
             raise SystemExit(int(ExitCode.UNREAD))
         code = ExitCode.PROMISE_BROKEN if self.aborted else exit_code(self.features)
         if self.undefined_steps and self.uses_holdfast and code != ExitCode.STOPPED:
-            statuses = {scenario.status.name for scenario in self._chosen()}
+            statuses = {scenario.status.name for scenario in self._selected_scenarios()}
             raise SystemExit(int(ExitCode.PROMISE_BROKEN if "failed" in statuses else ExitCode.USAGE))
         if failed and code != ExitCode.PROMISE_BROKEN:
-            raise SystemExit(int(code))  # behave itself has only 0 and 1 to say
+            raise SystemExit(int(code))  # behave itself exits only with 0 or 1
         return failed
 
     def _run_on_console(self) -> bool:
-        """Says that it lives until the console does, and ends with the table of promises."""
+        """Run behave with a heartbeat while it loads, then print the table of promises. Return whether the
+        run failed.
+        """
         try:
             with self._loading:
                 self._loading.enter_context(HEARTBEAT.during("reading features and steps"))
@@ -116,32 +119,35 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             for console in self._consoles():
                 console.close()
                 self.unread |= bool(console.screen and console.screen.unread)
-        if self._reports and self.config.summary and self.uses_holdfast:
+        if self._writes_report and self.config.summary and self.uses_holdfast:
             from holdfast.report.model import read_run  # an early refusal must not wait for these
             from holdfast.runner.conclusion import verdict_of
             from holdfast.runner.console.promises import print_table
 
             print_table(read_run(results_dir(), verdict_of(results_dir())), sys.stdout, self.config)
-        if self._reports and self.uses_holdfast:
+        if self._writes_report and self.uses_holdfast:
             from holdfast.runner.console.left_data import print_left_data
 
             print_left_data(results_dir(), sys.stdout)
         return failed
 
     def _consoles(self) -> list[ConsoleFormatter]:
-        return [one for one in self.formatters if isinstance(one, ConsoleFormatter)]
+        """Return the formatters of this run that are holdfast's console."""
+        return [formatter for formatter in self.formatters if isinstance(formatter, ConsoleFormatter)]
 
-    def _until_the_end(self, words: str) -> None:
-        """CI must not find the JUnit file of an earlier run, however this one ends."""
+    def _write_placeholder_junit(self, message: str) -> None:
+        """With --junit, write a JUnit file with this error, so that CI never picks up the file of an earlier run."""
         if self.config.junit and not self.config.dry_run:
-            junit.write_trouble(words, Path(self.config.junit_directory) / junit.FILE)
+            junit.write_trouble(message, Path(self.config.junit_directory) / junit.FILE)
 
     def setup_paths(self) -> None:
-        """Features run with the workspace's hooks and steps wherever they lie, unless they have their own."""
+        """Find the project's folder. Features use the workspace's hooks and steps, unless they have their own."""
         project = workspace.other_project(self.config)
         if project is None:
-            hooked = (home for home in workspace.homes() if (home / self.config.environment_file).is_file())
-            project = next(hooked, workspace_dir())
+            with_environment = (
+                candidate for candidate in workspace.homes() if (candidate / self.config.environment_file).is_file()
+            )
+            project = next(with_environment, workspace_dir())
         elif not workspace.imports_hooks(project / self.config.environment_file):
             super().setup_paths()
             return
@@ -160,12 +166,12 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         return workspace.homes() if project in workspace.homes() else [project]
 
     def load_hooks(self, filename: str | None = None) -> None:
-        """Ours, combined with those of the workspace's environment.py if there is one."""
+        """Load holdfast's hooks, and combine them with those in the workspace's environment.py if there is one."""
         if self.loaded_environment is None:
             super().load_hooks(filename)
         else:
             self.hooks = self.loaded_environment
-        if self._reports:
+        if self._writes_report:
             self._allure_folders += formatter_setup.remove_allure_hooks(self.hooks)
         has_default_hook = isinstance(getattr(self.hooks["before_all"], "__self__", None), Runner)
         if not self.uses_holdfast:
@@ -181,7 +187,7 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             self.config.setup_logging()
 
     def load_step_definitions(self, extra_step_paths: Iterable[str] | None = None) -> None:
-        """The shipped steps, then the workspace's."""
+        """Load the shipped steps, then the workspace's."""
         if not self.uses_holdfast:
             super().load_step_definitions(extra_step_paths)
             return
@@ -195,47 +201,57 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
             return
         from holdfast.runner import vocabulary
 
-        folders = [home / self.config.steps_dir for home in self._project_folders() if home != shipped_dir()]
-        own = [str(folder) for folder in folders if folder.is_dir()]
+        folders = [project / self.config.steps_dir for project in self._project_folders() if project != shipped_dir()]
+        team_folders = [str(folder) for folder in folders if folder.is_dir()]
         if "everything" in self.config.userdata:
             vocabulary.load()
         else:
-            named = selection.locations(self.config, lambda _: None)
+            locations = selection.locations(self.config, lambda _: None)
             # Without a profile, the cluster tells whose steps are needed. A team's own files may use any system's.
-            theirs = own or {system_of(one.filename) for one in named} - {*SYSTEMS, *GENERAL}
-            if not (theirs or self.config.dry_run or profile_names()):
+            has_team_files = team_folders or {system_of(location.filename) for location in locations} - {
+                *SYSTEMS,
+                *GENERAL,
+            }
+            if not (has_team_files or self.config.dry_run or profile_names()):
                 choice.settle_profiles(choice.chosen())
-            vocabulary.load(one.filename for one in self._in_play(named))
+            vocabulary.load(location.filename for location in self._applicable_features(locations))
         if self.config.use_nested_step_modules:
-            own += [below for folder in own for below in select_subdirectories(folder)]
+            for team_folder in list(team_folders):
+                team_folders += select_subdirectories(team_folder)
         try:
-            load_step_modules([*own, *(extra_step_paths or ())])
+            load_step_modules([*team_folders, *(extra_step_paths or ())])
         except AmbiguousStep as error:
             raise Refusal(f"A step is defined twice: {error}.", "Reword or remove yours.", ExitCode.USAGE) from error
 
-    def _in_play(self, features: Iterable[Any]) -> list[Any]:
-        """The features or locations whose steps are needed: in a real run not those that no chosen profile promises."""
+    def _applicable_features(self, features: Iterable[Any]) -> list[Any]:
+        """Return the features or locations that apply to a selected profile. In a dry run, return all of them."""
         profiles = [] if self.config.dry_run else [load_profile(name) for name in profile_names()]
-        return [one for one in features if not profiles or may_run(one.filename, profiles)]
+        return [feature for feature in features if not profiles or may_run(feature.filename, profiles)]
 
     def run_with_paths(self) -> bool:
-        """Refuses what cannot be meant before hooks and steps are loaded: that takes most of five seconds."""
+        """Check the selection and the cluster connection, then run. Return whether the run failed.
+
+        The checks come first, because loading hooks and steps takes almost five seconds.
+        """
         if self.uses_holdfast:
             if not self.config.dry_run:
                 selection.refuse_mistakes_of(self.config, shipped=False)
                 refuse_unwritable()
                 choice.settle(lambda line: sys.stdout.write(f"{line}\n")).connect()
             selection.refuse_mistakes_of(self.config)
-        if (self.uses_holdfast or self._reports) and not self.config.dry_run:
+        if (self.uses_holdfast or self._writes_report) and not self.config.dry_run:
             self._allure_folders = [folder.absolute() for folder in formatter_setup.allure_folders(self.config)]
             for folder in self._allure_folders:
                 result_files.prepare_export(folder)
             formatter_setup.put_holdfast_first(self.config)
-            self._reports = True
+            self._writes_report = True
         return bool(super().run_with_paths())
 
     def run_model(self, features: Iterable[Any] | None = None) -> bool:
-        """Runs these features as they are, or else what the hook `before_features` makes of those that were named."""
+        """Select, validate and run the loaded features, and return whether the run failed.
+
+        If `features` is given, as in a worker, they are run as they are.
+        """
         if features is not None:
             self._loading.close()
             return bool(super().run_model(features))
@@ -244,25 +260,25 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         allure_plan.deselect_unplanned(self.features, sys.stdout.write)
         topics.make_way(self.features, self.config)
         shared_faults.divide(self.features, self.config)
-        in_play = self._in_play(self.features) if self.uses_holdfast else self.features
-        meant = [one for one in in_play if selection.may_be_meant(Path(one.filename), self.config)]
-        mistakes.refuse(mistakes.steps_in_descriptions(meant, the_step_registry))
-        respell(self._chosen(in_play), the_step_registry)
+        applicable = self._applicable_features(self.features) if self.uses_holdfast else self.features
+        selectable = [feature for feature in applicable if selection.may_be_meant(Path(feature.filename), self.config)]
+        mistakes.refuse(mistakes.steps_in_descriptions(selectable, the_step_registry))
+        respell(self._selected_scenarios(applicable), the_step_registry)
         if self.uses_holdfast:
             refuse_hidden_harm(self.features, self.config, the_step_registry)
             refuse_foreign_parts(self.features, self.config, the_step_registry)
         if self.config.dry_run:
-            return self._try_out()
+            return self._dry_run()
         if "before_features" in self.hooks:
             self.features = self.hooks["before_features"](self.features, self.config)
         self._deselect_other_systems()
         leave_out(self.features, self.config)
         outline_rows.remember_selection(self.features)
         if self.loaded_environment is not None:
-            refuse_faults_without_configuration(self._chosen())
+            refuse_faults_without_configuration(self._selected_scenarios())
         StopNote(results_dir()).remove()
         if self.uses_holdfast:
-            self._refuse_unknown_sentences()
+            self._reject_undefined_steps()
         replace_reporters(self.config)
         self._loading.close()
         try:
@@ -274,110 +290,138 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
     def _deselect_other_systems(self) -> None:
         """Keep the shipped features of systems that are not under test out of the report, unless a path names them."""
         others = [feature for feature in self.features if subject_of(feature).missing and not is_own(feature.filename)]
-        if self._has_default_paths and len(self._chosen(others)) < len(self._chosen()):
+        if self._has_default_paths and len(self._selected_scenarios(others)) < len(self._selected_scenarios()):
             for feature in others:
                 feature.mark_skipped()
 
-    def _try_out(self) -> bool:
-        """A dry run. behave's summary would say that nothing has passed; asked was whether the sentences exist."""
-        summaries = [one for one in self.config.reporters if isinstance(one, SummaryReporter)]
-        self.config.reporters[:] = [one for one in self.config.reporters if one not in summaries]
+    def _dry_run(self) -> bool:
+        """Do a dry run, and return whether it failed.
+
+        It reports whether all steps are defined, instead of behave's summary, which would say that nothing passed.
+        """
+        summaries = [reporter for reporter in self.config.reporters if isinstance(reporter, SummaryReporter)]
+        self.config.reporters[:] = [reporter for reporter in self.config.reporters if reporter not in summaries]
         failed = bool(super().run_model())
         if summaries and not self.undefined_steps:
-            sys.stdout.writelines(f"\n{one}\n" for one in _irreversible(self._chosen()))
-            sys.stdout.write("\nAll sentences exist.\n" if self._chosen() else "\nNo scenario was chosen.\n")
+            sys.stdout.writelines(
+                f"\n{warning}\n" for warning in _irreversible_action_warnings(self._selected_scenarios())
+            )
+            sys.stdout.write(
+                "\nAll steps are defined.\n" if self._selected_scenarios() else "\nNo scenario was selected.\n"
+            )
         return failed
 
-    def _tell_unknown_sentences(self) -> None:
+    def _print_undefined_steps(self) -> None:
         """Suggest similar steps for each undefined one. For a team's own features, also print behave's snippets."""
         if self.undefined_steps and self.config.show_snippets:
-            told = "\n".join(unknown_sentences(self.undefined_steps, the_step_registry))
+            suggestions = "\n".join(unknown_sentences(self.undefined_steps, the_step_registry))
             sys.stdout.write(
-                f"\n{told}\n`holdfast steps` lists all sentences, `holdfast steps WORD` those about a word.\n"
-                "`holdfast upgrade` rewrites the sentences of an earlier release.\n"
+                f"\n{suggestions}\n`holdfast steps` lists all steps, and `holdfast steps WORD` searches them.\n"
+                "`holdfast upgrade` rewrites the steps of an earlier release.\n"
             )
-            own_steps = [step for step in self.undefined_steps if is_own(step.filename)]
-            print_undefined_step_snippets(own_steps, stream=sys.stdout, colored=False)
+            team_steps = [step for step in self.undefined_steps if is_own(step.filename)]
+            print_undefined_step_snippets(team_steps, stream=sys.stdout, colored=False)
         self.config.show_snippets = False
 
     def run_all(self) -> bool:
-        """Runs the features of this runner; whether the run has failed."""
-        for feature in (one for one in self.features if subject_of(one).missing):
-            feature.run = partial(self._unprinted, feature.run)
-        for screen in filter(None, (one.screen for one in self._consoles())):
-            screen.board.total = sum(not subject_of(one.feature).missing for one in self._chosen())
+        """Run the prepared features in this process, and return whether the run failed."""
+        for feature in self.features:
+            if subject_of(feature).missing:
+                feature.run = partial(self._run_silently, feature.run)
+        for screen in filter(None, (console.screen for console in self._consoles())):
+            screen.board.total = sum(
+                not subject_of(scenario.feature).missing for scenario in self._selected_scenarios()
+            )
         return bool(super().run_model())
 
-    def _unprinted(self, run: Callable[[Any], bool], runner: Any) -> bool:
-        """What no profile promises is skipped in the report; on the console it would bury what was asked for."""
+    def _run_silently(self, run: Callable[[Any], bool], runner: Any) -> bool:
+        """Run a feature without console output, and return whether it failed.
+
+        Features that no profile covers appear as skipped in the report. On the console they would bury the real
+        results.
+        """
         formatters = runner.formatters
-        runner.formatters = [one for one in formatters if not one.stdout_mode]
+        runner.formatters = [formatter for formatter in formatters if not formatter.stdout_mode]
         try:
             return run(runner)
         finally:
             runner.formatters = formatters
 
     def feature_locations(self) -> list[Any]:
-        """The places to run, each file once. Raises Refusal when one that may be meant has mistakes."""
+        """Return the feature locations to run, grouped by file. Raise Refusal if a selected file is invalid."""
         return selection.locations(self.config, sys.stdout.write)
 
-    def _chosen(self, among: Iterable[Any] | None = None) -> list[Any]:
-        features = self.features if among is None else among
-        return [one for feature in features for one in feature.walk_scenarios() if is_chosen(one, self.config)]
+    def _selected_scenarios(self, among: Iterable[Any] | None = None) -> list[Any]:
+        """Return the scenarios that the command line selects from these features, by default from all."""
+        return list(selected_scenarios(self.features if among is None else among, self.config))
 
-    def _refuse_unknown_sentences(self) -> None:
-        """Found only when its turn has come, one would cost the faults before it."""
-        promised = (one for one in self._chosen() if not subject_of(one.feature).missing)
-        due = list(filter(_is_due, promised))
+    def _reject_undefined_steps(self) -> None:
+        """Raise Refusal if a step is undefined. Finding that out in mid-run would waste the faults before it."""
+        with_target = (scenario for scenario in self._selected_scenarios() if not subject_of(scenario.feature).missing)
+        to_check = list(filter(_is_enabled, with_target))
         if self.team_hooks & team_hooks.MAY_SKIP:  # such as by active tags; harmless scenarios can fail in their turn
-            due = [scenario for scenario in due if harm_of(scenario.effective_tags) or not is_own(scenario.filename)]
-        steps = (step for scenario in due for step in scenario.all_steps)
-        self.undefined_steps.extend(step for step in steps if not the_step_registry.find_step_definition(step))
+            to_check = [
+                scenario for scenario in to_check if harm_of(scenario.effective_tags) or not is_own(scenario.filename)
+            ]
+        for scenario in to_check:
+            for step in scenario.all_steps:
+                if not the_step_registry.find_step_definition(step):
+                    self.undefined_steps.append(step)
         if self.undefined_steps:
-            self._tell_unknown_sentences()
-            raise Refusal(f"{self.undefined_steps[0].location}: {_UNKNOWN}", "No scenario was run.", ExitCode.USAGE)
+            self._print_undefined_steps()
+            problem = f"{self.undefined_steps[0].location}: a step is undefined."
+            raise Refusal(problem, "No scenario was run.", ExitCode.USAGE)
 
 
-def _is_due(scenario: Any) -> bool:
-    return not any(map(_PUT_OFF.fullmatch, scenario.effective_tags))
+def _is_enabled(scenario: Any) -> bool:
+    """Return whether a scenario is neither tagged @wip nor quarantined."""
+    return not any(map(_DISABLING_TAG.fullmatch, scenario.effective_tags))
 
 
 def exit_code(features: Iterable[Any]) -> ExitCode:
-    """How a red run ends: with a refusal's own code when that refusal was its only trouble, else PROMISE_BROKEN.
+    """Return the exit code of a failed run.
 
-    A stop condition comes before all else.
+    It is STOPPED if a stop condition tripped. Otherwise it is the code that all errors share, or else PROMISE_BROKEN.
     """
-    codes = {code for feature in features for code in _codes(feature)}
+    codes: set[int] = set()
+    for feature in features:
+        codes.update(_failure_exit_codes(feature))
     if ExitCode.STOPPED in codes:
         return ExitCode.STOPPED
     return ExitCode(codes.pop()) if len(codes) == 1 else ExitCode.PROMISE_BROKEN
 
 
-def _codes(feature: Any) -> Iterator[int]:
-    """A code for each trouble in a feature and around its scenarios."""
-    for holder in (feature, *feature.rules, *feature.walk_scenarios()):
-        steps = [step for step in getattr(holder, "all_steps", ()) if step.status.has_failed()]
-        # What a hook or a clean-up raises after a red step is kept by behave as words only.
-        around = holder.hook_failed or holder.status.name == "cleanup_error"
-        if steps and around:
-            yield ExitCode.PROMISE_BROKEN
-        for one in steps or ([holder] if around else []):
-            yield getattr(one.exception, "exit_code", ExitCode.PROMISE_BROKEN)
+def _failure_exit_codes(feature: Any) -> Iterator[int]:
+    """Yield an exit code for each failed step, hook and clean-up in a feature."""
+    for element in (feature, *feature.rules, *feature.walk_scenarios()):
+        failures = [step for step in getattr(element, "all_steps", ()) if step.status.has_failed()]
+        if element.hook_failed or element.status.name == "cleanup_error":
+            if failures:  # after a failed step, behave keeps only the text of a hook's or clean-up's error
+                yield ExitCode.PROMISE_BROKEN
+            else:
+                failures = [element]
+        for failure in failures:
+            yield getattr(failure.exception, "exit_code", ExitCode.PROMISE_BROKEN)
 
 
-def _irreversible(scenarios: Iterable[Any]) -> list[str]:
-    """A warning for each store that these scenarios would have its provider fail over, or would restore."""
-    tags, found = {str(tag) for one in scenarios for tag in one.effective_tags}, []
+def _irreversible_action_warnings(scenarios: Iterable[Any]) -> list[str]:
+    """Return a warning for each managed store that these scenarios would fail over, and each backup they restore."""
+    tags: set[str] = set()
+    for scenario in scenarios:
+        tags.update(map(str, scenario.effective_tags))
+    warnings: list[str] = []
     with suppress(Refusal):  # a dry run needs no profile
         for profile in map(load_profile, profile_names()):
-            used = {name for site in profile.web.values() for name in site.uses} if "WB-111" in tags else set()
             for name, entry in profile.outside.items():
-                words = [profile.kind_of(name), *([entry.noun] if entry.all_promises else [])]
-                chosen = name in used or any(f"needs.{word}.fail_over" in tags for word in words)
-                found += (
-                    [opt_in.warning(entry)] if chosen and not opt_in.why_store_cannot_fail_over(profile, entry) else []
-                )
+                kinds = [profile.kind_of(name)]
+                if entry.all_promises:
+                    kinds.append(entry.noun)
+                via_website = "WB-111" in tags and any(name in site.uses for site in profile.web.values())
+                selected = via_website or any(f"needs.{kind}.fail_over" in tags for kind in kinds)
+                if selected and not opt_in.why_store_cannot_fail_over(profile, entry):
+                    warnings.append(opt_in.warning(entry))
             for name, entry in profile.stores.items():
-                places = entry.restored_in() if f"needs.{profile.kind_of(name)}.restore" in tags else ()
-                found += [f"A run would restore a copy of {name}, with its data, into {one}." for one in places]
-    return found
+                if f"needs.{profile.kind_of(name)}.restore" in tags:
+                    for namespace in entry.restored_in():
+                        warnings.append(f"A run would restore a copy of {name}, with its data, into {namespace}.")
+    return warnings

@@ -1,4 +1,4 @@
-"""Checks before a run: undefined steps with suggestions, harm without a tag, steps that do not fit their subject."""
+"""Pre-run checks for undefined steps, faults without a tag, and steps that do not apply to their target."""
 
 from __future__ import annotations
 
@@ -14,48 +14,59 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import features_of
 from holdfast.base.paths import workspace_dir
 from holdfast.runner.grammar import is_disruptive
-from holdfast.runner.order import is_chosen
+from holdfast.runner.order import selected_scenarios
 from holdfast.runner.reading import mistakes
 from holdfast.runner.workspace import configuration_files
 
-_PUT_OFF = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are skipped whatever the selection says
-_ALIKE = 0.5  # half alike: the same in other words
+_DISABLING_TAG = re.compile(r"wip|quarantine\..*")  # tags of scenarios that are skipped whatever the selection says
+_MIN_SIMILARITY = 0.5  # low enough to match the same step in other words
 
 
-def unknown_sentences(undefined: Iterable[Any], known: StepRegistry, folder: Path | None = None) -> Iterator[str]:
-    """A paragraph for each sentence that does not exist, with the nearest ones from the features of a folder."""
-    steps = (step for _, feature in features_of(folder) for one in feature.walk_scenarios() for step in one.all_steps)
-    written = {step.name: _sentence(step) for step in steps if known.find_step_definition(step)}
-    existing = {re.sub(r"\d+", "", name): name for name in written}.values()  # one of those that differ in numbers
-    for step in {_sentence(step): step for step in undefined}.values():
-        close = [written[name] for name in difflib.get_close_matches(step.name, existing, cutoff=_ALIKE)]
-        close = [*_with_actions(step), *close][:3]
-        remedy = ["  Sentences like it:", *(f"    {one}" for one in close)] if close else []
-        yield "\n".join([f"{step.location}: this sentence does not exist: {_sentence(step)}", *remedy, ""])
+def unknown_sentences(
+    undefined: Iterable[Any], step_registry: StepRegistry, folder: Path | None = None
+) -> Iterator[str]:
+    """Yield a paragraph for each undefined step, with up to three similar steps from the features in `folder`."""
+    defined: dict[str, str] = {}  # a step's text -> the same with its keyword
+    for _, feature in features_of(folder):
+        for scenario in feature.walk_scenarios():
+            for step in scenario.all_steps:
+                if step_registry.find_step_definition(step):
+                    defined[step.name] = _with_keyword(step)
+    # Of the steps that differ only in their numbers, suggest just one.
+    candidates = {re.sub(r"\d+", "", name): name for name in defined}.values()
+    for step in {_with_keyword(step): step for step in undefined}.values():
+        similar = [defined[name] for name in difflib.get_close_matches(step.name, candidates, cutoff=_MIN_SIMILARITY)]
+        suggestions = [*_similar_journey_steps(step), *similar][:3]
+        lines = [f"{step.location}: this step is undefined: {_with_keyword(step)}"]
+        if suggestions:
+            lines.append("  Similar steps:")
+            lines.extend(f"    {suggestion}" for suggestion in suggestions)
+        yield "\n".join([*lines, ""])
 
 
-def _with_actions(step: Any) -> list[str]:
-    """The actions of the profile that it may mean: these are closer to a team than the shipped examples' sentences."""
+def _similar_journey_steps(step: Any) -> list[str]:
+    """Return similar steps from the profile's journey actions, which suit a team better than the shipped examples."""
     from holdfast.journeys import step_text
     from holdfast.runner.vocabulary import registered  # imports every check; an early refusal must not wait for it
 
     repeated, names = "again and again" in step.name, step_text.names(registered().profiles)
     text = " ".join(step.name.replace("again and again", "").split())
-    close = difflib.get_close_matches(text, [f"the customer {one}" for one in names], cutoff=_ALIKE + 0.1)
-    return [f"{'Given again and again' if repeated else step.step_type.title()} {one}" for one in close]
+    close = difflib.get_close_matches(text, [f"the customer {name}" for name in names], cutoff=_MIN_SIMILARITY + 0.1)
+    prefix = "Given again and again" if repeated else step.step_type.title()
+    return [f"{prefix} {action}" for action in close]
 
 
-def refuse_hidden_harm(features: Iterable[Any], config: Any, known: StepRegistry) -> None:
-    """Raises Refusal for the first chosen scenario that breaks something and has no tag that says so.
+def refuse_hidden_harm(features: Iterable[Any], config: Any, step_registry: StepRegistry) -> None:
+    """Raise Refusal if a selected scenario injects a fault, but is not tagged @disruptive or @destructive.
 
     It would run in parallel with others, and spoil their verdicts.
     """
-    for scenario in (one for feature in features for one in feature.walk_scenarios() if is_chosen(one, config)):
+    for scenario in selected_scenarios(features, config):
         if {"disruptive", "destructive"} & set(map(str, scenario.effective_tags)):
             continue
         for step in scenario.all_steps:
-            found = known.find_step_definition(step) if step.step_type != "then" else None
-            if found and is_disruptive(found.func):
+            definition = step_registry.find_step_definition(step) if step.step_type != "then" else None
+            if definition and is_disruptive(definition.func):
                 raise Refusal(
                     f'{step.location}: "{step.name}" disturbs the system, and the scenario has no tag that says so.',
                     "Write @disruptive above it, or @destructive if the whole system or a node is stopped.",
@@ -73,15 +84,18 @@ def refuse_faults_without_configuration(scenarios: Iterable[Any]) -> None:
             raise Refusal(problem, remedy, ExitCode.USAGE)
 
 
-def refuse_foreign_parts(features: Iterable[Any], config: Any, known: StepRegistry) -> None:
-    """Raises Refusal USAGE with every chosen step that makes no sense for its subject."""
+def refuse_foreign_parts(features: Iterable[Any], config: Any, step_registry: StepRegistry) -> None:
+    """Raise Refusal with every selected step that does not apply to its target, such as one about a missing cache."""
     from holdfast.runner.misfits import misfits  # imports every check; an early refusal must not wait for it
 
     if "about" not in config.userdata:  # `holdfast steps` must still list what is possible
-        scenarios = (one for feature in features for one in feature.walk_scenarios() if is_chosen(one, config))
-        due = [one for one in scenarios if not any(map(_PUT_OFF.fullmatch, one.effective_tags))]
-        mistakes.refuse(misfits(due, known))
+        scenarios = selected_scenarios(features, config)
+        enabled = [
+            scenario for scenario in scenarios if not any(map(_DISABLING_TAG.fullmatch, scenario.effective_tags))
+        ]
+        mistakes.refuse(misfits(enabled, step_registry))
 
 
-def _sentence(step: Any) -> str:
+def _with_keyword(step: Any) -> str:
+    """Return a step's text with Given, When or Then in front."""
     return f"{step.step_type.title()} {step.name}"

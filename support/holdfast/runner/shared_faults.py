@@ -1,6 +1,6 @@
 """In the general features one fault serves several promises, and each Then belongs to one of them.
 
-A selection runs only the Then steps of the promises that it asks for, and a red Then does not hide the others.
+A run executes only the Then steps of the selected promises, and a failed Then does not hide the others.
 """
 
 from __future__ import annotations
@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import sys
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from itertools import pairwise
+from itertools import chain, pairwise
 from typing import Any
 
 from holdfast.base.catalogue import promises
@@ -20,19 +20,20 @@ from holdfast.runner.order import is_chosen
 
 
 class EachPromise:
-    """A tag expression that also holds where it does for one of several promises that may share a fault."""
+    """Wraps a tag expression, so that it selects a scenario with several promises if it selects any one of them."""
 
     def __init__(self, plain: Any) -> None:
         self.plain = plain
 
     def check(self, tags: Iterable[str]) -> bool:
-        words = set(map(str, tags))
-        return bool(self.plain.check(words) or self.asks_for(words))
+        """Return whether the expression matches these tags, with all their promise ids or with just one of them."""
+        names = set(map(str, tags))
+        return bool(self.plain.check(names) or self.asks_for(names))
 
     def asks_for(self, tags: Collection[str]) -> set[str]:
-        """The promises among these tags that it would select if each had a scenario of its own."""
-        ids = _sharing(tags)
-        return {one for one in ids if self.plain.check({*tags} - {*ids} | {one})}
+        """Return the promise ids in these tags that the expression would select if each had a scenario of its own."""
+        ids = _separable_promises(tags)
+        return {promise for promise in ids if self.plain.check({*tags} - {*ids} | {promise})}
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.plain, name)
@@ -42,93 +43,117 @@ class EachPromise:
 
 
 def owners(scenario: Any) -> list[str]:
-    """The promise of each Then: the first whose `judged_by` fits. Empty unless several promises have all of them."""
-    ids = _sharing(set(map(str, scenario.effective_tags))) if _is_general(scenario) else []
-    found = [
-        next((one for one in ids if any(words in step.name for words in promises()[one].judged_by)), "")
-        for step in _thens(scenario.steps)
-    ]
-    return found if all(found) and len(ids) > 1 and {*found} == {*ids} else []
+    """Return, for each Then step, the id of the first promise whose `judged_by` phrases match it.
+
+    The list is empty unless the scenario has several promises, each has a Then, and each Then has a promise.
+    """
+    ids = _separable_promises(set(map(str, scenario.effective_tags))) if _is_general(scenario) else []
+    step_promises: list[str] = []
+    for step in _then_steps(scenario.steps):
+        for promise in ids:
+            if any(phrase in step.name for phrase in promises()[promise].judged_by):
+                step_promises.append(promise)
+                break
+        else:
+            return []
+    return step_promises if len(ids) > 1 and set(step_promises) == set(ids) else []
 
 
 def divide(features: Iterable[Any], config: Any) -> None:
-    """Gives each Then its promise, and takes the promises that were not selected out of their scenarios."""
+    """Assign each Then step to its promise, and remove the steps of promises that were not selected."""
     selection = config.tag_expression
-    for scenario in (one for feature in features for one in feature.walk_scenarios()):
+    for scenario in chain.from_iterable(feature.walk_scenarios() for feature in features):
         tags = set(map(str, scenario.effective_tags))
-        if found := owners(scenario):
-            for step, promise in zip(_thens(scenario.steps), found, strict=True):
+        if step_promises := owners(scenario):
+            for step, promise in zip(_then_steps(scenario.steps), step_promises, strict=True):
                 step.promise = promise
             if isinstance(selection, EachPromise) and selection.check(tags):
-                _keep(scenario, (selection.asks_for(tags) or {*found}) & (_named(scenario, config) or {*found}))
+                by_tags = selection.asks_for(tags) or set(step_promises)
+                by_name = _promises_selected_by_name(scenario, config) or set(step_promises)
+                _keep_only_promises(scenario, by_tags & by_name)
         elif isinstance(selection, EachPromise) and selection.check(tags) and not selection.plain.check(tags):
             scenario.mark_skipped()  # its promises cannot be told apart
-        if _is_general(scenario) and is_chosen(scenario, config) and (told := narrow(scenario, tags, config)):
-            sys.stdout.write(f"{told}\n")
+        if _is_general(scenario) and is_chosen(scenario, config) and (message := narrow(scenario, tags, config)):
+            sys.stdout.write(f"{message}\n")
 
 
 def renamed(names: Sequence[str]) -> list[str]:
-    """A pattern for today's name of each earlier scenario that one of these names would have selected."""
-    return [rf"^{re.escape(new)}(?: -- @.*)?$" for _, new in _formerly(names)]
+    """Return a pattern for the current name of each scenario whose former name matches one of these --name values."""
+    return [rf"^{re.escape(new)}(?: -- @.*)?$" for _, new in _match_former_names(names)]
 
 
 def decide_after(scenario: Any, step: Any) -> None:
-    """Lets a general scenario go on after a red Then; to another When only for a promise that is not red yet."""
+    """Decide after a step whether a shipped, general scenario with a failed Then continues.
+
+    It runs the Then steps that follow. It runs another When only for a promise that has not failed yet.
+    """
     steps = list(scenario.all_steps)
-    place = next((number for number, one in enumerate(steps) if one is step), None)
-    if place is None or not _is_general(scenario):  # None: a step that another one has called
+    position = next((index for index, other in enumerate(steps) if other is step), None)
+    if position is None or not _is_general(scenario):  # None: a step that another one has called
         return
-    red = [one for one in steps[: place + 1] if one.status.has_failed()]
-    if not red:
+    failed_steps = [other for other in steps[: position + 1] if other.status.has_failed()]
+    if not failed_steps:
         return
-    rest, lost = steps[place + 1 :], {promise_of(one) for one in red}
-    judged = all(one.step_type == "then" and not isinstance(one.exception, Refusal | KeyboardInterrupt) for one in red)
-    worth = not rest or rest[0].step_type == "then" or any(promise_of(one) not in lost for one in _thens(rest))
-    scenario.continue_after_failed_step = judged and worth
-    if not (worth or step.status.has_failed()):
-        scenario.should_skip = True  # behave's only way to end a scenario after a green step
+    remaining, failed_promises = steps[position + 1 :], {promise_of(other) for other in failed_steps}
+    only_checks_failed = all(
+        other.step_type == "then" and not isinstance(other.exception, Refusal | KeyboardInterrupt)
+        for other in failed_steps
+    )
+    has_more_to_check = (
+        not remaining
+        or remaining[0].step_type == "then"
+        or any(promise_of(other) not in failed_promises for other in _then_steps(remaining))
+    )
+    scenario.continue_after_failed_step = only_checks_failed and has_more_to_check
+    if not (has_more_to_check or step.status.has_failed()):
+        scenario.should_skip = True  # behave's only way to end a scenario after a passed step
 
 
 def _is_general(scenario: Any) -> bool:
+    """Return whether a scenario is in a folder that applies to any system, such as features/postgres."""
     return system_of(str(scenario.filename)) in GENERAL
 
 
-def _sharing(tags: Collection[str]) -> list[str]:
-    return sorted(one for one in tags if one in promises() and promises()[one].judged_by)
+def _separable_promises(tags: Collection[str]) -> list[str]:
+    """Return the promise ids in these tags that can share a scenario, because `judged_by` identifies their steps."""
+    return sorted(tag for tag in tags if tag in promises() and promises()[tag].judged_by)
 
 
-def _thens(steps: Iterable[Any]) -> list[Any]:
+def _then_steps(steps: Iterable[Any]) -> list[Any]:
     return [step for step in steps if step.step_type == "then"]
 
 
-def _formerly(names: Sequence[str]) -> Iterator[tuple[str, str]]:
-    """Promise and today's name of each earlier scenario with one of these names."""
+def _match_former_names(names: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Yield (promise id, current scenario name) for each former name that one of these --name values matches."""
     for promise in promises().values():
         for old, new in promise.formerly.items():
             if any(fits(name, [old]) for name in names):
                 yield promise.id, new
 
 
-def _named(scenario: Any, config: Any) -> set[str]:
-    """The promises of the earlier scenarios that --name has selected; empty, for all, when it fits today's name."""
+def _promises_selected_by_name(scenario: Any, config: Any) -> set[str]:
+    """Return the scenario's promises that --name selects through a former name. An empty set means no restriction."""
     names = config.name or ()
     if any(fits(name, [scenario.name]) for name in names):
         return set()
-    return {promise for promise, new in _formerly(names) if new == scenario.name}
+    return {promise for promise, new in _match_former_names(names) if new == scenario.name}
 
 
-def _keep(scenario: Any, chosen: Collection[str]) -> None:
-    """Removes the tags and Then steps of the other promises, and what only leads up to those."""
-    if not chosen:
+def _keep_only_promises(scenario: Any, selected: Collection[str]) -> None:
+    """Remove the tags and Then steps of all promises but the selected ones, and any steps after the last Then."""
+    if not selected:
         scenario.mark_skipped()
         return
-    others = {promise_of(step) for step in scenario.steps} - {"", *chosen}
-    steps = [step for step in scenario.steps if promise_of(step) not in others]
+    deselected = {promise_of(step) for step in scenario.steps} - {"", *selected}
+    steps = [step for step in scenario.steps if promise_of(step) not in deselected]
     while steps[-1].step_type != "then":
         steps.pop()
-    for before, step in pairwise(steps):
-        if step.step_type == "then" != before.step_type and step.keyword.strip() in ("And", "But"):
+    for previous, step in pairwise(steps):
+        if step.step_type == "then" and previous.step_type != "then" and step.keyword.strip() in ("And", "But"):
             step.keyword = "Then"
-    if others:  # its name still speaks of them
-        scenario.description = [*scenario.description, f"Not selected, so not checked: {', '.join(sorted(others))}."]
-    scenario.steps, scenario.tags = steps, [tag for tag in scenario.tags if tag not in others]
+    if deselected:  # the scenario's name still mentions them
+        scenario.description = [
+            *scenario.description,
+            f"Not selected, so not checked: {', '.join(sorted(deselected))}.",
+        ]
+    scenario.steps, scenario.tags = steps, [tag for tag in scenario.tags if tag not in deselected]

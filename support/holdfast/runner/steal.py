@@ -6,19 +6,19 @@ from dataclasses import dataclass
 from pathlib import Path
 
 _STAT = Path("/proc/stat")
-_NOTABLE = 0.05  # of a scenario's CPU time: ten seconds at half speed in a hundred
+_MIN_REPORTED_SHARE = 0.05  # of a scenario's CPU time: ten seconds at half speed in a hundred
 
 
 @dataclass(frozen=True, slots=True)
 class CpuTicks:
-    """Of all cores since the host has booted."""
+    """The stolen and the total CPU time of all cores since the host booted, in clock ticks."""
 
     stolen: int = 0
     total: int = 0
 
     @classmethod
     def now(cls) -> CpuTicks:
-        """Zeros where the kernel does not tell."""
+        """Read the current counters from /proc/stat. Return zeros if they are not available."""
         try:
             # user, nice, system, idle, iowait, irq, softirq, steal; guest time is part of the first two
             ticks = [int(word) for word in _STAT.read_text(encoding="ascii").split()[1:9]]
@@ -27,8 +27,10 @@ class CpuTicks:
             return cls()
 
     def steal_since(self) -> list[str]:
-        """One finding, if enough was taken to make answers late."""
+        """Return a message if CPU steal since this reading was high enough to delay responses, or else an
+        empty list.
+        """
         now = self.now()
         share = (now.stolen - self.stolen) / max(1, now.total - self.total)
-        told = f"the cluster's host lost {share * 100:.0f} % of its CPU time to its hypervisor (steal)"
-        return [told] if share >= _NOTABLE else []
+        message = f"the cluster's host lost {share * 100:.0f} % of its CPU time to its hypervisor (steal)"
+        return [message] if share >= _MIN_REPORTED_SHARE else []

@@ -1,4 +1,7 @@
-"""The hits of a step, from its definition and arguments and from the profile. No cluster is asked."""
+"""Works out which faults a step injects, and where, from its definition, its arguments and the profile.
+
+Each fault with its target is a `Hit`. The cluster is not queried.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,7 @@ BREAKING = frozenset({"disruptive", "destructive"})  # the tags of scenarios tha
 
 
 def announced(step: Any, world: World) -> Announced:
-    """What a step that is about to run may hit."""
+    """Return the faults that a step declares before it runs. The guards allow it no others."""
     if not BREAKING & (world.tags or set()):  # every fault is refused there, with its own remedy
         return Announced()
     try:
@@ -31,9 +34,9 @@ def announced(step: Any, world: World) -> Announced:
 
 
 def located(match: Any, world: World) -> Hits:
-    """The hits of a step on this platform; None where a team has not described them.
+    """Return a matched step's faults with their targets on this platform, or None if the step does not declare them.
 
-    Raises Unknown when the step cannot be done.
+    Raises Unknown if the step cannot be performed.
     """
     if match is None or match.arguments is None:
         return None
@@ -51,21 +54,24 @@ def located(match: Any, world: World) -> Hits:
 
 
 def named_in(steps: Iterable[Any], world: World) -> Iterator[Hit]:
-    """The hits that the words of these steps stand for, whoever has defined the steps. They are not located."""
+    """Yield the faults that these steps' arguments name, whoever defined the steps. The targets are not resolved."""
     for match in filter(None, map(registry.find_match, steps)):
         with suppress(Unknown):
             yield from hits_of_words(world, **_arguments(match)) or ()
 
 
-def undescribed(known: StepRegistry) -> list[str]:
-    """A line for each shipped step or word that may inject a fault and has no record of it."""
-    steps = [one for kind in known.steps.values() for one in kind if vocabulary.is_shipped(one.location.filename)]
+def undescribed(step_registry: StepRegistry) -> list[str]:
+    """Return an error for each shipped step or phrase that may inject a fault but does not declare it."""
+    steps: list[Any] = []
+    for definitions in step_registry.steps.values():
+        steps.extend(step for step in definitions if vocabulary.is_shipped(step.location.filename))
     if not any(is_described(step.func) for step in steps):  # an earlier release's `steps/`
         steps = []
-    sentences = [step.pattern for step in steps if is_disruptive(step.func) and not is_described(step.func)]
-    sentences += [words for words, action in vocabulary.shipped_actions() if not is_described(action)]
-    return [f'"{one}" is shipped without a record of its faults. Report it as a bug in holdfast.' for one in sentences]
+    undeclared = [step.pattern for step in steps if is_disruptive(step.func) and not is_described(step.func)]
+    undeclared += [phrase for phrase, action in vocabulary.shipped_actions() if not is_described(action)]
+    return [f'The step "{text}" does not declare its faults. Report it as a bug in holdfast.' for text in undeclared]
 
 
 def _arguments(match: Any) -> dict[str, Any]:
+    """Return the named arguments of a matched step."""
     return {argument.name: argument.value for argument in match.arguments or () if argument.name}

@@ -1,4 +1,4 @@
-"""A scenario that a stop condition has ended is neither green nor a broken promise."""
+"""Makes a scenario inconclusive if a stop condition has ended it."""
 
 from __future__ import annotations
 
@@ -15,30 +15,33 @@ from holdfast.report.outcome import describe_error
 
 @contextmanager
 def watch_ended_after(scenario: Any, watch: StopWatch) -> Iterator[None]:
-    """Around a scenario's clean-up. After a trip, that takes the place of whatever the scenario has found."""
+    """Wrap a scenario's clean-up, and then stop monitoring the stop conditions.
+
+    If one has tripped, the Stopped error replaces the scenario's own result.
+    """
     try:
         yield
     except Stopped as stopped_meanwhile:
-        if not _retract(scenario, watch.close() or stopped_meanwhile):
+        if not _replace_step_errors(scenario, watch.close() or stopped_meanwhile):
             raise
     except Exception as error:
-        if (stopped := watch.close()) and not _retract(scenario, stopped):
+        if (stopped := watch.close()) and not _replace_step_errors(scenario, stopped):
             raise Stopped(stopped.explanation.followed_by(describe_error(error), AFTERWARDS)) from error
         raise
     else:
-        if (stopped := watch.close()) and not _retract(scenario, stopped):
+        if (stopped := watch.close()) and not _replace_step_errors(scenario, stopped):
             raise stopped
     finally:
         watch.close()
 
 
-def _retract(scenario: Any, stopped: Stopped) -> bool:
-    """Makes each red step say that the run was stopped; whether there is one."""
-    red = [step for step in scenario.all_steps if step.status.has_failed()]
-    for step in red:
+def _replace_step_errors(scenario: Any, stopped: Stopped) -> bool:
+    """Replace the error of each failed step with `stopped`. Return whether any step had failed."""
+    failed_steps = [step for step in scenario.all_steps if step.status.has_failed()]
+    for step in failed_steps:
         if not isinstance(step.exception, Stopped):
-            print(stopped)  # noqa: T201 (the step has been printed with what it had found)
+            print(stopped)  # noqa: T201 (the step was already printed with its original error)
             step.status = Status.error
         step.exception, step.error_message, step.exc_traceback = stopped, str(stopped), None
     scenario.clear_status()
-    return bool(red)
+    return bool(failed_steps)

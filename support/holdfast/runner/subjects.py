@@ -1,7 +1,7 @@
-"""Of whom a scenario speaks: a feature runs for every platform that promises its folder.
+"""Finds the targets of each feature. A feature runs for every profile that lists its folder under `promises`.
 
-Where the folder is named like a section of the profile, it runs for every entry of that section. A user's own feature
-needs no promise: it runs for every profile, unless its folder is a shipped system's, or some profile names it.
+If the folder is named after a section of the profile, the feature runs for every entry in that section. A user's own
+feature runs for every profile, unless its folder belongs to a shipped system or some profile lists it.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ import copy
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, replace
+from itertools import chain
 from pathlib import Path
 from typing import Any
 
@@ -22,126 +23,139 @@ from holdfast.profiles.systems import SYSTEMS
 from holdfast.report.labels import OUTSIDE, system_of
 from holdfast.runner.agreed_limits import apply_limits
 
-_OF_EACH_STORE = "needs.web.uses"  # the tag of a feature that runs for each store of its website
+_PER_STORE_TAG = "needs.web.uses"  # the tag of a feature that runs for each store of its website
 ANY_STORE = "the database or cache that it uses"
 
-# behave's tags are strings with a line number, which `copy` cannot make anew; like all strings they never change.
+# behave's tags are strings with a line number, which `copy` cannot reconstruct. They are immutable, so share them.
 Tag.__deepcopy__ = lambda tag, _: tag
 
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """A platform, or one database, cache or website of it."""
+    """The target that a feature tests: a whole platform, or one of its stores or websites."""
 
-    profile: str = ""  # the name under which it was chosen; empty: the first of the run
-    entry: str = ""
+    profile: str = ""  # the name by which the profile was selected; empty for the run's first profile
+    entry: str = ""  # the store or website in the profile; empty for the whole platform
     title: str = ""
-    named: bool = False  # whether the names of features must tell it from others
-    missing: str = ""  # why there is none
-    store: str = ""  # the one that a website uses, in a feature that runs for each of them
-    unpromised_folder: str = ""  # the feature's folder, if there is no subject because no profile has one for it
+    named: bool = False  # whether the title is added to the feature's name, to distinguish it from other targets
+    missing: str = ""  # why the feature has no target, and is skipped
+    store: str = ""  # in a feature that runs for each store that a website uses: that store
+    unpromised_folder: str = ""  # the feature's folder, if no profile has a target for it
 
     def __str__(self) -> str:
         return self.title
 
 
 def subject_of(feature: Any) -> Subject:
-    """Of whom a feature speaks; one that belongs to no system speaks of the first platform of the run."""
+    """Return the target that a feature tests. The default is the platform of the run's first profile."""
     return getattr(feature, "subject", None) or Subject()
 
 
 def for_every_subject(features: Iterable[Any], profiles: Mapping[str, Profile]) -> list[Any]:
-    """Each feature once for every subject, platform by platform, with the limits that were agreed there.
+    """Return each feature once for each of its targets, sorted by profile, with that profile's custom limits.
 
-    One that nobody promises stays, with the reason for which it is to be skipped. The name says of whom a feature
-    speaks, unless only one platform can be meant: names join the results of several runs.
+    A feature without a target is kept, with a skip reason. A feature's name includes its target unless only one is
+    possible, because the history matches the results of different runs by name.
     """
-    found: list[Any] = []
+    expanded: list[Any] = []
     for feature in features:
         subjects = subjects_of(str(feature.filename), profiles, feature.tags)
-        found += [_made_for(feature, subject, profiles) for subject in subjects]
-    places = [*profiles, ""]
-    return sorted(found, key=lambda feature: places.index(subject_of(feature).profile))
+        expanded += [_bind_to_target(feature, subject, profiles) for subject in subjects]
+    profile_order = [*profiles, ""]
+    return sorted(expanded, key=lambda feature: profile_order.index(subject_of(feature).profile))
 
 
 def _with_each_store(subject: Subject, profiles: Mapping[str, Profile]) -> list[Subject]:
-    """A website once with each store that it uses; any other subject as it is."""
+    """Return a website's target once for each store that it uses. Return any other target unchanged."""
     site = profiles[subject.profile].web.get(subject.entry)
-    return [replace(subject, store=one) for one in dict.fromkeys(site.uses if site else ())] or [subject]
+    if site is None or not site.uses:
+        return [subject]
+    return [replace(subject, store=store) for store in dict.fromkeys(site.uses)]
 
 
 def runs_for(file: str | Path, profile: Profile) -> bool:
-    """Whether the feature in this file is run for a profile."""
+    """Return whether the feature in this file applies to a profile."""
     folder = system_of(str(file))
     return folder in profile.promises or (is_own(file) and folder not in SYSTEMS)
 
 
 def may_run(file: str, profiles: Iterable[Profile]) -> bool:
-    """False only for a feature that a run with these profiles is sure to skip."""
+    """Return False if a run with these profiles is certain to skip the feature file."""
     return system_of(file) == OUTSIDE or any(runs_for(file, profile) for profile in profiles)
 
 
 def subjects_of(file: str, profiles: Mapping[str, Profile], tags: Collection[str] = ()) -> list[Subject]:
-    """Of whom the feature with these tags in this file speaks."""
+    """Return the targets of a feature file with these tags. If it has none, return a placeholder with the
+    skip reason.
+    """
     folder = system_of(file)
     if folder == OUTSIDE and not is_own(file):
         return [Subject()]
-    titles = _titles(profiles)
-    promising = {name: profile for name, profile in profiles.items() if runs_for(file, profile)}
-    of_each = folder in GENERAL or _is_noun_of(profiles.values(), folder)
-    if not of_each or (is_own(file) and _only_shares_the_name(profiles.values(), folder)):
-        promising = {name: one for name, one in promising.items() if folder in one.promises} or promising
-        found = [Subject(name, title=titles[name], named=len(promising) > 1) for name in promising]
+    titles = _profile_titles(profiles)
+    applicable = {name: profile for name, profile in profiles.items() if runs_for(file, profile)}
+    runs_per_entry = folder in GENERAL or _runs_per_store(profiles.values(), folder)
+    if not runs_per_entry or (is_own(file) and _only_shares_the_name(profiles.values(), folder)):
+        applicable = {name: profile for name, profile in applicable.items() if folder in profile.promises} or applicable
+        targets = [Subject(name, title=titles[name], named=len(applicable) > 1) for name in applicable]
     else:
-        found = [
-            Subject(name, entry, f"{entry} of {titles[name]}", named=True)
-            for name, profile in promising.items()
-            for entry in profile.section(folder)
-        ]
-    if _OF_EACH_STORE in tags:
-        found = [one for subject in found for one in _with_each_store(subject, profiles)]
-    who = "names an entry for it" if promising else "promises it"
-    return found or [
-        Subject(missing=f"{folder} is not delivered: no profile of this run {who}", unpromised_folder=folder)
-    ]
+        targets = []
+        for name, profile in applicable.items():
+            for entry in profile.section(folder):
+                targets.append(Subject(name, entry, f"{entry} of {titles[name]}", named=True))
+    if _PER_STORE_TAG in tags:
+        targets = list(chain.from_iterable(_with_each_store(subject, profiles) for subject in targets))
+    if targets:
+        return targets
+    requirement = "has an entry for it" if applicable else "lists it under `promises`"
+    return [Subject(missing=f"{folder} is not tested: no profile of this run {requirement}", unpromised_folder=folder)]
 
 
-def _is_noun_of(profiles: Iterable[Profile], folder: str) -> bool:
-    """Whether the folder is promised of each store that features call so, as features/queue is of each queue."""
+def _runs_per_store(profiles: Iterable[Profile], folder: str) -> bool:
+    """Return whether a profile runs this folder once for each matching store, as features/queue is for each queue."""
     return any(folder in profile.promises and profile.promises_of_each(folder) for profile in profiles)
 
 
 def _only_shares_the_name(profiles: Iterable[Profile], folder: str) -> bool:
-    """Whether a team's folder may be older than the kind of store that is called so. It must not be skipped now."""
-    later = folder == QUEUE or (folder in KINDS and KINDS[folder].section.all_promises)
-    return later and not any(profile.section(folder) for profile in profiles)
+    """Return whether a team's folder merely has the name of a newer kind of store, which no profile uses.
+
+    The folder may be older than holdfast's support for that store, and its features must still run.
+    """
+    is_newer_kind = folder == QUEUE or (folder in KINDS and KINDS[folder].section.all_promises)
+    return is_newer_kind and not any(profile.section(folder) for profile in profiles)
 
 
-def _titles(profiles: Mapping[str, Profile]) -> dict[str, str]:
-    """The title of each profile: its file's stem (for holdfast.yaml its namespace), unless two would share it."""
+def _profile_titles(profiles: Mapping[str, Profile]) -> dict[str, str]:
+    """Return a title for each profile: its file's stem, or the namespace for holdfast.yaml.
+
+    Profiles that would share a title keep their full names.
+    """
     short = {name: Path(name).stem if "/" in name else name for name in profiles}
-    short |= {name: one.cluster.namespace for name, one in profiles.items() if Path(name).name == PROFILE_FILE}
-    number = Counter(short.values())
-    return {name: title if number[title] == 1 else name for name, title in short.items()}
+    short |= {name: profile.cluster.namespace for name, profile in profiles.items() if Path(name).name == PROFILE_FILE}
+    counts = Counter(short.values())
+    return {name: title if counts[title] == 1 else name for name, title in short.items()}
 
 
-def worded_for(subject: Subject, profile: Profile, sentence: str) -> str:
-    """A step with the name of the store, in a feature that runs for each store of a website."""
+def worded_for(subject: Subject, profile: Profile, step_name: str) -> str:
+    """Return a step's text with "the database or cache that it uses" replaced by the target's store, if it has one."""
     if not subject.store:
-        return sentence
+        return step_name
     store = profile.stores[subject.store]
     if not store.has_pods:  # nobody can crash it
-        sentence = sentence.replace(f"{ANY_STORE} crashes", f"{ANY_STORE} is failed over by its provider")
-    return sentence.replace(ANY_STORE, f'the {store.noun} "{subject.store}" that it uses')
+        step_name = step_name.replace(f"{ANY_STORE} crashes", f"{ANY_STORE} is failed over by its provider")
+    return step_name.replace(ANY_STORE, f'the {store.noun} "{subject.store}" that it uses')
 
 
-def _made_for(feature: Any, subject: Subject, profiles: Mapping[str, Profile]) -> Any:
-    made = copy.deepcopy(feature) if subject.named else feature
-    made.subject = subject
+def _bind_to_target(feature: Any, subject: Subject, profiles: Mapping[str, Profile]) -> Any:
+    """Return the feature for one target, with the target's name, store and limits. It is a copy if it is renamed."""
+    bound = copy.deepcopy(feature) if subject.named else feature
+    bound.subject = subject
     if subject.named:
-        made.name = f"{feature.name} ({subject}{f', with {subject.store}' if subject.store else ''})"
-    for step in (step for one in made.walk_scenarios() for step in one.all_steps) if subject.store else ():
-        step.name = worded_for(subject, profiles[subject.profile], step.name)
+        store_suffix = f", with {subject.store}" if subject.store else ""
+        bound.name = f"{feature.name} ({subject}{store_suffix})"
+    if subject.store:
+        for scenario in bound.walk_scenarios():
+            for step in scenario.all_steps:
+                step.name = worded_for(subject, profiles[subject.profile], step.name)
     if subject.profile:
-        apply_limits(made, profiles[subject.profile].limits)
-    return made
+        apply_limits(bound, profiles[subject.profile].limits)
+    return bound

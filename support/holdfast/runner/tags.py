@@ -1,7 +1,7 @@
 """The registry of tags: what each one means, and what it does.
 
-In shipped features and in --tags an unknown tag refuses the run: a misspelt one would select nothing, or let a scenario
-run that should not. A user's own features may have any tag that does not look like a misspelt one of ours.
+An unknown tag in a shipped feature or in --tags is an error: a typo would select nothing, or let a scenario run that
+should not. A user's own features may have any tag that does not look like a misspelling of one of holdfast's.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ from holdfast.runner.script_tags import selections_for
 from holdfast.runner.shared_faults import EachPromise
 
 _FAULT_TAGS = frozenset({"disruptive", "destructive"})
-# What Allure makes of a tag, as its documentation has it: @allure.label.layer:web, @allure.issue:https://...
+# The tags that Allure documents, such as @allure.label.layer:web and @allure.issue:https://...
 _ALLURE = (
     r"allure\.(label\.[\w-]+|id|epic|feature|story|parentSuite|suite|subSuite|tag|(link|issue|tms)(\.[\w-]+)?)[:=].+"
 )
@@ -53,7 +53,7 @@ class Tag:
     pattern: str = ""  # regular expression for a family; empty: the name itself
 
     def covers(self, word: str) -> bool:
-        """Whether this entry stands for the tag `word` (without @)."""
+        """Return whether this entry matches a tag name, given without the @."""
         return re.fullmatch(self.pattern, word) is not None if self.pattern else word == self.name
 
 
@@ -62,22 +62,22 @@ _PLATFORM_NEEDS = {
     "needs.nodes.3": "at least three nodes",
     "needs.node_power": "a platform that can cut the power of a node",
     "needs.node_network": "a platform that can cut a node off the network",
-    "needs.node_loss": "in place of those two: such a platform, or the node agent to cut a node's pods off",
+    "needs.node_loss": "a platform that can take a node down, or the node agent to cut a node's pods off",
     "needs.node_agent": "a profile that allows the node agent, and an account that may start it",
     "needs.drain": "a profile that allows a cordon, and an account that may cordon a node and evict pods",
     "needs.zones": "nodes in at least two zones",
-    "needs.metrics": "a metrics API that answers",
-    "needs.load_generator": "vegeta, which makes the load of a crowd and is compiled for the first run that needs it",
+    "needs.metrics": "a metrics API",
+    "needs.load_generator": "the load generator vegeta, which is compiled for the first run that needs it",
     "needs.ingress": "an Ingress, or a public address",
     "needs.network_policies": "enforced network policies",
     "needs.sized_volumes": "volumes that are as large as their claims, not as the disk of their node",
     "needs.freezing": "a database or a website whose processes can be stopped, by a shell or the node agent",
-    "needs.growth": "a website that an autoscaler sizes",
+    "needs.growth": "a website with an autoscaler",
     "needs.rollout": "a website whose workloads replace their pods when their template changes",
-    "needs.web.write": "a website of which the profile says how customers have something confirmed",
-    "needs.web.job": "a website of which the profile names a job that is done in the background",
+    "needs.web.write": "a website for which the profile defines a write request",
+    "needs.web.job": "a website for which the profile defines a background job",
     "needs.web.sign_in": "a website whose journey has an action with `sign_in: true`",
-    "needs.web.uses": "a website of which the profile names the stores that it depends on",
+    "needs.web.uses": "a website for which the profile lists the stores that it depends on",
     "needs.web.https_address": "a website whose url begins with https://",
     "needs.cluster_for_itself": "no other tenant on the cluster",
 }
@@ -87,38 +87,43 @@ _SECTIONS = ("workloads", *KINDS, "web", "fault_proxy", "traces")
 
 
 def _profile_needs() -> dict[str, str]:
-    """What follows from the sections of a profile: something that may be done, that is there, or that is a system's."""
-    allowed = {
-        f"needs.{name}": f"that nothing speaks against: {field.description}"
+    """Return the @needs tags for a profile's sections and for its `lacks` keys, each with its description."""
+    not_lacking = {
+        f"needs.{name}": f"a profile without `lacks.{name}`, which says {field.description}"
         for name, field in Lacks.model_fields.items()
     }
-    there = {f"needs.{name}": str(Profile.model_fields[name].description) for name in _SECTIONS}
-    return allowed | there
+    sections = {f"needs.{name}": str(Profile.model_fields[name].description) for name in _SECTIONS}
+    return not_lacking | sections
 
 
 @cache
 def needs_of_systems() -> list[Tag]:
-    """The tags for the switches under a profile's `own`. Not in REGISTRY, because this imports every system."""
-    return [
-        Tag(f"needs.own.{name}", "needs", str(field.description))
-        for model in own_sections().values()
-        for name, field in model.model_fields.items()
-        if field.annotation is bool or field.default is None
-    ]
+    """Return the @needs tags for the options under a profile's `own` key.
+
+    They are not in REGISTRY, because finding them imports every system.
+    """
+    tags: list[Tag] = []
+    for model in own_sections().values():
+        for name, field in model.model_fields.items():
+            if field.annotation is bool or field.default is None:
+                tags.append(Tag(f"needs.own.{name}", "needs", str(field.description)))
+    return tags
 
 
 def needs_of_kind(key: str) -> list[Tag]:
-    """The tags for what a store of this kind may have. Not in REGISTRY, because this imports the kind."""
+    """Return the @needs tags of a kind of store, such as "redis". They are not in REGISTRY, because this
+    imports it.
+    """
     return [Tag(f"needs.{key}.{name}", "needs", meaning) for name, meaning in KINDS[key].needs.items()]
 
 
 def needs_of_noun(noun: str) -> list[Tag]:
-    """The tags for what any store of this noun may have. Only those of a database are in REGISTRY."""
+    """Return the @needs tags of a category of store, such as "queue". Only those of "database" are in REGISTRY."""
     return [Tag(f"needs.{noun}.{name}", "needs", f"a {noun} {meaning}") for name, meaning in STORE_NEEDS.items()]
 
 
 def own_tags(project: Path) -> list[Tag]:
-    """The tags declared below [tool.holdfast.tags] in pyproject.toml."""
+    """Return the tags that a project declares under [tool.holdfast.tags] in pyproject.toml."""
     try:
         settings = tomllib.loads((project / "pyproject.toml").read_text(encoding="utf-8")).get("tool", {})
     except (OSError, ValueError):  # a workspace needs none, and behave reports one that is no TOML
@@ -135,7 +140,7 @@ REGISTRY: tuple[Tag, ...] = (
     Tag("destructive", "harm", "stops the whole system, or a node under it; needs the cluster for itself"),
     Tag("wip", "state", "work in progress: skipped unless it is selected by this tag and injects no fault"),
     Tag("slow", "when", "takes minutes: begins first, so that the others run meanwhile"),
-    Tag("serial", "when", "must not run beside other scenarios"),
+    Tag("serial", "when", "must not run in parallel with other scenarios"),
     *(Tag(severity.value, "report", "the severity that the report shows") for severity in Severity),
     Tag("allure.label.owner:x", "report", "a label of Allure, or a link such as allure.issue:https://...", _ALLURE),
     Tag("issue.NNN", "trace", "an issue that concerns the scenario", r"issue\.\d+"),
@@ -147,7 +152,7 @@ REGISTRY: tuple[Tag, ...] = (
     ),
     *(Tag(name, "needs", meaning) for name, meaning in (_profile_needs() | _PLATFORM_NEEDS).items()),
     *needs_of_noun(DATABASE),
-    *(Tag(name, "report", f"no effect any more: {why}") for name, why in table("retired_tags").items()),
+    *(Tag(name, "report", f"no effect any more: {reason}") for name, reason in table("retired_tags").items()),
 )
 
 
@@ -157,29 +162,29 @@ def _registry_of(workspace: Path) -> tuple[Tag, ...]:
     return (*REGISTRY, *own_tags(workspace))
 
 
-def find(word: str) -> Tag | None:
-    """The registry's entry for a tag without @, or for the id of a promise; None when there is none."""
-    word = table("tags").get(word, word)
-    if word in promises():
-        return Tag(word, "trace", promises()[word].title)
-    key = word.split(".")[1] if word.startswith("needs.") and word.count(".") == 2 else ""
-    known: Iterable[Tag] = _registry_of(workspace_dir())
+def find(name: str) -> Tag | None:
+    """Return the definition of a tag or promise id, given without the @, or None if it is unknown."""
+    name = table("tags").get(name, name)
+    if name in promises():
+        return Tag(name, "trace", promises()[name].title)
+    key = name.split(".")[1] if name.startswith("needs.") and name.count(".") == 2 else ""
+    candidates: Iterable[Tag] = _registry_of(workspace_dir())
     if key == "own":
-        known = needs_of_systems()
+        candidates = needs_of_systems()
     elif key in KINDS:
-        known = needs_of_kind(key)
-    if found := next((tag for tag in known if tag.covers(word)), None):
-        return found
-    return next((tag for tag in needs_of_noun(key) if tag.name == word and is_noun(key)), None)
+        candidates = needs_of_kind(key)
+    if definition := next((tag for tag in candidates if tag.covers(name)), None):
+        return definition
+    return next((tag for tag in needs_of_noun(key) if tag.name == name and is_noun(key)), None)
 
 
 def needs(tags: Iterable[str]) -> list[Tag]:
-    """Those of the tags that state a need."""
+    """Return the definitions of the @needs tags among these tags."""
     return [tag for tag in map(find, sorted(tags)) if tag and tag.family == "needs"]
 
 
 def promise_ids(tags: Iterable[str]) -> list[str]:
-    """Those of the tags that are ids of promises, in order."""
+    """Return the promise ids among these tags, sorted."""
     return sorted(tag for tag in tags if tag in promises())
 
 
@@ -192,43 +197,52 @@ def is_requested_wip(scenario: Any, config: Any) -> bool:
 
 
 def waived(tags: Collection[str], today: date) -> str:
-    """Why a scenario is not to be run whatever the selection says; empty when nothing speaks against it.
+    """Return the skip reason of a scenario that is tagged @wip or is quarantined, or "".
 
-    Raises Refusal when the day of a quarantine has passed: nobody may forget it.
+    Raises Refusal if the quarantine has expired, so that nobody forgets it.
     """
     if "wip" in tags:
         injects_faults = not _FAULT_TAGS.isdisjoint(tags)
-        return "in work (@wip): remove that tag to let it inject faults" if injects_faults else "in work (@wip)"
+        hint = ": remove that tag to let it inject faults" if injects_faults else ""
+        return f"work in progress (@wip){hint}"
     until = next((tag.removeprefix("quarantine.until.") for tag in tags if tag.startswith("quarantine.until.")), "")
     if not until:
         return ""
     if date.fromisoformat(until) < today:
-        raise Refusal(f"A quarantine ended on {until}.", "Repair the scenario or give it a new day.", ExitCode.USAGE)
+        remedy = "Fix the scenario and remove its @quarantine tag, or set a later date."
+        raise Refusal(f"A quarantine ended on {until}.", remedy, ExitCode.USAGE)
     issues = ", ".join(sorted(tag for tag in tags if tag.startswith("issue.")))
     return f"in quarantine until {until} ({issues})"
 
 
-def refuse_unknown(words: Iterable[str], origin: str, also: Collection[str] = ()) -> None:
-    """Raises Refusal UNKNOWN_TAG for the first word that is no known tag, with the closest known one."""
-    for word in words:
-        if find(word) or word in also:
+def refuse_unknown(names: Iterable[str], origin: str, extra_tags: Collection[str] = ()) -> None:
+    """Raise Refusal for the first unknown tag, and suggest a similar one. `origin` says where the tags were
+    written.
+    """
+    for word in names:
+        if find(word) or word in extra_tags:
             continue
-        of_plugins = _needs_of_plugins() if "." in word or word.lower().startswith("need") else ()
-        known = [*(tag.name for tag in (*_registry_of(workspace_dir()), *of_plugins)), *promises(), *also]
-        close = difflib.get_close_matches(word, known, n=1, cutoff=0.5)  # half alike: a slip, not another word
+        plugin_tags = _needs_of_plugins() if "." in word or word.lower().startswith("need") else ()
+        known = [*(tag.name for tag in (*_registry_of(workspace_dir()), *plugin_tags)), *promises(), *extra_tags]
+        close = difflib.get_close_matches(word, known, n=1, cutoff=0.5)  # similar enough to be a typo
         remedy = f"Did you mean @{close[0]}? " if close else ""
-        own = f'To keep it, declare it in pyproject.toml, below [tool.holdfast.tags]: "{word}" = "what it means".'
-        raise Refusal(f"The tag @{word} ({origin}) is not known.", remedy + own, ExitCode.UNKNOWN_TAG)
+        hint = f'To keep it, declare it in pyproject.toml, below [tool.holdfast.tags]: "{word}" = "what it means".'
+        raise Refusal(f"The tag @{word} ({origin}) is not known.", remedy + hint, ExitCode.UNKNOWN_TAG)
 
 
 def _needs_of_plugins() -> list[Tag]:
-    """It imports every system and every kind of store."""
-    of_kinds = [tag for key in KINDS for tag in needs_of_kind(key)]
-    return [*needs_of_systems(), *of_kinds, *(tag for noun in nouns_of(KINDS) for tag in needs_of_noun(noun))]
+    """Return the @needs tags of all systems and stores. This is slow, because it imports them."""
+    store_tags: list[Tag] = []
+    for key in KINDS:
+        store_tags += needs_of_kind(key)
+    tags = [*needs_of_systems(), *store_tags]
+    for noun in nouns_of(KINDS):
+        tags += needs_of_noun(noun)
+    return tags
 
 
 def origin_of(expression: str) -> str:
-    """Where a tag expression comes from: the command line, or one of behave's configuration files."""
+    """Return where a tag expression was written, for a message: "in --tags", or in which configuration file."""
     if not any(expression in word for word in sys.argv):
         for name in config_filenames():
             if expression in Path(name).read_text(encoding="utf-8", errors="replace"):
@@ -237,17 +251,19 @@ def origin_of(expression: str) -> str:
 
 
 def words_of_selection(expressions: Iterable[str]) -> list[str]:
-    """The tags in the values of --tags. Raises Refusal for a mix of old and new syntax, which behave misreads."""
-    found: list[str] = []
+    """Return the tag names in --tags expressions. Raise Refusal for mixed old and new syntax, which behave
+    misreads.
+    """
+    names: list[str] = []
     for expression in expressions:
         for word in re.findall(r"[^\s()]+", tag_syntax.translated(expression)):
             if tag_syntax.is_old_syntax(word):
                 remedy = 'Write "@a or @b", "not @c".'
-                sentence = f'"{expression}" ({origin_of(expression)}) mixes the old and the new tag syntax.'
-                raise Refusal(sentence, remedy, ExitCode.UNKNOWN_TAG)
+                problem = f'"{expression}" ({origin_of(expression)}) mixes the old and the new tag syntax.'
+                raise Refusal(problem, remedy, ExitCode.UNKNOWN_TAG)
             if word.lower() not in ("and", "or", "not", "true", "false") and not re.search(r"[*?[]", word):
-                found.append(word.removeprefix("@"))
-    return found
+                names.append(word.removeprefix("@"))
+    return names
 
 
 def refuse_unknown_tags(
@@ -258,65 +274,84 @@ def refuse_unknown_tags(
     shipped: bool = True,
     harmless: bool = False,
 ) -> None:
-    """Raises Refusal for the first unknown tag in --tags, then in the workspace's features and the `named` ones.
+    """Raise Refusal for the first unknown tag in --tags, in the workspace's features, or in the `named` features.
 
-    Without `shipped`, the shipped features are passed over: their tags import most of the library.
+    With `shipped=False`, the shipped features are not checked, because their tags import most of the library.
     `harmless` says that the selection matches some scenarios and no fault. It may then name a tag that no feature has
     yet, as in "not @skip", unless that looks like a typo.
     """
-    found = [
-        *features_of(features or workspace_dir() / "features"),
-        *named,
-    ]  # an unreadable file is the runner's business
-    free = set() if features else {tag for file, feature in found if is_own(file) for tag in tags_in(feature)}
+    parsed = [*features_of(features or workspace_dir() / "features"), *named]  # the runner reports unreadable files
+    team_tags: set[str] = set()
+    for file, feature in parsed:
+        if not features and is_own(file):
+            team_tags.update(tags_in(feature))
     for expression in selection:
-        words = words_of_selection([expression])
+        names = words_of_selection([expression])
         if harmless:
-            words = [word for word in words if _resembles_a_tag(word, free)]
-        refuse_unknown(words, origin_of(expression), {*selections(), *free})
-        if (word := expression.strip().removeprefix("@")) not in free and (why := table("retired_tags").get(word)):
-            raise Refusal(f"@{word} selects nothing any more: {why}.", "", ExitCode.NOTHING_RUN)
-    for file, feature in (one for one in found if shipped or is_own(one[0])):
-        refuse_unknown(filter(_looks_like_ours if is_own(file) and not features else None, tags_in(feature)), file.name)
+            names = [word for word in names if _resembles_a_tag(word, team_tags)]
+        refuse_unknown(names, origin_of(expression), {*selections(), *team_tags})
+        sole_tag = expression.strip().removeprefix("@")
+        if sole_tag not in team_tags and (reason := table("retired_tags").get(sole_tag)):
+            raise Refusal(f"@{sole_tag} selects nothing any more: {reason}.", "", ExitCode.NOTHING_RUN)
+    for file, feature in parsed:
+        if is_own(file) and not features:
+            refuse_unknown(filter(_resembles_safety_tag, tags_in(feature)), file.name)
+        elif shipped or is_own(file):
+            refuse_unknown(filter(None, tags_in(feature)), file.name)
 
 
 def _resembles_a_tag(word: str, team_tags: Iterable[str]) -> bool:
+    """Return whether a word is so close to a known tag or a promise id that it may be a typo."""
     known = [*(tag.name for tag in REGISTRY), *promises(), *selections(), *team_tags]
     similar = difflib.get_close_matches(word.lower(), [tag.lower() for tag in known], cutoff=0.75)
-    return bool(similar or REQUIREMENT.fullmatch(word)) or _looks_like_ours(word)
+    return bool(similar or REQUIREMENT.fullmatch(word)) or _resembles_safety_tag(word)
 
 
-def _looks_like_ours(tag: str) -> bool:
-    """Whether it is meant to guard a scenario: misspelt, it would let one run that must be skipped or run alone."""
-    guards = [one for one in ("disruptive", "destructive") if abs(len(one) - len(tag)) <= 2]
-    near = difflib.get_close_matches(tag.lower(), guards, cutoff=0.8)
+def _resembles_safety_tag(tag: str) -> bool:
+    """Return whether a tag resembles @disruptive, @destructive, @needs or @quarantine.
+
+    A typo in one of those would let a scenario run that must be skipped, or must run alone.
+    """
+    fault_tags = [name for name in ("disruptive", "destructive") if abs(len(name) - len(tag)) <= 2]
+    near = difflib.get_close_matches(tag.lower(), fault_tags, cutoff=0.8)
     return bool(near or re.match(r"needs?\.|quarantine\.until", tag.lower()))
 
 
 def spelt_out(config: Any) -> Any:
-    """behave's settings, changed: a selection is the promises that it stands for, and @nightly has to be asked for."""
-    chosen = tag_syntax.expressions_of(config)
-    meant = selections_for(config, (tag.name for tag in own_tags(workspace_dir())))
-    meant |= {old: (old, new) for old, new in table("tags").items()}
-    meant |= {ALL + topic: (topic, ALL + topic) for topic in TOPICS}
+    """Expand the aliases in the configuration's tag expression, in place, and return the configuration.
 
-    def promised(word: re.Match[str]) -> str:
-        ids = meant.get(word[0].removeprefix("@"))
-        return f"({' or '.join(f'@{one}' for one in ids)})" if ids else word[0]
+    An alias stands for several promises, a renamed tag or a topic. @nightly is excluded unless --tags mentions it.
+    """
+    expressions = tag_syntax.expressions_of(config)
+    aliases = selections_for(config, (tag.name for tag in own_tags(workspace_dir())))
+    aliases |= {old: (old, new) for old, new in table("tags").items()}
+    aliases |= {ALL + topic: (topic, ALL + topic) for topic in TOPICS}
 
-    spelt = [re.sub(r"[^\s()]+", promised, expression) for expression in chosen if expression]
-    by_day = [] if any("nightly" in expression for expression in spelt) else ["not @nightly"]
-    config.tag_expression = EachPromise(make_tag_expression([*spelt, *by_day], TagExpressionProtocol.V2))
+    def expand_alias(match: re.Match[str]) -> str:
+        tags = aliases.get(match[0].removeprefix("@"))
+        if not tags:
+            return match[0]
+        alternatives = " or ".join(f"@{tag}" for tag in tags)
+        return f"({alternatives})"
+
+    expanded = [re.sub(r"[^\s()]+", expand_alias, expression) for expression in expressions if expression]
+    if not any("nightly" in expression for expression in expanded):
+        expanded.append("not @nightly")
+    config.tag_expression = EachPromise(make_tag_expression(expanded, TagExpressionProtocol.V2))
     return config
 
 
 def tags_in(feature: Any) -> list[str]:
-    """Every tag that is written in a feature, wherever it stands."""
-    return [str(tag) for holder in holders_in(feature) for tag in holder.tags]
+    """Return all tags of a feature and of its rules, scenarios and Examples."""
+    tags: list[str] = []
+    for element in holders_in(feature):
+        tags.extend(map(str, element.tags))
+    return tags
 
 
 def holders_in(feature: Any) -> list[Any]:
-    """The feature, and every part of it that can have tags."""
-    outlines = [item for item in feature.walk_scenarios(with_outlines=True) if hasattr(item, "examples")]
-    examples = [table for outline in outlines for table in outline.examples]
+    """Return the feature and every element in it that can have tags."""
+    examples: list[Any] = []
+    for scenario in feature.walk_scenarios(with_outlines=True):
+        examples.extend(getattr(scenario, "examples", ()))
     return [feature, *feature.rules, *feature.walk_scenarios(with_outlines=True), *examples]

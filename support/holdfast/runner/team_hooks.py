@@ -42,11 +42,13 @@ def combine(environment: dict[str, Any], holdfast_hooks: Mapping[str, Hook]) -> 
         if name.startswith(("before_", "after_")) and value is not holdfast_hooks.get(name):
             defined.add(name)
     for name, hook in holdfast_hooks.items():
-        environment[name] = _combined(name, hook, environment[name]) if name in defined else hook
+        environment[name] = _chain_hooks(name, hook, environment[name]) if name in defined else hook
     return defined
 
 
-def _combined(name: str, holdfast_hook: Hook, team_hook: Hook) -> Hook:
+def _chain_hooks(name: str, holdfast_hook: Hook, team_hook: Hook) -> Hook:
+    """Return a hook that runs both: holdfast's first in a `before_*` hook, and last in an `after_*` hook."""
+
     @wraps(team_hook)  # behave reads its capture settings from attributes of the function
     def run_both(context: Any, *arguments: Any) -> None:
         if name.startswith("before"):

@@ -1,4 +1,4 @@
-"""How a scenario ended, as it travels from a worker to the parent: plain data, put into the parent's own model."""
+"""Serialises a scenario's result in a worker, and restores it into behave's model in the parent process."""
 
 from __future__ import annotations
 
@@ -13,61 +13,66 @@ from holdfast.report.stored_explanation import from_json, to_json
 
 Json = dict[str, Any]
 
-_TROUBLE = (Status.hook_error, Status.cleanup_error)
+_HOOK_ERROR_STATUSES = (Status.hook_error, Status.cleanup_error)
 
 
 def pack(feature: Any, scenario: Any) -> Json:
-    """All that the summary, JUnit and the exit code read of a scenario, and of the containers around it."""
+    """Serialise a scenario's result and any errors of its feature or rule, for the summary, JUnit and the
+    exit code.
+    """
     containers = [item for item in (feature, *feature.run_items) if item.type in ("feature", "rule")]
     return {
-        "scenario": _packed(scenario) | {"skip": scenario.skip_reason, "skipped": scenario.should_skip},
-        "steps": [_packed(step) | {"seconds": step.duration} for step in scenario.all_steps],
+        "scenario": _pack_status(scenario) | {"skip": scenario.skip_reason, "skipped": scenario.should_skip},
+        "steps": [_pack_status(step) | {"seconds": step.duration} for step in scenario.all_steps],
         "captured": [(part.stdout, part.stderr, part.log) for part in scenario.captured.captures],
-        "around": {item.type: _packed(item) for item in containers if _in_trouble(item)},
+        "around": {item.type: _pack_status(item) for item in containers if _has_hook_error(item)},
     }
 
 
-def unpack(feature: Any, scenario: Any, told: Json) -> None:
-    """Puts the end of a scenario into the model that the reporters read."""
-    for step, known in zip(scenario.all_steps, told["steps"], strict=True):
-        _restore(step, known)
-        step.status, step.duration = Status.from_name(known["status"]), known["seconds"]
-    _restore(scenario, told["scenario"])
-    scenario.skip_reason, scenario.should_skip = told["scenario"]["skip"], told["scenario"]["skipped"]
-    scenario.set_status(Status.from_name(told["scenario"]["status"]))
-    scenario.hook_failed = told["scenario"]["hook_failed"]
-    for out, error, log in told["captured"]:
+def unpack(feature: Any, scenario: Any, result: Json) -> None:
+    """Copy a worker's serialised result into the parent's scenario and feature, where the reporters read it."""
+    for step, packed in zip(scenario.all_steps, result["steps"], strict=True):
+        _restore_error(step, packed)
+        step.status, step.duration = Status.from_name(packed["status"]), packed["seconds"]
+    _restore_error(scenario, result["scenario"])
+    scenario.skip_reason, scenario.should_skip = result["scenario"]["skip"], result["scenario"]["skipped"]
+    scenario.set_status(Status.from_name(result["scenario"]["status"]))
+    scenario.hook_failed = result["scenario"]["hook_failed"]
+    for out, error, log in result["captured"]:
         scenario.captured.add_captured(Captured(out, error, log))
-    for kind, known in told["around"].items():
+    for kind, packed in result["around"].items():
         container = feature if kind == "feature" else rule_of(scenario)
-        _restore(container, known)
-        container.hook_failed = container.hook_failed or known["hook_failed"]
-        container.set_status(Status.from_name(known["status"]))
+        _restore_error(container, packed)
+        container.hook_failed = container.hook_failed or packed["hook_failed"]
+        container.set_status(Status.from_name(packed["status"]))
 
 
-def mark_lost(scenario: Any, words: str) -> None:
-    """A scenario whose worker died: nothing is known of it, and that is an error."""
+def mark_lost(scenario: Any, message: str) -> None:
+    """Mark a scenario whose worker has died as an error, with all its steps untested."""
     scenario.set_status(Status.error)
-    scenario.error_message = words
+    scenario.error_message = message
     for step in scenario.all_steps:
         step.status = Status.untested
 
 
-def _in_trouble(container: Any) -> bool:
-    return bool(container.hook_failed) or container.status in _TROUBLE
+def _has_hook_error(container: Any) -> bool:
+    """Return whether a hook or clean-up of a feature or rule has failed."""
+    return bool(container.hook_failed) or container.status in _HOOK_ERROR_STATUSES
 
 
-def _packed(statement: Any) -> Json:
+def _pack_status(statement: Any) -> Json:
+    """Serialise the status and error of a step, scenario, rule or feature."""
     error = statement.exception
     return {
         "status": statement.status.name,
         "hook_failed": bool(getattr(statement, "hook_failed", False)),
         "message": statement.error_message,
-        "error": _packed_error(error) if error is not None else None,
+        "error": _pack_error(error) if error is not None else None,
     }
 
 
-def _packed_error(error: BaseException) -> Json:
+def _pack_error(error: BaseException) -> Json:
+    """Serialise an exception with its explanation and exit code."""
     return {
         "class": type(error).__name__,
         "text": str(error),
@@ -76,7 +81,8 @@ def _packed_error(error: BaseException) -> Json:
     }
 
 
-def _restore(statement: Any, packed: Json) -> None:
+def _restore_error(statement: Any, packed: Json) -> None:
+    """Set the error message and exception of a step, scenario, rule or feature from their serialised form."""
     statement.error_message = packed["message"]
     if error := packed["error"]:
         # JUnit shows the name of the class; the runner asks for the exit code of a refusal.

@@ -1,4 +1,4 @@
-"""What was tested with what: the release of holdfast, and the images that each subject runs."""
+"""Records the version of holdfast, and the container images that each target runs."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from importlib.metadata import version
+from itertools import chain
 from typing import Any
 
 from holdfast.kube.errors import ApiError
@@ -15,24 +16,41 @@ from holdfast.report.environment import IMAGES
 from holdfast.runner.subjects import subject_of
 from holdfast.scenario.suite import Suite
 
-_AT_ONCE = 8  # questions to the API server
+_CONCURRENT_REQUESTS = 8  # to the API server
 
 
 def versions_of(features: Iterable[Any], suites: Mapping[str, Suite]) -> dict[str, str]:
-    """For the report's environment. Images that cannot be read are left out: the report says "not recorded"."""
-    subjects = {one.title: one for one in map(subject_of, features) if one.profile in suites and not one.missing}
-    images = {IMAGES + title: _images(suites[one.profile], one.entry) for title, one in subjects.items()}
-    return {"holdfast": version("holdfast")} | {name: ", ".join(found) for name, found in images.items() if found}
+    """Return holdfast's version and each target's images, for the report's environment page.
+
+    Images that cannot be read are left out, and the report shows "not recorded".
+    """
+    subjects = {
+        subject.title: subject
+        for subject in map(subject_of, features)
+        if subject.profile in suites and not subject.missing
+    }
+    images = {
+        IMAGES + title: _list_images(suites[subject.profile], subject.entry) for title, subject in subjects.items()
+    }
+    return {"holdfast": version("holdfast")} | {
+        name: ", ".join(references) for name, references in images.items() if references
+    }
 
 
-def _images(suite: Suite, entry: str) -> list[str]:
+def _list_images(suite: Suite, entry: str) -> list[str]:
+    """Return the container images of a store or website, or of the platform if `entry` is "". Return [] on
+    API errors.
+    """
     profile = suite.profile
     parts = about(profile, entry).entries
     names = [name for name in profile.web[entry].workloads if name in parts] if entry in profile.web else parts
     pods_of = partial(instances, suite.cluster, profile.cluster.namespace)
     try:
-        with ThreadPoolExecutor(_AT_ONCE) as pool:
-            pods = [pod for some in pool.map(pods_of, [parts[name] for name in names]) for pod in some]
+        with ThreadPoolExecutor(_CONCURRENT_REQUESTS) as pool:
+            pods = list(chain.from_iterable(pool.map(pods_of, [parts[name] for name in names])))
     except ApiError:
         return []
-    return sorted({container["image"] for pod in pods for container in pod["spec"]["containers"]})
+    images: set[str] = set()
+    for pod in pods:
+        images.update(container["image"] for container in pod["spec"]["containers"])
+    return sorted(images)

@@ -129,7 +129,7 @@ def readable(names: Iterable[str]) -> dict[str, Profile]:
 
 
 def with_nouns(scope: Scope) -> Scope:
-    """Return a copy of the scope in which steps may also call each store by its noun."""
+    """Return a copy of the scope in which steps may also call each store by a noun such as "database"."""
     return replace(scope, stores=scope.nouns)
 
 
@@ -172,6 +172,7 @@ def load(features: Iterable[str | Path] | None = None) -> None:
 @parse_matcher()
 @team_types_kept()
 def _load(scope: Scope) -> None:
+    """Register a scope's parameter types with behave, and execute its step files."""
     register(scope)
     prefer_own_steps()
     _STATE.systems_by_file = _step_files(scope)
@@ -235,6 +236,7 @@ def _needs_other_example(file: Path, scope: Scope) -> bool:
 
 
 def _system_step_files(system: System) -> Iterator[Path]:
+    """Yield the step files that a system declares, as absolute paths or as globs in the shipped folders."""
     for path_or_glob in system.steps:
         if Path(path_or_glob).is_absolute():
             yield Path(path_or_glob)
@@ -377,7 +379,10 @@ def _somebody(text: str) -> str:
 
 
 def words_by_owner(scope: Scope) -> dict[str, WordsByType]:
-    """Return the words of each system, including its former words. The general words are under the empty name."""
+    """Return the phrases that step parameters accept, including former ones, by the system that defines them.
+
+    The phrases that apply to any system are under the key "".
+    """
     general_words = _general_words(scope)
     owners = {_NO_SYSTEM: general_words}
     for system in scope.systems:
@@ -392,14 +397,14 @@ def words_by_owner(scope: Scope) -> dict[str, WordsByType]:
 
 
 def closed_lists(system: str = "") -> WordsByType:
-    """Return the words that one system can use, or all loaded systems, without former words."""
+    """Return the current phrases that each step parameter type accepts, for one system or for all loaded systems."""
     scope = _scope_to_list(system)
     system_words = [resolved(member.words) for member in scope.systems]
     return _merge_words(_general_words(scope), *system_words, _victim_words(_victims(scope)))
 
 
 def _general_words(scope: Scope) -> WordsByType:
-    """Return the words that belong to no system."""
+    """Return the phrases that each step parameter type accepts for any system, with their values."""
     part_names = _parts(scope)
     victim_words = _victim_words(_general_victims(scope, scope.kinds))
     words: Words = {
@@ -456,6 +461,7 @@ def parts(system: str = "") -> dict[str, str]:
 
 
 def _parts(scope: Scope) -> dict[str, str]:
+    """Return the names by which steps can refer to workloads and stores, each mapped to itself."""
     names = list(scope.stores)
     if scope.folders:
         # General features name a store's companions after its noun, whatever the profile calls the store.
@@ -468,7 +474,7 @@ def _parts(scope: Scope) -> dict[str, str]:
 
 
 def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
-    """Return the words for the primary of each store."""
+    """Map the step phrase "the leader of the <store>" to a lookup of that store's primary, for each store."""
     stores = set(scope.stores)
     for profile in scope.profiles:
         stores.update(profile.stores)
@@ -479,11 +485,14 @@ def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
 
 
 def all_victims(system: str = "") -> list[Victim]:
-    """Return the general victims, and those of one system or of all loaded systems."""
+    """Return the fault targets that steps can name: the general ones, and those of one system or all loaded
+    systems.
+    """
     return _victims(_scope_to_list(system))
 
 
 def _victims(scope: Scope) -> list[Victim]:
+    """Return the fault targets that steps can name in a scope: the general ones, and those of its systems."""
     victims = _general_victims(scope, scope.kinds)
     for system in scope.systems:
         victims.extend(resolved(system.victims))
@@ -513,7 +522,9 @@ def _general_victims(scope: Scope, kinds: Iterable[str]) -> list[Victim]:
 
 
 def _victim_words(victims: Sequence[Victim]) -> Words:
-    """Return the victims' names, and the words for what can happen to them."""
+    """Return the step phrases for these fault targets: their names, one-off faults (Loss) and lasting ones
+    (Trouble).
+    """
     losses: list[str] = []
     troubles: list[str] = []
     for victim in victims:
@@ -523,7 +534,7 @@ def _victim_words(victims: Sequence[Victim]) -> Words:
 
 
 def shipped_actions() -> Iterator[tuple[str, object]]:
-    """Yield each shipped word of the registered scope that may inject a fault, with its meaning."""
+    """Yield (phrase, implementation) for each shipped step phrase in the registered scope that may inject a fault."""
     scope = registered()
     shipped_kinds = [key for key in scope.kinds if KINDS.package_of(key).startswith("holdfast.")]
     victims = _general_victims(scope, shipped_kinds)

@@ -28,9 +28,9 @@ Key = tuple[int, int]
 
 
 class Console:
-    """What a worker prints, held back until a scenario is over: two workers would write into each other's lines.
+    """Buffers a worker's output until its scenario ends, so that the lines of different workers do not mix.
 
-    Made by the parent, who can still read it when the worker has died. `events` are for holdfast's console.
+    The parent creates it, and can still read it if the worker dies. `events` carries updates for holdfast's console.
     """
 
     def __init__(self, events: EventFile | None = None) -> None:
@@ -41,12 +41,12 @@ class Console:
         fcntl.fcntl(self._file, fcntl.F_SETFL, flags | os.O_APPEND)  # a mode "a" would not do it here
 
     def redirect(self) -> None:
-        """From here on this process prints into it, and so do the programs that it starts."""
+        """Redirect stdout and stderr of this process and its children into the buffer."""
         for stream in (1, 2):  # standard output and standard error
             os.dup2(self._file.fileno(), stream)
 
     def take(self) -> str:
-        """Everything since the last time."""
+        """Return the buffered output with secrets masked, and empty the buffer."""
         for stream in (sys.stdout, sys.stderr, self._stdout):
             stream.flush()
         self._file.seek(0)
@@ -55,8 +55,8 @@ class Console:
         return redact(text.decode(self._stdout.encoding, errors="replace"))
 
 
-class _Teller(Reporter):  # type: ignore[misc]
-    """Stands in for behave's reporters: tells the parent how each scenario has ended."""
+class _ParentReporter(Reporter):  # type: ignore[misc]
+    """Replaces behave's reporters in a worker, and sends each scenario's result to the parent."""
 
     def __init__(self, config: Any, channel: Connection, console: Console) -> None:
         super().__init__(config)
@@ -65,45 +65,48 @@ class _Teller(Reporter):  # type: ignore[misc]
         self._channel, self._console = channel, console
 
     def feature(self, feature: Any) -> None:
-        """A scenario, with all around it, is over."""
+        """Send the finished scenario's result and output to the parent. In a worker, each feature has one scenario."""
         self._channel.send(("done", self.key, pack(feature, self.scenario), self._console.take()))
 
     def end(self) -> None:
-        """The parent makes the summary."""
+        """Do nothing, because the parent prints the summary."""
 
 
-def work(runner: ModelRunner, number: int, channel: Connection, console: Console, first: Key) -> None:
-    """The whole life of a worker: hooks of the run, scenarios from the parent until there are no more, hooks again."""
+def work(runner: ModelRunner, number: int, channel: Connection, console: Console, first_key: Key) -> None:
+    """Run a worker: `before_all`, then each scenario that the parent assigns, then `after_all`."""
     os.environ[WORKER_VARIABLE] = str(number)
-    # Ctrl-C reaches every process of a terminal; the parent passes on one SIGTERM, which ends a scenario in good order.
+    # Ctrl-C reaches every process of a terminal. Ignore it: the parent sends one SIGTERM, which stops gracefully.
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     console.redirect()
     ConsoleFormatter.to_parent = console.events
     runner.config.stop = False  # the parent, who sees all workers, stops the run
-    teller = _Teller(runner.config, channel, console)
+    reporter = _ParentReporter(runner.config, channel, console)
     runner.formatters = make_formatters(runner.config, runner.config.outputs)
-    _begin_with(runner, teller, channel, console)
-    _tell_red_at_once(runner, channel, console)
-    failed = runner.run_model(_features(runner, teller, channel, first))
+    _wrap_before_all(runner, reporter, channel, console)
+    _report_failures_early(runner, channel, console)
+    failed = runner.run_model(_assigned_features(runner, reporter, channel, first_key))
     channel.send(("ended", bool(failed), console.take()))
 
 
-def _begin_with(runner: ModelRunner, teller: _Teller, channel: Connection, console: Console) -> None:
-    """After the hook of the run: none of its reporters speaks here, and the parent knows that it went well."""
+def _wrap_before_all(runner: ModelRunner, reporter: _ParentReporter, channel: Connection, console: Console) -> None:
+    """Wrap `before_all`, so that it leaves only this reporter in place and tells the parent that it has succeeded."""
     prepare = runner.hooks["before_all"]
 
     def before_all(context: Any) -> None:
-        runner.config.reporters[:] = [teller]
+        runner.config.reporters[:] = [reporter]
         prepare(context)
-        signal.signal(signal.SIGTERM, debounced(raised))  # that of a process group comes once more from the parent
-        runner.config.reporters[:] = [teller]
+        signal.signal(signal.SIGTERM, debounced(raised))  # the parent repeats a signal sent to the process group
+        runner.config.reporters[:] = [reporter]
         channel.send(("begun", console.take()))
 
     runner.hooks["before_all"] = before_all
 
 
-def _tell_red_at_once(runner: ModelRunner, channel: Connection, console: Console) -> None:
-    """The clean-up may wait minutes for a system that does not recover, and the verdict need not."""
+def _report_failures_early(runner: ModelRunner, channel: Connection, console: Console) -> None:
+    """Wrap `after_scenario`, so that a failure's output reaches the parent before the clean-up starts.
+
+    The clean-up may wait for minutes if the system does not recover.
+    """
     clean_up = runner.hooks.get("after_scenario")
 
     def after_scenario(context: Any, scenario: Any) -> None:
@@ -118,13 +121,15 @@ def _tell_red_at_once(runner: ModelRunner, channel: Connection, console: Console
     runner.hooks["after_scenario"] = after_scenario
 
 
-def _features(runner: ModelRunner, teller: _Teller, channel: Connection, first: Key) -> Iterator[Any]:
-    """Features of one scenario each, as the parent hands them out; ends when it has no more, or is gone."""
-    key: Key | None = first
+def _assigned_features(
+    runner: ModelRunner, reporter: _ParentReporter, channel: Connection, first_key: Key
+) -> Iterator[Any]:
+    """Yield each scenario that the parent assigns, as a feature of its own, until the parent has no more or dies."""
+    key: Key | None = first_key
     while key is not None:
         feature = runner.features[key[0]]
-        teller.key, teller.scenario = key, feature.walk_scenarios()[key[1]]
-        yield narrowed(feature, teller.scenario)
+        reporter.key, reporter.scenario = key, feature.walk_scenarios()[key[1]]
+        yield narrowed(feature, reporter.scenario)
         try:
             key = None if runner.aborted else channel.recv()
         except (EOFError, OSError):  # the parent was killed

@@ -1,4 +1,4 @@
-"""behave in a workspace: which project and features a path means, and which settings apply."""
+"""Resolves behave's paths and settings in a team's workspace."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ import inspect
 import os
 import re
 from collections.abc import Callable, Iterator, Sequence
+from itertools import product
 from pathlib import Path
 from typing import Any
 
@@ -54,7 +55,7 @@ def configuration_files(folder: Path) -> list[Path]:
 
 
 def homes() -> list[Path]:
-    """Where a workspace may keep environment.py and steps/, in behave's order."""
+    """Return the folders in which a workspace may keep environment.py and steps/, in behave's search order."""
     return [workspace_dir() / "features", workspace_dir()]
 
 
@@ -72,7 +73,7 @@ def find_project(paths: Sequence[str], steps: str = "steps", environment: str = 
 
 
 def other_project(config: Any) -> Path | None:
-    """Return the behave project of the selected features, such as tests/features, if it is not one of `homes`."""
+    """Return the behave project of the selected features, such as tests/features, or None if it is the workspace."""
     folder = find_project(config.paths, config.steps_dir, config.environment_file)
     return None if folder in (*homes(), shipped_dir(), *workspace_dir().parents) else folder
 
@@ -83,63 +84,71 @@ def imports_hooks(environment_file: Path) -> bool:
     return re.search(r"^\s*from holdfast\.runner\.hooks import \*", text, re.MULTILINE) is not None
 
 
-def places(paths: Sequence[str], say: Callable[[str], object] = lambda _: None) -> list[str]:
-    """What behave's paths mean: each is the workspace's if it exists there, else the shipped one.
+def places(paths: Sequence[str], write: Callable[[str], object] = lambda _: None) -> list[str]:
+    """Resolve feature paths: each means the workspace's file or folder if that exists, and else the shipped one.
 
-    No path at all stands for the workspace's features and the shipped ones that the profiles promise.
+    Without paths, return the workspace's features and the shipped folders that the profiles list under `promises`.
     """
     if not paths:
-        promised = sorted({folder for name in profile_names() for folder in load_profile(name).promises})
-        folders = promised if profile_names() else [""]  # without a profile, the cluster decides what is tested
-        shipped = [home / folder for home in shipped_features() for folder in folders]
-        return [str(one) for one in (*shipped, *filter(is_own, feature_dirs())) if one.is_dir()]
-    found = []
+        promised: set[str] = set()
+        for name in profile_names():
+            promised.update(load_profile(name).promises)
+        # Without a profile, the cluster decides what is tested.
+        folders = sorted(promised) if profile_names() else [""]
+        shipped = [root / folder for root, folder in product(shipped_features(), folders)]
+        return [str(candidate) for candidate in (*shipped, *filter(is_own, feature_dirs())) if candidate.is_dir()]
+    resolved = []
     for path in paths:
         top, *below = Path(path).parts or (".",)
-        candidates = [str(home.joinpath(*below)) for home in shipped_features() if top == "features"]
-        there = [one for one in candidates if os.path.exists(_file(one))]
-        if not os.path.exists(_file(path)):
-            found += there or [path]
+        candidates = [str(root.joinpath(*below)) for root in shipped_features() if top == "features"]
+        shipped_matches = [candidate for candidate in candidates if os.path.exists(_strip_line_number(candidate))]
+        if not os.path.exists(_strip_line_number(path)):
+            resolved += shipped_matches or [path]
             continue
-        found.append(path)
-        if there and is_own(_file(path)):
-            say(f"{path} is the workspace's own. The shipped one is left out: {there[0]}\n")
-    return found
+        resolved.append(path)
+        if shipped_matches and is_own(_strip_line_number(path)):
+            write(f"Using {path} from your workspace. The shipped one is left out: {shipped_matches[0]}\n")
+    return resolved
 
 
 def shown(location: Any) -> str:
-    """A scenario's place as `places` takes it: a shipped one as features/..., wherever holdfast is installed."""
+    """Return a scenario's `file:line` as the command line accepts it. A shipped file is shown as features/..."""
     file = Path(os.path.abspath(location.filename))
-    for home in (one for one in shipped_features() if file.is_relative_to(one)):
-        short = Path("features", file.relative_to(home))
+    for root in (folder for folder in shipped_features() if file.is_relative_to(folder)):
+        short = Path("features", file.relative_to(root))
         if not short.exists():
             return f"{short}:{location.line}"
     return str(location)
 
 
 def has_console(config: Any) -> bool:
-    """Whether behave shows holdfast's console with these settings."""
-    named = config.format or []
-    return CONSOLE in named or (config.default_format == CONSOLE and named == (config.defaults.get("format") or []))
+    """Return whether this behave configuration uses holdfast's console formatter."""
+    formats = config.format or []
+    return CONSOLE in formats or (config.default_format == CONSOLE and formats == (config.defaults.get("format") or []))
 
 
 def from_here(arguments: Sequence[str]) -> Iterator[str]:
-    """The arguments for a behave that runs in the workspace, with paths as they are meant in the current folder."""
+    """Yield the arguments with their paths made absolute, because behave runs in the workspace and not in
+    this folder.
+    """
     paths = setup_parser().parse_known_args(arguments)[0].paths if Path.cwd() != workspace_dir() else []
-    for before, word in zip(["", *arguments], arguments, strict=False):
-        option, equals, value = word.partition("=")
-        if (before in _OUTPUT_OPTIONS and word != "-") or (word in paths and os.path.exists(_file(word))):
-            yield os.path.abspath(word)
-        elif word in paths and word.startswith("@") and os.path.isfile(word[1:]):
-            yield f"@{os.path.abspath(word[1:])}"
+    for previous, argument in zip(["", *arguments], arguments, strict=False):
+        option, equals, value = argument.partition("=")
+        if (previous in _OUTPUT_OPTIONS and argument != "-") or (
+            argument in paths and os.path.exists(_strip_line_number(argument))
+        ):
+            yield os.path.abspath(argument)
+        elif argument in paths and argument.startswith("@") and os.path.isfile(argument[1:]):
+            yield f"@{os.path.abspath(argument[1:])}"
         elif equals and option in _OUTPUT_OPTIONS and value != "-":
             yield f"{option}={os.path.abspath(value)}"
         else:
-            yield word
+            yield argument
 
 
-def _file(path: str) -> str:
-    return path.partition(":")[0]  # a line number may follow
+def _strip_line_number(path: str) -> str:
+    """Return the file of a path such as `a.feature:12`."""
+    return path.partition(":")[0]
 
 
 def refuse_foreign_start(runner: object, home: Path) -> None:

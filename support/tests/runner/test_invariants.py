@@ -48,7 +48,7 @@ def test_an_invariant_is_filed_where_the_scenario_speaks_for_it(
         seen.extend(promises)
 
     monkeypatch.setattr(lifecycle, "also_checked", note)
-    monkeypatch.setattr(lifecycle, "_collect", lambda _: None)
+    monkeypatch.setattr(lifecycle, "_collect_diagnostics", lambda _: None)
     monkeypatch.setattr(lifecycle, "attach_text", lambda *_: None)
     suite = MagicMock()
     suite.cluster.mutations, suite.settings.keep = [], "none"

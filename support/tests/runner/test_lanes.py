@@ -7,14 +7,14 @@ import pytest
 from holdfast.faults import intents
 from holdfast.profiles import load_profile
 from holdfast.runner.lanes import lanes_of, room_in
-from holdfast.runner.order import _unit
+from holdfast.runner.order import _make_unit
 
 NAMES = ("patroni", "patroni", "sentinel", "notes")
 
 
 def lanes(width=2, tags=("disruptive",), **changed):
     profiles = {name: load_profile(name).model_copy(update=changed.get(name, {})) for name in NAMES}
-    return lanes_of({_unit(0, number, tags): name for number, name in enumerate(NAMES)}, profiles, lambda: width)
+    return lanes_of({_make_unit(0, number, tags): name for number, name in enumerate(NAMES)}, profiles, lambda: width)
 
 
 def test_one_scenario_of_each_profile_at_a_time_and_no_more_than_there_is_room_for():

@@ -1,1 +1,1 @@
-"""The console of a run: `formatter` makes events, `board` makes lines of them, `screen` writes those."""
+"""The console of a run: `formatter` emits events, `board` turns them into lines, and `screen` writes the lines."""

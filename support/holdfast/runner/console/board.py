@@ -1,4 +1,4 @@
-"""Makes lines of a run's events: those that stay, and those that show what runs now. No I/O."""
+"""Turns a run's events into console lines: the permanent log, and the status of what is running. It does no I/O."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ from holdfast.report.advice import refer_back
 from holdfast.runner.console.events import Event
 
 Colour = Literal["", "green", "red", "yellow", "dim", "bold"]
-_ENDS: dict[str, tuple[str, Colour]] = {
+_RESULT_LABELS: dict[str, tuple[str, Colour]] = {
     "passed": ("passed", "green"),
     "failed": ("FAILED", "red"),
-    "broken": ("NOT JUDGED", "yellow"),
+    "broken": ("INCONCLUSIVE", "yellow"),
     "skipped": ("skipped", "dim"),
 }
-_SERVED: dict[str, Colour] = {"served": "green", "not served": "red"}
+_AVAILABILITY_COLOURS: dict[str, Colour] = {"served": "green", "not served": "red"}
 _INDENT = "    "
-_BAR = 20  # characters
+_BAR_WIDTH = 20  # characters
 
 
 class Line(NamedTuple):
@@ -31,149 +31,192 @@ class Line(NamedTuple):
 
 
 @dataclass(slots=True)
-class _Scenario:
-    number: int
+class _RunningScenario:
+    """What the console remembers about a scenario until it ends."""
+
+    number: int  # 0 for an error outside any scenario
     title: str
-    place: str
-    begun: float
-    since: float  # when its step began or ended
+    location: str
+    started_at: float
+    step_changed_at: float
     step: str = "preparing"
-    served: Event | None = None
-    trouble: str = ""  # the first line of its first red step
-    shown: bool = False  # whether its title was printed
+    availability: Event | None = None
+    failure_headline: str = ""  # of the first failed step
+    title_printed: bool = False
     steps: list[Line] = field(default_factory=list)
-    printed: set[str] = field(default_factory=set)  # entries of messages
-    held: Explanation | None = None  # of its first red step, if that is printed only at the end
+    printed_entries: set[str] = field(default_factory=set)
+    deferred_failure: Explanation | None = None  # of the first failed step, if that is printed only at the end
 
 
 class Board:
-    """`live`: a scenario is printed when it has ended, and `now` shows the rest. Otherwise each step, as it ends."""
+    """Tracks the progress of a run, and renders it as lines.
+
+    If `live` is true, as on a terminal, a scenario is printed when it ends, and `now` shows those that are running.
+    Otherwise each step is printed as it ends.
+    """
 
     def __init__(self, *, live: bool, clock: Callable[[], float] = monotonic) -> None:
-        self.total = 0  # scenarios; 0: not known
-        self._live, self._clock, self._begun = live, clock, clock()
-        self._running: dict[int, _Scenario] = {}  # by worker
+        self.total = 0  # the number of scenarios, or 0 if it is not known
+        self._live, self._clock, self._started_at = live, clock, clock()
+        self._running: dict[int, _RunningScenario] = {}  # by worker
         self._activities: dict[int, str] = {}
-        self._numbers = self._ended = self._red = 0
+        self._started_count = self._finished_count = self._not_passed_count = 0
         self._messages: dict[str, str] = {}  # -> the scenario below which it was printed
         self._changes: dict[Suggestion, str] = {}  # -> the scenario below which it was printed in full
         self._stop_endings: set[bool] = set()  # `faults_ended` of the stops whose headline was printed
         self._stop_entries: set[str] = set()  # what was printed below those headlines
 
     def take(self, worker: int, event: Event) -> list[Line]:
-        """The lines that stay."""
+        """Process an event from a worker, and return the lines to add to the permanent log."""
         if event.kind == "activity":
             self._activities[worker] = event.text
             return []
-        if event.kind == "retry":  # each attempt is numbered
-            self.total += bool(self.total)
+        if event.kind == "retry":
+            if self.total:
+                self.total += 1  # each attempt gets its own number
             return []
         if event.kind == "stop":
             stop = as_explanation(event.message).stop or RunStop(event.text)
-            return [Line(stop.summary, "yellow")] if self._note_stop(stop) else []
+            return [Line(stop.summary, "yellow")] if self._record_stop(stop) else []
         if event.kind == "begin" or (event.kind == "end" and worker not in self._running):
-            self._numbers += bool(event.place)
-            number = self._numbers if event.place else 0  # 0: trouble around scenarios
-            self._running[worker] = _Scenario(number, event.text, event.place, self._clock(), self._clock())
-        if (scenario := self._running.get(worker)) is None or event.kind == "begin":
+            self._begin_scenario(worker, event)
+        if event.kind == "begin" or worker not in self._running:
             return []
+        return self._update_scenario(worker, event)
+
+    def _begin_scenario(self, worker: int, event: Event) -> None:
+        """Start to track a worker's scenario. An event without a location is an error outside any scenario."""
+        number = 0
+        if event.place:
+            self._started_count += 1
+            number = self._started_count
+        self._running[worker] = _RunningScenario(number, event.text, event.place, self._clock(), self._clock())
+
+    def _update_scenario(self, worker: int, event: Event) -> list[Line]:
+        """Apply an event to a worker's running scenario, and return the lines to print."""
+        scenario = self._running[worker]
         if event.kind == "end":
             del self._running[worker]
-            return self._end(scenario, event)
+            return self._end_scenario(scenario, event)
         if event.kind == "served":
-            before, scenario.served = scenario.served, event if event.status else None
-            news = event.status and event.status != (before and before.status) and not self._live
-            return [Line(f"{self._mark(scenario)}  now: {event.text}")] if news else []
-        scenario.step, scenario.since = event.text if event.kind == "step" else "cleaning up", self._clock()
-        return self._title(scenario) if event.kind == "step" else self._step_end(scenario, event)
+            previous_status = scenario.availability.status if scenario.availability else ""
+            scenario.availability = event if event.status else None
+            if event.status and event.status != previous_status and not self._live:
+                return [Line(f"{self._prefix(scenario)}  now: {event.text}")]
+            return []
+        scenario.step_changed_at = self._clock()
+        if event.kind == "step":
+            scenario.step = event.text
+            return self._title_once(scenario)
+        scenario.step = "cleaning up"
+        return self._end_step(scenario, event)
 
     def now(self, *, ascii_only: bool = False) -> list[Line]:
-        """For a terminal: the progress, and each running scenario with its step."""
-        done = _BAR * min(self._ended, self.total) // (self.total or 1)
-        full, empty = "#-" if ascii_only else "█░"
-        bar = f"{full * done}{empty * (_BAR - done)} " if self.total else ""
-        lines = [Line(f"{self._progress()} {bar}".rstrip(), "bold")]
-        for worker, one in self._running.items():
-            lines += [Line(one.title), Line(f"  {words(self._clock() - one.since):>10}  {self._step(worker)}", "dim")]
-            lines += [Line(f"{'':14}{one.served.text}", _SERVED.get(one.served.status, "yellow"))] if one.served else []
-            lines += [Line(f"{'':14}{one.trouble}", "red")] if one.trouble else []
-        return lines + [Line(one, "dim") for one in self._beside()]
+        """Return the status area for a terminal: a progress bar, and each running scenario with its current step."""
+        bar = ""
+        if self.total:
+            filled = _BAR_WIDTH * min(self._finished_count, self.total) // self.total
+            full, empty = "#-" if ascii_only else "█░"
+            bar = (full * filled).ljust(_BAR_WIDTH, empty)
+        lines = [Line(f"{self._describe_progress()} {bar}".rstrip(), "bold")]
+        for worker, scenario in self._running.items():
+            elapsed = words(self._clock() - scenario.step_changed_at)
+            lines += [Line(scenario.title), Line(f"  {elapsed:>10}  {self._describe_step(worker)}", "dim")]
+            if availability := scenario.availability:
+                lines.append(
+                    Line(f"{'':14}{availability.text}", _AVAILABILITY_COLOURS.get(availability.status, "yellow"))
+                )
+            if scenario.failure_headline:
+                lines.append(Line(f"{'':14}{scenario.failure_headline}", "red"))
+        return lines + [Line(activity, "dim") for activity in self._activities_outside_scenarios()]
 
     def still(self) -> list[Line]:
-        """For a log that has been quiet: what each scenario is at."""
+        """Return heartbeat lines for a log that has been quiet: the current step of each running scenario."""
         lines = []
-        for worker, one in self._running.items():
-            served = f"; {one.served.text}" if one.served else ""
-            told = f"... {words(self._clock() - one.since)} so far: {self._step(worker)}{served}"
-            lines += [*self._title(one), Line(f"{self._mark(one)}  {told}")]
-        return lines or [Line("; ".join([f"... {self._progress()}", *self._beside()]))]
+        for worker, scenario in self._running.items():
+            status = f"... {words(self._clock() - scenario.step_changed_at)} so far: {self._describe_step(worker)}"
+            if scenario.availability:
+                status += f"; {scenario.availability.text}"
+            lines += [*self._title_once(scenario), Line(f"{self._prefix(scenario)}  {status}")]
+        return lines or [Line("; ".join([f"... {self._describe_progress()}", *self._activities_outside_scenarios()]))]
 
-    def _progress(self) -> str:
-        of, red = f" of {self.total}" if self.total else "", f", {self._red} red" if self._red else ""
-        return f"{self._ended}{of} done{red}, {words(self._clock() - self._begun)}"
+    def _describe_progress(self) -> str:
+        """Return how many scenarios are done, how many of them failed or were inconclusive, and the elapsed time."""
+        total = f" of {self.total}" if self.total else ""
+        not_passed = f", {self._not_passed_count} did not pass" if self._not_passed_count else ""
+        return f"{self._finished_count}{total} done{not_passed}, {words(self._clock() - self._started_at)}"
 
-    def _step(self, worker: int) -> str:
+    def _describe_step(self, worker: int) -> str:
+        """Return a worker's current step, with any activity such as "installing the observer" in brackets."""
         activity, step = self._activities.get(worker), self._running[worker].step
         return f"{step} ({activity})" if activity else step
 
-    def _beside(self) -> Iterable[str]:
+    def _activities_outside_scenarios(self) -> Iterable[str]:
+        """Return what the workers without a running scenario are busy with, without duplicates."""
         return dict.fromkeys(text for worker, text in self._activities.items() if text and worker not in self._running)
 
-    def _mark(self, scenario: _Scenario) -> str:
+    def _prefix(self, scenario: _RunningScenario) -> str:
+        """Return the prefix of a scenario's log lines, such as "[3/12] "."""
         return f"[{scenario.number}/{self.total}] " if self.total else f"[{scenario.number}] "
 
-    def _title(self, scenario: _Scenario) -> list[Line]:
-        if scenario.shown or self._live:
+    def _title_once(self, scenario: _RunningScenario) -> list[Line]:
+        """Return a scenario's title line on the first call. Return nothing on later calls, or on a terminal."""
+        if scenario.title_printed or self._live:
             return []
-        scenario.shown = True
-        return [Line(f"{self._mark(scenario)}Scenario: {scenario.title}")]
+        scenario.title_printed = True
+        return [Line(f"{self._prefix(scenario)}Scenario: {scenario.title}")]
 
-    def _step_end(self, scenario: _Scenario, event: Event) -> list[Line]:
+    def _end_step(self, scenario: _RunningScenario, event: Event) -> list[Line]:
+        """Return the lines for a finished step. On a terminal, save them for the end of the scenario instead."""
         line = f"{event.text} ... {event.status} in {event.seconds:.1f}s"
-        # What to change is known only after the diagnosis.
+        # The advice is known only after the diagnosis.
         explanation = replace(as_explanation(event.message), advice=Advice())
         if not self._live:
-            step = Line(f"{self._mark(scenario)}  {line}")
-            return [*self._title(scenario), step, *self._unprinted(scenario, explanation)]
-        is_red = bool(str(explanation))
-        scenario.steps.append(Line(_INDENT + line, "red" if is_red else "dim"))
-        if is_red and scenario.held is None:
-            scenario.held = explanation
-            scenario.trouble = "" if explanation.stop else explanation.headline
+            step = Line(f"{self._prefix(scenario)}  {line}")
+            return [*self._title_once(scenario), step, *self._unprinted_lines(scenario, explanation)]
+        failed = bool(str(explanation))
+        scenario.steps.append(Line(_INDENT + line, "red" if failed else "dim"))
+        if failed and scenario.deferred_failure is None:
+            scenario.deferred_failure = explanation
+            scenario.failure_headline = "" if explanation.stop else explanation.headline
         return []
 
-    def _end(self, scenario: _Scenario, event: Event) -> list[Line]:
-        red = event.status in ("failed", "broken")
-        self._ended += bool(scenario.number)
-        self._red += red and bool(scenario.number)
-        if event.status == "skipped" and not scenario.shown:
-            return []  # the end of the run lists it with its reason
-        word, colour = _ENDS[event.status]
-        took = words(event.seconds or self._clock() - scenario.begun)
+    def _end_scenario(self, scenario: _RunningScenario, event: Event) -> list[Line]:
+        """Count a finished scenario, and return the lines with its result and explanation."""
+        failed = event.status in ("failed", "broken")
+        if scenario.number:
+            self._finished_count += 1
+            if failed:
+                self._not_passed_count += 1
+        if event.status == "skipped" and not scenario.title_printed:
+            return []  # it is listed with its reason at the end of the run
+        label, colour = _RESULT_LABELS[event.status]
+        duration = words(event.seconds or self._clock() - scenario.started_at)
         if not scenario.number:
-            lines = [Line(f"{word}  {scenario.title}", colour)]
+            lines = [Line(f"{label}  {scenario.title}", colour)]
         elif self._live:
-            lines = [Line(f"{word}  {scenario.title}, {took}", colour)]
-            lines += [*_indented(scenario.place), *scenario.steps] if red else []
+            lines = [Line(f"{label}  {scenario.title}, {duration}", colour)]
+            if failed:
+                lines += [*_indented(scenario.location), *scenario.steps]
         else:
-            where = f": {scenario.place}" if red else ""
-            lines = [*self._title(scenario), Line(f"{self._mark(scenario)}{word} after {took}{where}")]
-        if scenario.held and event.seconds == 0:  # its process has died, and left no message of its own
-            lines += self._unprinted(scenario, scenario.held)
+            location = f": {scenario.location}" if failed else ""
+            lines = [*self._title_once(scenario), Line(f"{self._prefix(scenario)}{label} after {duration}{location}")]
+        if scenario.deferred_failure and event.seconds == 0:  # the worker died before it could send its message
+            lines += self._unprinted_lines(scenario, scenario.deferred_failure)
         if event.status != "skipped":
-            lines += self._unprinted(scenario, as_explanation(event.message))
+            lines += self._unprinted_lines(scenario, as_explanation(event.message))
         return [*lines, *_indented(event.below)]
 
-    def _unprinted(self, scenario: _Scenario, explanation: Explanation) -> list[Line]:
-        """Return the lines of an explanation that were printed neither for this scenario nor, alike, for another."""
-        entries = [entry for entry in _rendered_entries(explanation) if entry not in scenario.printed]
-        scenario.printed.update(entries)
+    def _unprinted_lines(self, scenario: _RunningScenario, explanation: Explanation) -> list[Line]:
+        """Return the lines of an explanation that are not printed yet. Refer back to those of an earlier scenario."""
+        entries = [entry for entry in _rendered_entries(explanation) if entry not in scenario.printed_entries]
+        scenario.printed_entries.update(entries)
         if not entries:
             return []
         if explanation.stop:
-            return _indented("\n".join(self._stop_once(explanation.stop, explanation.headline, entries)))
+            return _indented("\n".join(self._unprinted_stop_entries(explanation.stop, explanation.headline, entries)))
 
-        name = f'"{scenario.title}"' if self._live or not scenario.number else self._mark(scenario).strip()
+        name = f'"{scenario.title}"' if self._live or not scenario.number else self._prefix(scenario).strip()
         first_name = self._messages.setdefault("\n".join(entries), name)
         if first_name != name:
             return _indented(f"The same as for {first_name}.")
@@ -185,19 +228,24 @@ class Board:
                 references[str(change.entry(CHANGE))] = str(refer_back(change, f"for {first_name}").entry(CHANGE))
         return _indented("\n".join(dict.fromkeys(references.get(entry, entry) for entry in entries)))
 
-    def _stop_once(self, stop: RunStop, headline: str, entries: list[str]) -> list[str]:
-        """Return the entries that are new. Every scenario that a stop has interrupted gives the same reason."""
+    def _unprinted_stop_entries(self, stop: RunStop, headline: str, entries: list[str]) -> list[str]:
+        """Return the entries about a stopped run that are not printed yet. All interrupted scenarios give the same
+        reason.
+        """
         new_entries = []
         for entry in entries:
             if entry == headline:
-                new_entries.append(entry if self._note_stop(stop) else "Not judged: the run was stopped.")
+                new_entries.append(entry if self._record_stop(stop) else "Inconclusive: the run was stopped.")
             elif entry not in self._stop_entries:
                 self._stop_entries.add(entry)
                 new_entries.append(entry)
         return new_entries
 
-    def _note_stop(self, stop: RunStop) -> bool:
-        """Remember a stop, and return whether it is news. A fault that could not be ended makes it news again."""
+    def _record_stop(self, stop: RunStop) -> bool:
+        """Record that the run was stopped, and return whether to print that.
+
+        It is printed once, and once more if a fault could not be reverted.
+        """
         is_new = stop.faults_ended not in self._stop_endings
         self._stop_endings.add(stop.faults_ended)
         return is_new
@@ -215,4 +263,5 @@ def _rendered_entries(explanation: Explanation) -> list[str]:
 
 
 def _indented(text: str) -> list[Line]:
+    """Split a text into indented lines. An empty text has none."""
     return [Line(_INDENT + line) for line in text.split("\n") if text]

@@ -1,4 +1,4 @@
-"""What a process that runs scenarios tells the console, and the file by which a worker does so."""
+"""The events that the console displays, and the file through which a worker sends them to its parent."""
 
 from __future__ import annotations
 
@@ -17,26 +17,29 @@ Kind = Literal["retry", "begin", "step", "step_end", "end", "activity", "served"
 
 @dataclass(frozen=True)
 class Event:
-    """Its texts are redacted by the process that makes it, which alone knows the secrets."""
+    """An update for the console. The sending process redacts the texts, because only it knows the secrets."""
 
     kind: Kind
-    text: str = ""  # the title of a scenario, step or activity, or a sentence
-    status: str = ""  # of a step as behave has it, of a scenario as Allure has it, or a `served.State`
+    text: str = ""  # the title of a scenario, step or activity, or a message about availability
+    status: str = ""  # behave's status of a step, Allure's status of a scenario, or a `served.State`
     seconds: float = 0.0
-    message: Explanation | str = ""  # why it is red or skipped, or why the run was stopped
-    place: str = ""  # of a scenario: file and line
-    below: str = ""  # of a scenario: its outages, and what it has printed
+    message: Explanation | str = ""  # why it failed or was skipped, or why the run was stopped
+    place: str = ""  # a scenario's file and line
+    below: str = ""  # printed below a scenario's result: its outages and its captured output
 
 
 class EventFile:
-    """Made before the fork. Unlike a pipe it never blocks a worker, however slowly the console is read."""
+    """A temporary file that carries events from a worker to its parent. Create it before the fork.
+
+    Unlike a pipe, it never blocks the worker, however slowly the console is read.
+    """
 
     def __init__(self) -> None:
         self._file = tempfile.TemporaryFile("ab+", buffering=0)  # noqa: SIM115 (lives as long as the worker)
-        self._read = 0
+        self._offset = 0
 
     def send(self, event: Event) -> None:
-        """From any thread of the worker."""
+        """Append an event to the file. Any thread of the worker may call this."""
         document = dict(vars(event))
         if isinstance(event.message, Explanation):
             document["message"] = to_json(event.message)
@@ -44,13 +47,13 @@ class EventFile:
             self._file.write(json.dumps(document).encode() + b"\n")
 
     def take(self) -> list[Event]:
-        """In the parent: those that have come since the last time."""
-        number = self._file.fileno()
-        data = os.pread(number, os.fstat(number).st_size - self._read, self._read)
-        whole = data[: data.rfind(b"\n") + 1]
-        self._read += len(whole)
+        """Return the events that were appended since the last call. The parent process calls this."""
+        descriptor = self._file.fileno()
+        data = os.pread(descriptor, os.fstat(descriptor).st_size - self._offset, self._offset)
+        complete_lines = data[: data.rfind(b"\n") + 1]
+        self._offset += len(complete_lines)
         events = []
-        for line in whole.splitlines():
+        for line in complete_lines.splitlines():
             with contextlib.suppress(ValueError):  # cut short by a full disk
                 document = json.loads(line)
                 if isinstance(document["message"], dict):

@@ -1,6 +1,6 @@
 """behave's formatter for the console: `default_format = holdfast.runner.console.formatter:ConsoleFormatter`.
 
-It stands after the report's formatter, and shows each scenario's result as the report has it.
+It runs after the report's formatter, so that it shows the same result for each scenario as the report does.
 """
 # allure-python has no annotations.
 # mypy: disable-error-code="no-untyped-call"
@@ -39,27 +39,30 @@ from holdfast.runner.order import is_chosen
 from holdfast.runner.subjects import subject_of
 from holdfast.runner.tags import promise_ids
 
-_BEHAVES_OWN = re.compile(r"^(?:HOOK-ERROR in (?!\w+_all)|CLEANUP-ERROR in ).*", re.MULTILINE | re.DOTALL)
+_BEHAVE_HOOK_ERROR = re.compile(r"^(?:HOOK-ERROR in (?!\w+_all)|CLEANUP-ERROR in ).*", re.MULTILINE | re.DOTALL)
 _FRAME = re.compile(r'^  File "(.*)", line (\d+)', re.MULTILINE)
-_OUTPUT_LINES = 20  # the last ones of what a red scenario has printed; the report has more
+_OUTPUT_LINES = 20  # the tail of a failed scenario's output; the report has more
 
 
-def tell_stop(words: RunStop | str) -> None:
+def tell_stop(reason: RunStop | str) -> None:
     """Print at once that a stop condition has tripped. Any thread may call this."""
-    stop = words if isinstance(words, RunStop) else RunStop(words)
+    stop = reason if isinstance(reason, RunStop) else RunStop(reason)
     if ConsoleFormatter.active:
         ConsoleFormatter.active.send("stop", message=Explanation(stop.summary, stop=stop))
 
 
 def title_of(scenario: Any) -> str:
-    """Its name, its promises, and of whom it speaks where that may be several."""
+    """Return a scenario's name with its promise ids, and with its target if it can run against several."""
     subject = subject_of(scenario.feature)
-    about = [*promise_ids(set(map(str, scenario.effective_tags))), *([subject.title] if subject.named else [])]
-    return name_of(scenario) + (f" ({', '.join(about)})" if about else "")
+    details = promise_ids(set(map(str, scenario.effective_tags)))
+    if subject.named:
+        details.append(subject.title)
+    name = name_of(scenario)
+    return f"{name} ({', '.join(details)})" if details else name
 
 
 class ConsoleFormatter(Formatter):  # type: ignore[misc]
-    """Makes events of what behave does: for a screen of its own, or in a worker for the parent's."""
+    """Turns behave's callbacks into console events. It displays them or, in a worker, sends them to the parent."""
 
     description = "Progress, running steps, and whether customers are served."
     active: ClassVar[ConsoleFormatter | None] = None
@@ -68,64 +71,71 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
     def __init__(self, stream_opener: Any, config: Any) -> None:
         super().__init__(stream_opener, config)
         self.screen: Screen | None = None
-        self._open = ExitStack()
+        self._exit_stack = ExitStack()
         self._runner: Any = None  # while a scenario runs
         self._world: Any = None
         self._last_scenario: Any = None
         self._result: Any = None
         self._steps: deque[Any] = deque()
-        self._lock = threading.Lock()  # so that no news of a scenario comes after its end
+        self._lock = threading.Lock()  # so that no update about a scenario is sent after its end
         self._show: Callable[[Event], None] = lambda _: None
         if not config.dry_run:
             self._start()
 
     def _start(self) -> None:
+        """Connect to the screen or the parent, subscribe to Allure's results, and start the polling thread."""
         if self.to_parent:
             self._show = self.to_parent.send
-            self._open.enter_context(HEARTBEAT.muted())
+            self._exit_stack.enter_context(HEARTBEAT.muted())
         else:
             self.screen = Screen(self.open(), self.config, shared=self.stdout_mode)
             self._show = self.screen.show
             self.screen.open()
-            self._open.callback(self.screen.close)
+            self._exit_stack.callback(self.screen.close)
         if self.stdout_mode:
-            self._open.enter_context(report.told_by_console())
-            self._open.enter_context(redirect_stdout(cast(TextIO, _WithoutHookErrors(sys.stdout, self._is_in_results))))
-        self._open.enter_context(scenario_runs.wrapped_by(self._run))
+            self._exit_stack.enter_context(report.told_by_console())
+            self._exit_stack.enter_context(
+                redirect_stdout(cast(TextIO, _WithoutHookErrors(sys.stdout, self._is_in_results)))
+            )
+        self._exit_stack.enter_context(scenario_runs.wrapped_by(self._run_scenario))
         allure_commons.plugin_manager.register(self)
-        self._open.callback(allure_commons.plugin_manager.unregister, self)
-        over = threading.Event()  # not joined: it may be waiting for an observer that does not answer
-        threading.Thread(target=self._watch, args=(over,), name="served", daemon=True).start()
-        self._open.callback(over.set)
+        self._exit_stack.callback(allure_commons.plugin_manager.unregister, self)
+        closed = threading.Event()  # the thread is not joined: it may be waiting for an unresponsive observer
+        threading.Thread(target=self._poll_status, args=(closed,), name="served", daemon=True).start()
+        self._exit_stack.callback(closed.set)
         ConsoleFormatter.active = self
 
     def send(
         self, kind: Kind, text: str = "", seconds: float = 0.0, message: Explanation | str = "", **texts: str
     ) -> None:
-        """Show an event, without secrets."""
+        """Mask the secrets in these texts, and send them to the console as an event."""
         redacted = {name: redact(value) for name, value in texts.items()}
         if message:
             message = redact_explanation(as_explanation(message))
         self._show(Event(kind, redact(text), seconds=seconds, message=message, **redacted))
 
     def feature(self, feature: Any) -> None:
-        self._list(f"Feature: {feature.name}")
+        """List a feature in a dry run."""
+        self._print_in_dry_run(f"Feature: {feature.name}")
 
     def scenario(self, scenario: Any) -> None:
+        """Forget the previous scenario's steps. In a dry run, list the new scenario."""
         self._steps.clear()
-        self._list(f"  Scenario: {title_of(scenario)}")
+        self._print_in_dry_run(f"  Scenario: {title_of(scenario)}")
 
     def step(self, step: Any) -> None:
+        """Queue a step that behave will run later. In a dry run, list it."""
         self._steps.append(step)
-        self._list(f"    {step.keyword} {step.name}")
+        self._print_in_dry_run(f"    {step.keyword} {step.name}")
 
     def match(self, _match: Any) -> None:
-        """A step begins."""
+        """Tell the console that the next step is starting. behave calls this once it has matched the step."""
         if self._runner and self._steps:
             step, self._world = self._steps.popleft(), world_of(self._runner.context)
             self.send("step", f"{step.keyword} {step.name}")
 
     def result(self, step: Any) -> None:
+        """Send the result of a finished step to the console."""
         if self._runner:
             message = explain_error(step.exception) if step.exception else step_outcome(step).explanation
             self.send(
@@ -134,32 +144,36 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
 
     @allure_commons.hookimpl
     def report_result(self, result: Any) -> None:
-        """The report has a result: of the scenario that runs, or of trouble around scenarios."""
+        """Keep the result that Allure has just recorded. Display it now if it is an error outside any scenario."""
         self._result = result
         if not self._runner and result.titlePath[:1] == [AROUND] and result.name != WHOLE:
             self.send("end", result.name, status=result.status, message=explanation_in_details(result.statusDetails))
 
     def _is_in_results(self, error: str) -> bool:
-        return bool(self._runner) or (report.is_written() if error.startswith("HOOK") else report.hears_of_clean_ups())
+        """Return whether the results already include this hook or clean-up error, so that behave need not print it."""
+        if self._runner:
+            return True
+        return report.is_written() if error.startswith("HOOK") else report.hears_of_clean_ups()
 
     def close(self) -> None:
-        """Idempotent."""
+        """Stop the console and restore standard output. It is safe to call this twice."""
         ConsoleFormatter.active = None
-        self._open.close()
+        self._exit_stack.close()
         self.close_stream()
 
-    def _list(self, line: str) -> None:
-        """A dry run lists what it would run."""
+    def _print_in_dry_run(self, line: str) -> None:
+        """Print a line of the list that a dry run shows. Do nothing in a real run."""
         if self.config.dry_run:
             write(self.open(), f"{inert(redact(line))}\n")
 
-    def _run(self, scenario: Any, run: Callable[[Any], bool], runner: Any) -> bool:
+    def _run_scenario(self, scenario: Any, run: Callable[[Any], bool], runner: Any) -> bool:
+        """Run a scenario between a "begin" and an "end" event, and return whether it failed."""
         if not is_chosen(scenario, self.config) or subject_of(scenario.feature).missing:
             return run(runner)
         if scenario is self._last_scenario:
             self.send("retry")
         self._last_scenario = scenario
-        self._runner, self._result, begun = runner, None, monotonic()
+        self._runner, self._result, started_at = runner, None, monotonic()
         self.send("begin", title_of(scenario), place=workspace.shown(scenario.location))
         try:
             failed = run(runner)
@@ -167,71 +181,81 @@ class ConsoleFormatter(Formatter):  # type: ignore[misc]
             with self._lock:
                 self._runner = self._world = None
             outcome = self._outcome(scenario)
-            below = list(report.outage_lines())
+            footer = list(report.outage_lines())
             if outcome.is_red:
-                below += [*_raised_at(outcome), *_output(scenario, outcome.message)]
-            seconds = monotonic() - begun
-            self.send("end", "", seconds, outcome.explanation, status=outcome.status, below="\n".join(below))
+                footer += [*_raised_at(outcome), *_captured_output_lines(scenario, outcome.message)]
+            seconds = monotonic() - started_at
+            self.send("end", "", seconds, outcome.explanation, status=outcome.status, below="\n".join(footer))
         if self.screen and self.screen.unread:  # as after `| head`: this scenario is the last
             runner.aborted = failed = True
         return failed
 
     def _outcome(self, scenario: Any) -> Outcome:
+        """Return a scenario's outcome from its Allure result, or from behave if no report is written."""
         if self._result is None:  # no report is written
             return scenario_outcome(scenario, ())
         details = self._result.statusDetails
-        return Outcome(self._result.status, explanation_in_details(details), (details and details.trace) or "")
+        trace = details.trace if details else None
+        return Outcome(self._result.status, explanation_in_details(details), trace or "")
 
-    def _watch(self, over: threading.Event) -> None:
-        """Tells what the process is busy with and, from a fault on, whether customers are served."""
-        activity, served = "", cast("Served | None", None)
-        while not over.wait(EVERY_S):
-            if activity != (activity := current_activity()):
+    def _poll_status(self, closed: threading.Event) -> None:
+        """Keep sending the current activity and, once a fault has begun, whether requests succeed, until `closed`."""
+        last_activity = ""
+        monitor: Served | None = None
+        while not closed.wait(EVERY_S):
+            activity = current_activity()
+            if activity != last_activity:
+                last_activity = activity
                 self.send("activity", activity)
             world = self._world
             traffic = world.find_traffic() if hasattr(world, "find_traffic") else None
             if traffic is None or not traffic.fault_watch.fault_began or traffic.running_probes.stopped:
-                news, served = ("", "") if served else None, None
+                update = ("", "") if monitor else None  # an empty update clears the line
+                monitor = None
             else:
-                served = served if served and served.traffic is traffic else Served(traffic)
-                news = served.look()
+                if monitor is None or monitor.traffic is not traffic:
+                    monitor = Served(traffic)
+                update = monitor.look()
             with self._lock:
-                if news and world is self._world:
-                    self.send("served", news[1], status=news[0])
+                if update and world is self._world:
+                    state, message = update
+                    self.send("served", message, status=state)
 
 
 class _WithoutHookErrors:
-    """Stands in for sys.stdout and drops what behave prints of a failed hook, while results have that error."""
+    """A wrapper for sys.stdout that drops behave's output about a failed hook if the results have that error."""
 
     def __init__(self, stream: TextIO, in_results: Callable[[str], bool]) -> None:
         self._stream, self._in_results, self._dropped = stream, in_results, False
 
     def write(self, text: str) -> int:
-        its_end = self._dropped and text == "\n"
-        self._dropped = bool((error := _BEHAVES_OWN.search(text)) and self._in_results(error[0]))
-        return len(text) if self._dropped or its_end else self._stream.write(text)
+        """Write the text, unless it is an already reported hook error or the newline after one."""
+        ends_dropped_line = self._dropped and text == "\n"
+        self._dropped = bool((error := _BEHAVE_HOOK_ERROR.search(text)) and self._in_results(error[0]))
+        return len(text) if self._dropped or ends_dropped_line else self._stream.write(text)
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._stream, name)
 
 
 def _raised_at(outcome: Outcome) -> list[str]:
-    """Of an unexpected error, the last place in the user's own code."""
+    """Return a "Raised at" line with the user's innermost frame of an unexpected error, or no line."""
     frames = _FRAME.findall(outcome.trace) if outcome.status == BROKEN else []
-    places = [f"{os.path.relpath(file)}:{line}" for file, line in frames if not _is_installed(Path(file))]
-    return [labelled("Raised at", places[-1])] if places else []
+    locations = [f"{os.path.relpath(file)}:{line}" for file, line in frames if not _is_library_file(Path(file))]
+    return [labelled("Raised at", locations[-1])] if locations else []
 
 
-def _is_installed(file: Path) -> bool:
+def _is_library_file(file: Path) -> bool:
+    """Return whether a file in a traceback belongs to Python or an installed package, or does not exist."""
     return "site-packages" in file.parts or file.is_relative_to(Path(os.__file__).parent) or not file.is_file()
 
 
-def _output(scenario: Any, message: str) -> list[str]:
+def _captured_output_lines(scenario: Any, message: str) -> list[str]:
     """Return the last lines that a scenario's steps and hooks have printed or logged, beyond those of its message."""
     lines: list[str] = []
     for capture in scenario.captured.captures:
         for text in (capture.stdout, capture.stderr, capture.log):
-            lines += _BEHAVES_OWN.sub("", redact(text or "")).splitlines()
+            lines += _BEHAVE_HOOK_ERROR.sub("", redact(text or "")).splitlines()
     in_message = redact(message).splitlines()
     new_lines = [line for line in dict.fromkeys(lines) if line.strip() and line not in in_message]
     return [labelled("Output", line) for line in new_lines[-_OUTPUT_LINES:]]

@@ -1,4 +1,4 @@
-"""The last lines of a run that has left test data."""
+"""Prints a note at the end of a run that has left test data behind."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from holdfast.report.left_records import read_left_notices
 
 
 def print_left_data(results: Path, stream: TextIO) -> None:
-    """Name the test data that a run of plain behave has left. `holdfast test` does that itself, below its verdict."""
+    """List the test data that a run of plain behave has left behind. `holdfast test` prints its own list."""
     if not unfinished_mark(results.parent).exists():
         for notice in read_left_notices(results):
-            write(stream, f"Mind: {notice}\n")
+            write(stream, f"Note: {notice}\n")

@@ -1,4 +1,4 @@
-"""The short table of promises with which the console of a run ends."""
+"""The table of promises and their verdicts that is printed at the end of a run."""
 
 from __future__ import annotations
 
@@ -11,63 +11,95 @@ from holdfast.report.outages import figure_of
 from holdfast.runner.console.screen import fitted, is_coloured, painted, size_of
 
 _COLOURS = {"broken": "red", "not known": "yellow", "kept": "green", "kept in part": "green"}
-_ROWS = 20  # beyond these, kept promises are only counted
-_WIDTH = 140  # columns of a log
-_NARROWEST_TITLE = 30  # columns; with less the outages are left out
+_MAX_ROWS = 20  # beyond these, kept promises are only counted
+_LOG_WIDTH = 140  # columns, if the output is not a terminal
+_MIN_TITLE_WIDTH = 30  # columns; with fewer, the measurements are left out
 
 
 def print_table(run: Run, stream: TextIO, config: Any) -> None:
-    """The promises that were judged, by subject, the red ones first."""
-    rows = [(one, _restore(run, one) or _outage(run, one)) for one in run.promises if one.verdict in _COLOURS]
+    """Print the checked promises, grouped by target, with the broken and inconclusive ones first."""
+    rows = [
+        (promised, _describe_restores(run, promised) or _describe_outage(run, promised))
+        for promised in run.promises
+        if promised.verdict in _COLOURS
+    ]
     rows.sort(key=lambda row: (VERDICTS.index(row[0].verdict), not row[1]))
-    shown = rows[: max(_ROWS, sum(_COLOURS[one.verdict] != "green" for one, _ in rows))]
+    not_kept_count = sum(_COLOURS[promised.verdict] != "green" for promised, _ in rows)
+    shown = rows[: max(_MAX_ROWS, not_kept_count)]
     if not shown:
         return
-    width, coloured = size_of(stream).columns - 1 if is_live(stream) else _WIDTH, is_coloured(stream, config)
-    cells = [(one.verdict, _id(one), outage) for one, outage in shown]
+    width = size_of(stream).columns - 1 if is_live(stream) else _LOG_WIDTH
+    coloured = is_coloured(stream, config)
+    cells = [(_verdict_label(promised), _displayed_id(promised), measurement) for promised, measurement in shown]
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
-    widths = widths if width - sum(widths) >= _NARROWEST_TITLE else widths[:-1]
+    if width - sum(widths) < _MIN_TITLE_WIDTH:
+        widths.pop()
     lines = [""]
     for subject in run.subjects.values():
-        own = [(one, row) for (one, _), row in zip(shown, cells, strict=True) if one.subject.id == subject.id]
-        more = sum(one.subject.id == subject.id for one, _ in rows) - len(own)
-        lines += [fitted(f"Promises of {subject.name}:", width, stream)] if own or more else []
-        for one, row in own:
-            padded = [cell.ljust(room) for cell, room in zip(row, widths, strict=False) if room]
-            line = fitted("  ".join(["", *padded, one.promise.title]), width, stream)
-            lines.append(line.replace(one.verdict, painted(one.verdict, _COLOURS[one.verdict] * coloured), 1))
-        lines += [f"  {more}{' more' * bool(own)} kept, in whole or in part"] if more else []
+        listed = [
+            (promised, row)
+            for (promised, _), row in zip(shown, cells, strict=True)
+            if promised.subject.id == subject.id
+        ]
+        omitted = sum(promised.subject.id == subject.id for promised, _ in rows) - len(listed)
+        if listed or omitted:
+            lines.append(fitted(f"Promises of {subject.name}:", width, stream))
+        for promised, row in listed:
+            padded = [cell.ljust(cell_width) for cell, cell_width in zip(row, widths, strict=False) if cell_width]
+            line = fitted("  ".join(["", *padded, promised.promise.title]), width, stream)
+            if coloured:
+                label = _verdict_label(promised)
+                line = line.replace(label, painted(label, _COLOURS[promised.verdict]), 1)
+            lines.append(line)
+        if omitted:
+            count = f"{omitted} more" if listed else str(omitted)
+            lines.append(f"  {count} kept, in whole or in part")
     write(stream, "\n".join([*lines, "", ""]))
 
 
-def _id(promised: Promised) -> str:
-    """A user's own scenario has only a place."""
-    return "" if any(one.own == promised.promise.id for one in promised.judged.results) else promised.promise.id
+def _verdict_label(promised: Promised) -> str:
+    """Return a promise's verdict as the console spells it."""
+    return "inconclusive" if promised.verdict == "not known" else promised.verdict
 
 
-def _restore(run: Run, promised: Promised) -> str:
-    """A drill's figures. Its traffic says nothing: the live database is never hit."""
-    results = {one.uuid for one in promised.judged.results}
-    figures = [one for check in run.checks if check.result.uuid in results for one in check.restores]
-    return ", ".join(dict.fromkeys(one.brief for one in figures))
+def _displayed_id(promised: Promised) -> str:
+    """Return a promise's id, or "" for a user's own scenario, which has only a file and line as its id."""
+    return "" if any(result.own == promised.promise.id for result in promised.judged.results) else promised.promise.id
 
 
-def _outage(run: Run, promised: Promised) -> str:
-    """The longest of its scenarios' outages. One that was judged otherwise belongs to another of their promises."""
+def _describe_restores(run: Run, promised: Promised) -> str:
+    """Return the measurements of a promise's backup restore tests, or "" if it has none.
+
+    Downtime says nothing about such a test, because it never disturbs the live database.
+    """
+    results = {result.uuid for result in promised.judged.results}
+    measurements: list[str] = []
+    for check in run.checks:
+        if check.result.uuid in results:
+            measurements.extend(restore.brief for restore in check.restores)
+    return ", ".join(dict.fromkeys(measurements))
+
+
+def _describe_outage(run: Run, promised: Promised) -> str:
+    """Describe the longest outage in a promise's scenarios, with its limit. Return "" if there is none to show.
+
+    An outage with a different verdict is ignored, because it belongs to another promise of the same scenario.
+    """
     results = {result.uuid for result in promised.judged.results}
     verdict = "kept" if promised.verdict == "kept in part" else promised.verdict
-    outages = [failure for failure in run.outages if failure.result.uuid in results]
-    alike = [failure for failure in outages if (failure.verdict or "kept") == verdict]
-    judged_for_it = [failure for failure in alike if failure.promise == promised.promise.id]
-    found = [failure.outage for failure in judged_for_it or alike]
-    if not found:
+    failures = [failure for failure in run.outages if failure.result.uuid in results]
+    same_verdict = [failure for failure in failures if (failure.verdict or "kept") == verdict]
+    same_promise = [failure for failure in same_verdict if failure.promise == promised.promise.id]
+    outages = [failure.outage for failure in same_promise or same_verdict]
+    if not outages:
         return ""
-    longest = max(outage.least for outage in found)
-    judged_otherwise = [failure for failure in outages if failure.verdict not in (None, verdict)]
-    if not judged_for_it and any(failure.outage.least > longest for failure in judged_otherwise):
+    longest = max(outage.least for outage in outages)
+    other_verdict = [failure for failure in failures if failure.verdict not in (None, verdict)]
+    if not same_promise and any(failure.outage.least > longest for failure in other_verdict):
         return ""  # the shorter outage would be read as the worst one
-    if all(one.is_pause for one in found) and verdict == "kept":
+    if all(outage.is_pause for outage in outages) and verdict == "kept":
         return "no request failed"
-    found = [one for one in found if not one.is_pause] or found
-    worst = max(found, key=lambda one: (one.promised is not None, inf if one.most is None else one.most))
-    return figure_of(worst, "away for ") + ("" if worst.promised is None else f", promised {worst.promised:g} s")
+    outages = [outage for outage in outages if not outage.is_pause] or outages
+    worst = max(outages, key=lambda outage: (outage.promised is not None, inf if outage.most is None else outage.most))
+    limit = "" if worst.promised is None else f", limit {worst.promised:g} s"
+    return figure_of(worst, "down for ") + limit

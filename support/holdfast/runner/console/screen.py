@@ -1,4 +1,4 @@
-"""Writes a run's console: on a terminal with an area at the bottom that is redrawn, elsewhere as plain lines.
+"""Writes a run's console. A terminal gets a status area at the bottom that is redrawn; a log gets plain lines.
 
 The cursor rests at the top of that area and stays visible. So the terminal is usable however the process ends, and
 what another program writes there is not erased by the next redraw.
@@ -23,20 +23,21 @@ TICK_S = 0.25
 _QUIET_S = QUIET_S - 5  # so that the caller's heartbeat stays silent, also when these lines come from a pod
 _COLOURS = {"green": 32, "red": 31, "yellow": 33, "dim": 2, "bold": 1}
 _ERASE, _NO_WRAP, _WRAP = "\r\x1b[J", "\x1b[?7l", "\x1b[?7h"
-_ABORTED = "\nABORTED: By user.\n"  # behave's, from each worker
+_ABORTED = "\nABORTED: By user.\n"  # behave prints this in every worker
 
 
 def is_coloured(stream: TextIO, config: Any) -> bool:
-    """Whether neither the stream nor NO_COLOR nor behave's --no-color is against it."""
+    """Return whether to use colours: the stream is a terminal, and neither NO_COLOR nor --no-color is set."""
     return is_live(stream) and not os.environ.get("NO_COLOR") and bool(config.has_colored_mode(stream))
 
 
 def painted(text: str, colour: str) -> str:
+    """Wrap a text in the ANSI codes for a colour. An empty colour leaves it unchanged."""
     return f"\x1b[{_COLOURS[colour]}m{text}\x1b[0m" if colour else text
 
 
 def size_of(stream: TextIO) -> os.terminal_size:
-    """That of its terminal, or the usual one."""
+    """Return the size of the stream's terminal, or 80 by 24 if it has none."""
     try:
         columns, lines = os.get_terminal_size(stream.fileno())
     except (OSError, ValueError):
@@ -45,7 +46,7 @@ def size_of(stream: TextIO) -> os.terminal_size:
 
 
 def fitted(text: str, width: int, stream: TextIO) -> str:
-    """As one inert line of so many columns at most, in characters that the stream can encode."""
+    """Return the text as one line of at most `width` columns, without control or unencodable characters."""
     from rich.cells import cell_len, set_cell_size
 
     encoding = stream.encoding or "ascii"
@@ -54,39 +55,42 @@ def fitted(text: str, width: int, stream: TextIO) -> str:
 
 
 class Screen:
-    """Safe to use from several threads. `shared`: whether the stream is standard output, where others write, too."""
+    """Displays console events on a stream. It is thread-safe.
+
+    `shared` says that the stream is standard output, to which other code writes too.
+    """
 
     def __init__(self, stream: TextIO, config: Any, *, shared: bool = True) -> None:
-        self.unread = False  # whether its reader has gone
+        self.unread = False  # whether the reader has closed the pipe
         self._stream, self._shared = stream, shared
         self._live, self._coloured = is_live(stream), is_coloured(stream, config)
         self.board = Board(live=self._live)
         self._lock = threading.RLock()
-        self._open = ExitStack()
-        self._drawn = ""
-        self._written = monotonic()
-        self._in_line = self._aborted = False
+        self._exit_stack = ExitStack()
+        self._drawn_area = ""
+        self._last_write_at = monotonic()
+        self._line_unfinished = self._abort_printed = False
 
     def open(self) -> None:
-        """Starts its thread, and takes over what this process prints."""
+        """Start the redraw thread. If the stream is shared, route stdout and stderr through this screen."""
         if self._shared:
-            self._open.enter_context(HEARTBEAT.muted())
-            self._open.enter_context(redirect_stdout(cast(TextIO, _Beside(self, sys.stdout))))
-            self._open.enter_context(redirect_stderr(cast(TextIO, _Beside(self, sys.stderr))))
-        over = threading.Event()
-        thread = threading.Thread(target=self._tick_until, args=(over,), name="console", daemon=True)
+            self._exit_stack.enter_context(HEARTBEAT.muted())
+            self._exit_stack.enter_context(redirect_stdout(cast(TextIO, _RedirectedStream(self, sys.stdout))))
+            self._exit_stack.enter_context(redirect_stderr(cast(TextIO, _RedirectedStream(self, sys.stderr))))
+        closing = threading.Event()
+        thread = threading.Thread(target=self._tick_until, args=(closing,), name="console", daemon=True)
         thread.start()
-        self._open.callback(self._erase)
-        self._open.callback(thread.join)
-        self._open.callback(over.set)
+        self._exit_stack.callback(self._erase_status_area)
+        self._exit_stack.callback(thread.join)
+        self._exit_stack.callback(closing.set)
 
     def close(self) -> None:
-        """Leaves only the lines that stay. Idempotent."""
-        self._open.close()
+        """Stop the redraw thread and erase the status area. It is safe to call this twice."""
+        self._exit_stack.close()
 
     @contextmanager
     def closed(self) -> Iterator[None]:
-        """For a fork, which must find no thread."""
+        """Close the screen during the block, so that the process can fork while no thread is running."""
         self.close()
         try:
             yield
@@ -94,61 +98,73 @@ class Screen:
             self.open()
 
     def show(self, event: Event, worker: int = 0) -> None:
+        """Update the run's progress with an event, and print any log lines that result."""
         with self._lock:
             if lines := self.board.take(worker, event):
                 self._print(lines)
 
     def write_beside(self, stream: TextIO, text: str) -> None:
-        """What others print goes to its own stream, above the area."""
+        """Write other code's output to `stream`, above the status area and with secrets masked."""
         with self._lock:
             if _ABORTED in text:
-                text, self._aborted = text.replace(_ABORTED, "") if self._aborted else text, True
+                if self._abort_printed:
+                    text = text.replace(_ABORTED, "")
+                self._abort_printed = True
             if text:
-                self._erase()
-                self._put(stream, inert(redact(text)))
+                self._erase_status_area()
+                self._write(stream, inert(redact(text)))
 
     def tick(self) -> None:
-        """Redraws the area, or ends a silence."""
+        """Redraw the status area on a terminal, or print a heartbeat to a log that has been quiet for too long."""
         with self._lock:
-            quiet = monotonic() - self._written
-            if not self._live and quiet >= _QUIET_S:
+            quiet_s = monotonic() - self._last_write_at
+            if not self._live and quiet_s >= _QUIET_S:
                 self._print(self.board.still())
-            elif self._live and not self._in_line and quiet > TICK_S / 2:  # a refusal ends the process at once
-                self._draw()
+            elif (
+                self._live and not self._line_unfinished and quiet_s > TICK_S / 2
+            ):  # a refusal ends the process at once
+                self._draw_status_area()
 
-    def _tick_until(self, over: threading.Event) -> None:
-        while not over.wait(TICK_S):
+    def _tick_until(self, closing: threading.Event) -> None:
+        """Refresh the screen every `TICK_S` seconds until the event is set."""
+        while not closing.wait(TICK_S):
             self.tick()
 
     def _print(self, lines: Sequence[Line]) -> None:
-        self._erase()
+        """Erase the status area, and add these lines to the permanent log."""
+        self._erase_status_area()
         text = "".join(f"{self._paint(inert(line.text), line.colour)}\n" for line in lines)
-        self._put(self._stream, "\n" * self._in_line + text)
+        if self._line_unfinished:
+            text = "\n" + text
+        self._write(self._stream, text)
 
-    def _put(self, stream: TextIO, text: str) -> None:
-        self._written, self._in_line = monotonic(), not text.endswith("\n")
+    def _write(self, stream: TextIO, text: str) -> None:
+        """Write to a stream. Remember when, whether the line is unfinished, and whether the pipe is closed."""
+        self._last_write_at, self._line_unfinished = monotonic(), not text.endswith("\n")
         self.unread |= not write(stream, text)
 
     def _paint(self, text: str, colour: str) -> str:
+        """Colour a text if this screen uses colours."""
         return painted(text, colour) if self._coloured else text
 
-    def _draw(self) -> None:
+    def _draw_status_area(self) -> None:
+        """Redraw the status area if it has changed, and move the cursor back to its top."""
         columns, height = size_of(self._stream)
         lines = self.board.now(ascii_only=not (self._stream.encoding or "").lower().startswith("utf"))
-        rows = [self._paint(fitted(one.text, columns - 1, self._stream), one.colour) for one in lines[: height - 2]]
+        rows = [self._paint(fitted(line.text, columns - 1, self._stream), line.colour) for line in lines[: height - 2]]
         area = "".join(f"\n{row}" for row in rows)
-        if rows and area != self._drawn:
-            self._drawn = area
+        if rows and area != self._drawn_area:
+            self._drawn_area = area
             self.unread |= not write(self._stream, f"{_ERASE}{_NO_WRAP}{area}{_WRAP}\r\x1b[{len(rows)}A")
 
-    def _erase(self) -> None:
+    def _erase_status_area(self) -> None:
         with self._lock:
-            if self._drawn:
-                self._drawn = ""
+            if self._drawn_area:
+                self._drawn_area = ""
                 write(self._stream, _ERASE)
 
 
-class _Beside:
+class _RedirectedStream:
     """Stands in for sys.stdout or sys.stderr while the screen is open."""
 
     def __init__(self, screen: Screen, stream: TextIO) -> None:
@@ -159,7 +175,7 @@ class _Beside:
         return len(text)
 
     def isatty(self) -> bool:
-        """Nothing else may draw on it."""
+        """Return False, so that no other code draws on the terminal."""
         return False
 
     def __getattr__(self, name: str) -> Any:

@@ -15,7 +15,9 @@ from holdfast.runner.console.screen import TICK_S, Screen
 
 
 class WorkersConsole:
-    """Unless it is `shown`, the workers print with behave's own formatters, and this does next to nothing."""
+    """Displays the events of all workers. If `shown` is false it is idle, and behave's own formatters print
+    instead.
+    """
 
     def __init__(self, config: Any, total: int, *, shown: bool) -> None:
         self._screen = Screen(sys.stdout, config) if shown else None
@@ -26,6 +28,7 @@ class WorkersConsole:
 
     @contextmanager
     def opened(self) -> Iterator[None]:
+        """Keep the screen open during the block."""
         if self._screen is None:
             yield
             return
@@ -35,7 +38,9 @@ class WorkersConsole:
 
     @contextmanager
     def forking(self, worker: int) -> Iterator[EventFile | None]:
-        """No thread runs meanwhile. Gives the file for the new worker's events."""
+        """Pause the screen's thread while a worker is forked. Yield the worker's event file, or None
+        without a screen.
+        """
         sys.stdout.flush()
         if self._screen is None:
             yield None
@@ -44,7 +49,7 @@ class WorkersConsole:
             yield self._files.setdefault(worker, EventFile())
 
     def catch_up(self) -> bool:
-        """Shows what the workers have told; whether anybody still reads it."""
+        """Display the workers' new events. Return False if the reader of the output has closed the pipe."""
         if self._screen is None:
             return True
         for worker, file in self._files.items():
@@ -53,17 +58,17 @@ class WorkersConsole:
         return not self._screen.unread
 
     def forget(self, worker: int) -> None:
-        """Its process has ended."""
+        """Display the last events of a worker that has exited, and close its event file."""
         self.catch_up()
         if self._screen and (file := self._files.pop(worker, None)):
             file.close()
             self._screen.show(Event("activity"), worker)
 
-    def lost(self, worker: int, scenario: Any, words: str) -> None:
-        """Ends a scenario whose process could not."""
+    def lost(self, worker: int, scenario: Any, message: str) -> None:
+        """Display a scenario as inconclusive because its worker has died."""
         if self._screen is None:
-            write(sys.stdout, f"{scenario.name}: {words}\n")
+            write(sys.stdout, f"{scenario.name}: {message}\n")
             return
         self.catch_up()
-        place = workspace.shown(scenario.location)
-        self._screen.show(Event("end", title_of(scenario), "broken", message=words, place=place), worker)
+        location = workspace.shown(scenario.location)
+        self._screen.show(Event("end", title_of(scenario), "broken", message=message, place=location), worker)

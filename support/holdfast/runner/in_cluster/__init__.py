@@ -1,1 +1,1 @@
-"""The Job that runs the suite inside the cluster. `commands/test/in_cluster.py` starts it."""
+"""The Job that runs holdfast inside the cluster. `commands/test/in_cluster.py` starts it."""

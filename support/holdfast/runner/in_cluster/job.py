@@ -1,4 +1,4 @@
-"""The Job in which the suite runs, and questions to its pods."""
+"""Creates the Job of an in-cluster run, and calls the agent in its pods."""
 
 from __future__ import annotations
 
@@ -24,57 +24,61 @@ from holdfast.observer.own_pods import PROBES, outside_mesh
 from holdfast.profiles.observer import Source
 
 HOME = "/suite"  # the folder in which a pod works, as in job.yaml
-WHAT = "the suite's Job"  # in messages
-_OUTSIDE = "Without --in-cluster it needs none."
-_AGENT = "AGENT"  # the variable that holds its code
-_PYTHON = ["python3", "-c", f"import os; exec(os.environ[{_AGENT!r}])"]
-_STARTING = (  # the caller's permissions
+WHAT = "holdfast's runner Job"  # in messages
+_RUN_LOCALLY_HINT = "Without --in-cluster, no such Job is needed."
+_AGENT_VARIABLE = "AGENT"  # the environment variable that holds the agent's source code
+_AGENT_COMMAND = ["python3", "-c", f"import os; exec(os.environ[{_AGENT_VARIABLE!r}])"]
+_REQUIRED_PERMISSIONS = (  # the caller's permissions
     *(Permission(verb, "jobs", NAMESPACE) for verb in ("get", "create", "delete")),
     *(Permission(verb, "pods", NAMESPACE, "exec") for verb in ("get", "create")),
     *(Permission(verb, "pods", NAMESPACE) for verb in ("list", "delete")),
     Permission("get", "serviceaccounts", NAMESPACE),
 )
-_ANSWER_S = 30.0  # seconds for an answer, which has a few megabytes at most
-_SLOWEST = 200_000  # bytes a second that a line to the cluster must take
+_RESPONSE_TIMEOUT_S = 30.0  # a response has a few megabytes at most
+_MIN_BYTES_PER_S = 200_000  # the slowest connection to the cluster that is supported
 
 
 def refuse_without_rights(cluster: Cluster) -> None:
-    """Raises Refusal MISSING_RIGHT when the Job cannot be started, or has no account."""
-    if missing := lacking(cluster, _STARTING):
-        sentence = f"To start the suite in the cluster, this account must {', '.join(map(str, missing))}."
-        raise Refusal(sentence, "Use one that may, or leave out --in-cluster.", ExitCode.MISSING_RIGHT)
+    """Raise Refusal if the caller lacks the permissions to start the Job, or its ServiceAccount does not exist."""
+    if missing := lacking(cluster, _REQUIRED_PERMISSIONS):
+        problem = f"To run holdfast in the cluster, this account needs permission to {', '.join(map(str, missing))}."
+        raise Refusal(problem, "Use an account that has it, or leave out --in-cluster.", ExitCode.MISSING_RIGHT)
     try:
         cluster.get("serviceaccounts", "suite", NAMESPACE)
     except NotFound as error:
-        remedy = "Make it: holdfast rights | holdfast kubectl apply --server-side -f -"
-        raise Refusal("The suite has no account in this cluster.", remedy, ExitCode.MISSING_RIGHT) from error
+        problem = f"The ServiceAccount {NAMESPACE}/suite, which --in-cluster needs, does not exist."
+        remedy = "Create it: holdfast rights | holdfast kubectl apply --server-side -f -"
+        raise Refusal(problem, remedy, ExitCode.MISSING_RIGHT) from error
 
 
 @dataclass(frozen=True, slots=True)
 class Job:
-    """One Job. Everything raises ApiError."""
+    """The Kubernetes Job that runs holdfast inside the cluster. Its methods may raise ApiError."""
 
     cluster: Cluster
     name: str
 
     def body(self, source: Source) -> dict[str, Any]:
+        """Return the Job's manifest, with the agent's code and with the image and pod settings of `source`."""
         here = Path(__file__).parent
         body: dict[str, Any] = yaml.safe_load((here / "job.yaml").read_text(encoding="utf-8"))
         body["metadata"]["name"], template = self.name, body["spec"]["template"]
-        code = {"name": _AGENT, "value": (here / "agent.py").read_text(encoding="utf-8")}
+        code = {"name": _AGENT_VARIABLE, "value": (here / "agent.py").read_text(encoding="utf-8")}
         template["metadata"] = outside_mesh(template["metadata"])
-        template["spec"]["containers"][0] |= {"image": source.image, "command": _PYTHON, "env": [code], **PROBES}
+        template["spec"]["containers"][0] |= {"image": source.image, "command": _AGENT_COMMAND, "env": [code], **PROBES}
         template["spec"] |= source.opening() | {"securityContext": source.security(volumes=True)}
         return body
 
     @contextlib.contextmanager
     def running(self, source: Source) -> Iterator[None]:
-        """It is there while the block runs. Raises Refusal if it is not admitted."""
+        """Create the Job, and delete it after the block. Raise Refusal if admission control denies it."""
         try:
             with admitting(WHAT, NAMESPACE):
                 self.cluster.create("jobs", self.body(source), NAMESPACE)
-        except NotAdmitted as why:
-            raise Refusal(f"No run can begin, because {why}.", _OUTSIDE, ExitCode.PLATFORM_FAILED) from why
+        except NotAdmitted as error:
+            raise Refusal(
+                f"The run cannot start, because {error}.", _RUN_LOCALLY_HINT, ExitCode.PLATFORM_FAILED
+            ) from error
         try:
             yield
         finally:
@@ -82,48 +86,68 @@ class Job:
                 self.cluster.delete("jobs", self.name, NAMESPACE)
 
     def living(self) -> list[str]:
-        """Its pods that run, on a node that answers, and that are not asked to go."""
-        staying = [pod for pod in self._pods() if "deletionTimestamp" not in pod["metadata"]]
-        return [pod["metadata"]["name"] for pod in staying if is_ready(pod)]
+        """Return the names of the Job's pods that are ready and not terminating."""
+        not_terminating = [pod for pod in self._list_pods() if "deletionTimestamp" not in pod["metadata"]]
+        return [pod["metadata"]["name"] for pod in not_terminating if is_ready(pod)]
 
     def await_pod(self, lost: Collection[str], within: float) -> str:
-        """The name of a pod that runs. Raises Refusal when none does in time, or the Job makes no more."""
-        remedy, found = f"Look at `holdfast kubectl -n {NAMESPACE} get events`.", list[str]()
+        """Wait for a ready pod that is not among the `lost` ones, and return its name.
 
-        def held_up(deadline: Deadline) -> str:
+        Raises Refusal if there is none after `within` seconds, or if the Job has ended.
+        """
+        remedy = f"Look at `holdfast kubectl -n {NAMESPACE} get events`."
+        ready_pods: list[str] = []
+
+        def why_not_ready(deadline: Deadline) -> str:
+            """Update `ready_pods`, and return why no pod is ready, or "" if one is."""
             job = self.cluster.get("jobs", self.name, NAMESPACE)
-            for ended in (one for one in job.get("status", {}).get("conditions", []) if one["status"] == "True"):
-                raise Refusal(f"The suite's Job has ended: {ended.get('message')}.", remedy, ExitCode.PLATFORM_FAILED)
-            found[:] = [name for name in self.living() if name not in lost]
-            told = [not_started(pod["status"]) for pod in self._pods()]
-            # Not after a lost pod: that one may have filled a quota until a moment ago.
-            if not (told or lost) and within - deadline.left() > REFUSED_S and (words := self._why_refused(job)):
-                sentence = f"The suite's pod may not run in the namespace {NAMESPACE}: {words}"
+            for condition in job.get("status", {}).get("conditions", []):
+                if condition["status"] == "True":
+                    problem = f"holdfast's runner Job has ended: {condition.get('message')}."
+                    raise Refusal(problem, remedy, ExitCode.PLATFORM_FAILED)
+            ready_pods[:] = [name for name in self.living() if name not in lost]
+            pod_problems = [not_started(pod["status"]) for pod in self._list_pods()]
+            # After a lost pod, a rejection proves nothing: that pod may have filled a quota until a moment ago.
+            never_had_pod = not (pod_problems or lost)
+            if never_had_pod and within - deadline.left() > REFUSED_S and (reason := self._why_refused(job)):
+                problem = f"holdfast's runner pod was rejected in the namespace {NAMESPACE}: {reason}"
                 exempt = "Have the namespace exempted from that policy, or leave out --in-cluster."
-                raise Refusal(sentence, exempt if denial(words) else remedy, ExitCode.PLATFORM_FAILED)
-            return "" if found else next(filter(None, told), "no pod was made")
+                raise Refusal(problem, exempt if denial(reason) else remedy, ExitCode.PLATFORM_FAILED)
+            return "" if ready_pods else next(filter(None, pod_problems), "no pod was created")
 
         try:
-            eventually(held_up, equal_to(""), within, "The suite's pod does not run", retrying=(Unreachable,))
+            eventually(
+                why_not_ready, equal_to(""), within, "holdfast's runner pod did not start", retrying=(Unreachable,)
+            )
         except (Broken, Unknown) as error:
             explanation = explanation_of(error)
-            sentence = " ".join([explanation.headline, *(entry.inline() for entry in explanation.entries()[:1])])
-            raise Refusal(f"{sentence}.", remedy, ExitCode.PLATFORM_FAILED) from error
-        return found[0]
+            problem = " ".join([explanation.headline, *(entry.inline() for entry in explanation.entries()[:1])])
+            raise Refusal(f"{problem}.", remedy, ExitCode.PLATFORM_FAILED) from error
+        return ready_pods[0]
 
     def ask(self, pod: str, function: str, data: bytes = b"", /, **arguments: object) -> Any:
-        """What a function of the agent returns in a pod; `data` follows its arguments."""
-        sent, within = f"{json.dumps(arguments)}\n".encode() + data, _ANSWER_S + len(data) / _SLOWEST
-        done = self.cluster.exec(NAMESPACE, pod, [*_PYTHON, function], container="suite", stdin=sent, within=within)
+        """Call a function of agent.py in a pod, and return its result. `data` is sent on stdin after the arguments."""
+        request, timeout_s = (
+            f"{json.dumps(arguments)}\n".encode() + data,
+            _RESPONSE_TIMEOUT_S + len(data) / _MIN_BYTES_PER_S,
+        )
+        result = self.cluster.exec(
+            NAMESPACE, pod, [*_AGENT_COMMAND, function], container="suite", stdin=request, within=timeout_s
+        )
         try:
-            return json.loads(done.stdout)
+            return json.loads(result.stdout)
         except ValueError as error:
-            raise ApiError(0, f"{function} ended with {done.code}", done.stderr.strip().rpartition("\n")[2]) from error
+            raise ApiError(
+                0,
+                f"the call of `{function}` in the runner pod exited with code {result.code}",
+                result.stderr.strip().rpartition("\n")[2],
+            ) from error
 
     def _why_refused(self, job: dict[str, Any]) -> str:
+        """Return why the Job's pod was rejected, according to the events, or "" if that is not known."""
         with contextlib.suppress(ApiError):  # the caller may lack the permission to read events
             return why_refused(self.cluster, job)
         return ""
 
-    def _pods(self) -> list[dict[str, Any]]:
+    def _list_pods(self) -> list[dict[str, Any]]:
         return self.cluster.list("pods", NAMESPACE, f"job-name={self.name}")

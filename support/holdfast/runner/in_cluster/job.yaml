@@ -1,11 +1,11 @@
-# The suite itself. Its pod waits for the code, and ends by itself when nobody asks for its results any more.
+# Runs holdfast in the cluster. The pod waits for the code to be uploaded, and exits when nobody polls it any more.
 apiVersion: batch/v1
 kind: Job
 metadata:
   namespace: holdfast
   labels: &labels {holdfast.dev/role: suite, app.kubernetes.io/managed-by: holdfast}
 spec:
-  backoffLimit: 3  # pods that may be lost; more is no chance
+  backoffLimit: 3  # pods that may be lost; more would not be a coincidence
   activeDeadlineSeconds: 43200  # twelve hours, longer than any run: a pod that never starts cannot end by itself
   ttlSecondsAfterFinished: 60  # time enough to see why it has ended
   template:
@@ -16,7 +16,7 @@ spec:
       serviceAccountName: suite
       restartPolicy: Never
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 120  # to repair what the scenario has broken
+      terminationGracePeriodSeconds: 120  # to revert the scenario's faults
       nodeSelector: {kubernetes.io/os: linux}
       containers:
         - name: suite

@@ -1,1 +1,1 @@
-"""What a run makes of feature files and of its selection before any scenario begins."""
+"""Reads and validates the feature files and the command line's selection, before any scenario runs."""

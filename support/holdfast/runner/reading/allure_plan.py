@@ -30,7 +30,7 @@ class Entry:
 
 
 def _entries_for(scenario: Any, plan: list[Entry]) -> set[Entry]:
-    """Match by `@allure.id`, by allure-behave's "Feature: Scenario", or by the `file:line` of our results."""
+    """Return the plan's entries that match a scenario by `@allure.id`, "Feature: Scenario" or `file:line`."""
     ids = {label.value for label in labels_of(scenario) if label.name == LabelType.ID}
     location = f"{path_in_workspace(scenario.filename)}:{scenario.line}"
     names = {get_fullname(scenario), location, str(scenario.location), workspace.shown(scenario.location)}
@@ -38,7 +38,7 @@ def _entries_for(scenario: Any, plan: list[Entry]) -> set[Entry]:
 
 
 def plan_file() -> Path | None:
-    """Return the file that the variable names, or None if it is not set."""
+    """Return the file that ALLURE_TESTPLAN_PATH names, or None if it is not set."""
     path = os.environ.get(VARIABLE)
     return Path(path).absolute() if path else None
 
@@ -54,10 +54,10 @@ def read_plan(file: Path) -> list[Entry]:
     tests = document.get("tests") if isinstance(document, dict) else None
     if not isinstance(tests, list) or not all(isinstance(test, dict) for test in tests):
         raise Refusal(f'The test plan {file} has no list of objects under "tests".', _REMEDY, ExitCode.USAGE)
-    return [Entry(_text(test.get("id")), _text(test.get("selector"))) for test in tests]
+    return [Entry(_str_or_none(test.get("id")), _str_or_none(test.get("selector"))) for test in tests]
 
 
-def _text(value: object) -> str | None:
+def _str_or_none(value: object) -> str | None:
     return None if value is None else str(value)
 
 

@@ -1,4 +1,4 @@
-"""Mistakes that behave accepts, and with which a run would be green without having checked what is written."""
+"""Finds mistakes in feature files that behave accepts, and that would let a run pass without running some steps."""
 
 from __future__ import annotations
 
@@ -14,105 +14,121 @@ from behave.step_registry import StepRegistry
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.runner.reading.spelling import amounts, respelt
 
-_SHOWN = 10  # mistakes in one refusal
-_LIKENESS = 0.75  # one wrong letter in four: "Than"
-_TYPES = ("given", "when", "then")
+_MAX_LISTED = 10  # mistakes in one refusal
+_MIN_SIMILARITY = 0.75  # one wrong letter in four: "Than"
+_STEP_TYPES = ("given", "when", "then")
 _HEADINGS = ("scenario", "scenario_outline", "background")
-# Words that are as like a keyword as a slip is, and begin sentences of a description.
+# Ordinary words that can start a description, although they look like a misspelt keyword.
 _ORDINARY = re.compile(r"the|the[ym]|the[rs]e|thin|ten|hen|even|given?s?|driven|whenever|women|woken|token|taken")
 
 
 def refuse(mistakes: Iterable[str]) -> None:
-    """Raises Refusal USAGE with these mistakes, if there are any."""
-    if found := list(dict.fromkeys(mistakes)):
-        more = [f"There are {len(found) - _SHOWN} more."] if len(found) > _SHOWN else []
-        raise Refusal("\n".join([*found[:_SHOWN], *more]), "No scenario was run.", ExitCode.USAGE)
+    """Raise Refusal with the first ten of these error messages, if there are any."""
+    if distinct := list(dict.fromkeys(mistakes)):
+        lines = distinct[:_MAX_LISTED]
+        if len(distinct) > _MAX_LISTED:
+            lines.append(f"There are {len(distinct) - _MAX_LISTED} more.")
+        raise Refusal("\n".join(lines), "No scenario was run.", ExitCode.USAGE)
 
 
 def of_form(features: Sequence[Any]) -> Iterator[str]:
-    """A sentence for each mistake that shows without the step definitions."""
+    """Yield an error for each misspelt keyword and each empty scenario. This needs no step definitions."""
     for feature in features:
         yield from _misspelt_keywords(feature)
-        for scenario in _written(feature):
-            yield from _hollow(scenario)
+        for scenario in _scenarios_and_outlines(feature):
+            yield from _empty_scenario_errors(scenario)
 
 
-def steps_in_descriptions(features: Iterable[Any], known: StepRegistry) -> Iterator[str]:
-    """A sentence for each line that behave takes for description, although it is a step with or without a keyword."""
+def steps_in_descriptions(features: Iterable[Any], step_registry: StepRegistry) -> Iterator[str]:
+    """Yield an error for each line that behave reads as a description, although it matches a step definition."""
     for feature in features:
-        keywords = {word.strip().lower() for word in _keywords(feature, (*_TYPES, "and", "but"))}
-        for holder, line, text in _described(feature):
+        keywords = {word.strip().lower() for word in _keywords(feature, (*_STEP_TYPES, "and", "but"))}
+        for element, line, text in _description_lines(feature):
             first, _, rest = text.partition(" ")
-            readings = [amounts(one) for one in (text, rest, *_unglued(text, keywords))]
-            if _before_steps(holder):  # above a scenario the same words may well be prose
-                bare = _unmarked(text)
-                readings += [one for way in (bare, bare.partition(" ")[2]) for one in respelt(way)]
-            if first.lower() in keywords and _is_step(respelt(rest)[-1], known):
-                yield f'{_read_as(holder, line, text)} Write a line "Scenario: ..." above it.'
-            elif any(_is_step(one, known) for one in readings):
-                yield f"{_read_as(holder, line, text)} Begin a step with Given, When or Then, or reword the line."
+            candidates = [amounts(candidate) for candidate in (text, rest, *_texts_after_keyword(text, keywords))]
+            if _can_have_steps(element):  # above a scenario the same words may well be prose
+                bare = _strip_markup(text)
+                candidates += respelt(bare) + respelt(bare.partition(" ")[2])
+            if first.lower() in keywords and _is_step(respelt(rest)[-1], step_registry):
+                yield f'{_not_run_message(element, line, text)} Write a line "Scenario: ..." above it.'
+            elif any(_is_step(candidate, step_registry) for candidate in candidates):
+                remedy = "Begin a step with Given, When or Then, or reword the line."
+                yield f"{_not_run_message(element, line, text)} {remedy}"
 
 
-def _before_steps(holder: Any) -> bool:
-    return holder.type not in ("feature", "rule")
+def _can_have_steps(element: Any) -> bool:
+    """Return whether a Gherkin element is a scenario, outline or background, as opposed to a feature or rule."""
+    return element.type not in ("feature", "rule")
 
 
-def _unmarked(text: str) -> str:
-    """A line without what a list, a quotation or Markdown has put around its words: "- ", "1. ", "> ", "**"."""
+def _strip_markup(text: str) -> str:
+    """Return a line without list, quote and Markdown markers such as "- ", "1. ", "> " and "**"."""
     return re.sub(r"^(?:\W|_|\d+[.)])+|[*_`]", "", text)
 
 
-def _unglued(text: str, keywords: Iterable[str]) -> list[str]:
-    """What follows a keyword that has no space behind it."""
+def _texts_after_keyword(text: str, keywords: Iterable[str]) -> list[str]:
+    """Return the rest of a line after each keyword that it starts with, even without a space, as in "Giventhe"."""
     return [text[len(word) :].lstrip(":, ") for word in keywords if text.lower().startswith(word)]
 
 
-def _written(feature: Any) -> list[Any]:
-    """Scenarios and outlines, without those that are made of rows."""
-    return [one for one in feature.walk_scenarios(with_outlines=True) if one._row is None]
+def _scenarios_and_outlines(feature: Any) -> list[Any]:
+    """Return a feature's scenarios and outlines, without the scenarios that are generated from Examples rows."""
+    return [scenario for scenario in feature.walk_scenarios(with_outlines=True) if scenario._row is None]
 
 
-def _described(feature: Any) -> Iterator[tuple[Any, int, str]]:
-    """Every line of description, with what it describes and its number."""
+def _description_lines(feature: Any) -> Iterator[tuple[Any, int, str]]:
+    """Yield (Gherkin element, line number, text) for every description line in a feature."""
     containers = [feature, *feature.rules]
-    for holder in (*containers, *filter(None, (one.background for one in containers)), *_written(feature)):
-        for text in holder.description:
-            yield holder, getattr(text, "line", holder.line), " ".join(text.split())
+    for element in (
+        *containers,
+        *filter(None, (container.background for container in containers)),
+        *_scenarios_and_outlines(feature),
+    ):
+        for text in element.description:
+            yield element, getattr(text, "line", element.line), " ".join(text.split())
 
 
 def _keywords(feature: Any, kinds: Iterable[str]) -> list[str]:
-    return [word.strip() for kind in kinds for word in languages[feature.language][kind] if word.strip() != "*"]
+    """Return the Gherkin keywords of these kinds, such as "given", in the feature's language."""
+    keywords: list[str] = []
+    for kind in kinds:
+        keywords.extend(word.strip() for word in languages[feature.language][kind] if word.strip() != "*")
+    return keywords
 
 
 def _misspelt_keywords(feature: Any) -> Iterator[str]:
-    steps, headings = _keywords(feature, _TYPES), _keywords(feature, _HEADINGS)
-    for holder, line, text in _described(feature):
-        first = _unmarked(text).partition(" ")[0].rstrip(":")
+    """Yield an error for each description line that seems to start with a misspelt Gherkin keyword."""
+    steps, headings = _keywords(feature, _STEP_TYPES), _keywords(feature, _HEADINGS)
+    for element, line, text in _description_lines(feature):
+        first = _strip_markup(text).partition(" ")[0].rstrip(":")
         heading, colon, _ = text.partition(":")
-        if colon and (meant := _like(heading.strip(), headings)):
-            yield f'{_read_as(holder, line, text)} Write "{meant}:", or reword the line.'
-        elif _before_steps(holder) and first != "than" and (meant := _like(first, steps)):
-            yield f'{_read_as(holder, line, text)} Begin with "{meant}" and a space, or reword the line.'
+        if colon and (keyword := _similar_keyword(heading.strip(), headings)):
+            yield f'{_not_run_message(element, line, text)} Write "{keyword}:", or reword the line.'
+        elif _can_have_steps(element) and first != "than" and (keyword := _similar_keyword(first, steps)):
+            yield f'{_not_run_message(element, line, text)} Begin with "{keyword}" and a space, or reword the line.'
 
 
-def _like(word: str, keywords: Iterable[str]) -> str:
-    """The keyword that differs from a word by a slip; empty when there is none."""
-    near = {one.lower(): one for one in keywords if abs(len(one) - len(word)) <= 1}
-    if _ORDINARY.fullmatch(word.lower()) and word.lower() not in near:
+def _similar_keyword(word: str, keywords: Iterable[str]) -> str:
+    """Return the keyword that a word is probably a typo of, or ""."""
+    candidates = {keyword.lower(): keyword for keyword in keywords if abs(len(keyword) - len(word)) <= 1}
+    if _ORDINARY.fullmatch(word.lower()) and word.lower() not in candidates:
         return ""
-    close = difflib.get_close_matches(word.lower(), near, n=1, cutoff=_LIKENESS)
-    return near[close[0]] if close else ""
+    close = difflib.get_close_matches(word.lower(), candidates, n=1, cutoff=_MIN_SIMILARITY)
+    return candidates[close[0]] if close else ""
 
 
-def _read_as(holder: Any, line: int, text: str) -> str:
-    return f'{holder.filename}:{line}: "{text}" is read as description, and would not be run.'
+def _not_run_message(element: Any, line: int, text: str) -> str:
+    """Return the message that behave reads this line as a description and would not run it."""
+    return f'{element.filename}:{line}: "{text}" is read as description, and would not be run.'
 
 
-def _is_step(text: str, known: StepRegistry) -> bool:
-    return bool(text) and any(known.find_step_definition(Step("", 0, kind, kind, text)) for kind in _TYPES)
+def _is_step(text: str, step_registry: StepRegistry) -> bool:
+    """Return whether a text matches any Given, When or Then definition."""
+    return bool(text) and any(step_registry.find_step_definition(Step("", 0, kind, kind, text)) for kind in _STEP_TYPES)
 
 
-def _hollow(scenario: Any) -> Iterator[str]:
+def _empty_scenario_errors(scenario: Any) -> Iterator[str]:
+    """Yield an error if a scenario has no steps or an outline has no rows, unless it is tagged @wip."""
     if "wip" in scenario.effective_tags:  # it is skipped while it has no steps
         return
     if not scenario.steps:

@@ -1,4 +1,4 @@
-"""What the command line chooses: files, each once and readable, and scenarios by name."""
+"""Resolves and validates what the command line selects: feature files, tags and scenario names."""
 
 from __future__ import annotations
 
@@ -29,16 +29,23 @@ from holdfast.runner.tags import refuse_unknown_tags, spelt_out, tags_in, words_
 
 
 def checked(arguments: Sequence[str]) -> list[str]:
-    """The arguments for behave, with names as patterns. Raises Refusal for a selection that behave cannot read."""
-    words = list(_names_as_patterns([*workspace.from_here(arguments)]))
-    config = settings_of(words)
-    words = [*workspace.missing_options(config), *words]
-    rows = _shown_as(config.name, (feature for _, feature in features_of())) if config.name else []
-    return [*words, *(f"--name={pattern}" for pattern in rows if pattern not in config.name)]
+    """Return the arguments to pass to behave, with default options added and each --name as a regular expression.
+
+    Raises Refusal for a selection that behave cannot parse.
+    """
+    prepared = list(_names_as_patterns([*workspace.from_here(arguments)]))
+    config = settings_of(prepared)
+    prepared = [*workspace.missing_options(config), *prepared]
+    extra_patterns = (
+        _patterns_for_displayed_names(config.name, (feature for _, feature in features_of())) if config.name else []
+    )
+    return [*prepared, *(f"--name={pattern}" for pattern in extra_patterns if pattern not in config.name)]
 
 
 def settings_of(arguments: Sequence[str]) -> Any:
-    """behave's settings with these arguments, as it will have them in the workspace. Raises Refusal."""
+    """Return the configuration that behave will have in the workspace with these arguments. Raise Refusal
+    if invalid.
+    """
     try:
         with contextlib.chdir(workspace_dir()):
             config = spelt_out(Configuration([*arguments]))
@@ -48,14 +55,14 @@ def settings_of(arguments: Sequence[str]) -> Any:
     except TagExpressionError as error:
         raise tag_syntax.unreadable(error) from error
     except re.error as error:
-        sentence = f'"{error.pattern!s}" is no regular expression: {error.msg}.'
-        raise Refusal(sentence, "Write a backslash before a bracket that stands for itself.", ExitCode.USAGE) from error
+        problem = f'"{error.pattern!s}" is not a valid regular expression: {error.msg}.'
+        raise Refusal(problem, "Escape a literal bracket with a backslash.", ExitCode.USAGE) from error
     except ConfigError as error:
         raise Refusal(f"behave cannot use its settings: {error}", "", ExitCode.USAGE) from error
 
 
 def refuse_mistakes(arguments: Sequence[str]) -> None:
-    """Raises Refusal for what behave would refuse first with these arguments, before a cluster is made for it."""
+    """Raise Refusal if these arguments have invalid tags or feature files, so that no cluster is created in vain."""
     config = settings_of(arguments)
     with contextlib.chdir(workspace_dir()):
         config.paths = workspace.places(config.paths)
@@ -63,7 +70,10 @@ def refuse_mistakes(arguments: Sequence[str]) -> None:
 
 
 def refuse_mistakes_of(config: Any, *, shipped: bool = True) -> None:
-    """The same for settings whose paths are resolved."""
+    """Raise Refusal if a behave configuration, whose paths are resolved, has invalid tags or feature files.
+
+    With `shipped=False`, the tags in the shipped features are not checked, which is faster.
+    """
     expressions = tag_syntax.as_written(config)
     words_of_selection(expressions)  # rejects a mix of syntaxes, which would be misread below
     try:
@@ -84,7 +94,10 @@ def _is_harmless(features: Iterable[tuple[Path, Any]], config: Any) -> bool:
 
 
 def named_features(arguments: Sequence[str]) -> list[tuple[Path, Any]]:
-    """The `shared` features that the paths among these arguments stand for, with their files. Raises Refusal."""
+    """Return (file, parsed feature) for the paths in these arguments. Raise Refusal if they are invalid.
+
+    The features are cached, so do not modify them.
+    """
     config = settings_of(arguments)
     with contextlib.chdir(workspace_dir()):
         config.paths = workspace.places(config.paths)
@@ -92,79 +105,93 @@ def named_features(arguments: Sequence[str]) -> list[tuple[Path, Any]]:
 
 
 def _features_at(config: Any) -> list[tuple[Path, Any]]:
-    files = dict.fromkeys(Path(one.filename).absolute() for one in locations(config, lambda _: None))
+    """Return (file, parsed feature) for each feature file under the configuration's paths."""
+    files = dict.fromkeys(Path(location.filename).absolute() for location in locations(config, lambda _: None))
     return [(file, feature) for file in files if (feature := shared(file, config.lang))]
 
 
 def choose_as_reported(config: Any, features: Iterable[Any]) -> None:
-    """Lets --name choose scenarios also by the names that results have, such as "Rows (2)", and by earlier names."""
+    """Make --name also match the names shown in the report, such as "Rows (2)", and names from earlier releases."""
     if config.name:
-        config.name_re = config.build_name_re([*config.name, *_shown_as(config.name, features), *renamed(config.name)])
+        config.name_re = config.build_name_re(
+            [*config.name, *_patterns_for_displayed_names(config.name, features), *renamed(config.name)]
+        )
 
 
-def locations(config: Any, say: Callable[[str], object]) -> list[Any]:
-    """The places to run. A file with mistakes refuses the run, unless nothing in it can have been asked for.
+def locations(config: Any, write: Callable[[str], object]) -> list[Any]:
+    """Return the feature locations to run. Raise Refusal for an invalid file, unless the tags cannot select it.
 
-    Those of one file stand together: behave would else run it twice, and the later result would hide the earlier.
+    Locations in one file are kept together. Otherwise behave would run the file twice, and the later result would hide
+    the earlier one.
     """
     by_file: dict[Path, list[Any]] = {}
-    for location in _named(config.paths):
+    for location in _collect_locations(config.paths):
         if not config.exclude(location):
-            same = by_file.setdefault(Path(location.filename).resolve(), [])
-            location.filename = same[0].filename if same else location.filename
-            same.append(location)
-    found, features = [], []
-    for places in by_file.values():
-        file = Path(places[0].filename).absolute()
+            same_file = by_file.setdefault(Path(location.filename).resolve(), [])
+            location.filename = same_file[0].filename if same_file else location.filename
+            same_file.append(location)
+    selected, features = [], []
+    for file_locations in by_file.values():
+        file = Path(file_locations[0].filename).absolute()
         try:
             feature = shared(file, config.lang)
-        except Unreadable as why:
+        except Unreadable as error:
             if may_be_meant(file, config):
-                remedy = "Mend it, or name the files or tags to run without it."
-                raise Refusal(str(why), remedy, ExitCode.USAGE) from why
-            say(f"{why} It is left out: none of the chosen tags is in it.\n")
+                remedy = "Fix the file, or select files or tags that exclude it."
+                raise Refusal(str(error), remedy, ExitCode.USAGE) from error
+            write(f"{error} The file is left out, because it has none of the selected tags.\n")
             continue
-        found += places
-        features += [feature] if feature and may_be_meant(file, config) else []
+        selected += file_locations
+        if feature and may_be_meant(file, config):
+            features.append(feature)
     mistakes.refuse(mistakes.of_form(features))
-    words = [] if all(map(is_own, by_file)) else re.findall(r"[\w.-]+", str(config.tags))
-    for topic in sorted(one for one in teams_topics() if one in words and ALL + one not in words):
-        say(f"Your own features have @{topic}, so it means only those. @{ALL}{topic} means the shipped ones, too.\n")
-    return found
+    tag_names = [] if all(map(is_own, by_file)) else re.findall(r"[\w.-]+", str(config.tags))
+    for topic in sorted(name for name in teams_topics() if name in tag_names and ALL + name not in tag_names):
+        write(f"Your own features use @{topic}, so it selects only those. @{ALL}{topic} adds the shipped ones.\n")
+    return selected
 
 
 def may_be_meant(file: Path, config: Any) -> bool:
-    """Certain is only that a selection without "not" finds nothing where none of its tags stands."""
+    """Return whether --tags might select a scenario in this file, which need not be valid Gherkin.
+
+    It is False only if the expression has no "not" and the file's tags do not satisfy it.
+    """
     if re.search(r"\bnot\b", " ".join(tag_syntax.expressions_of(config))):
         return True
     try:
         text = text_of(file, errors="replace")
     except OSError:
         return True
-    written = set(re.findall(r"@([^\s@]+)", text))
-    with contextlib.suppress(Unreadable):  # not every tag stands in the text
-        written.update(tags_in(feature) if (feature := shared(file, config.lang)) else ())
-    templates = any("<" in tag for tag in written)  # filled by the rows of an outline
-    return templates or any(map(config.tag_expression.check, (written, written - {"nightly"})))
+    tags = set(re.findall(r"@([^\s@]+)", text))
+    with contextlib.suppress(Unreadable):  # parsing adds implied tags, which are not in the text
+        if feature := shared(file, config.lang):
+            tags.update(tags_in(feature))
+    has_placeholder = any("<" in tag for tag in tags)  # filled by the rows of an outline
+    return has_placeholder or any(map(config.tag_expression.check, (tags, tags - {"nightly"})))
 
 
-def _named(paths: Sequence[str]) -> list[Any]:
+def _collect_locations(paths: Sequence[str]) -> list[Any]:
+    """Return the feature locations under these paths. Raise Refusal if a path is missing or invalid."""
     try:
         return list(collect_feature_locations(paths))
     except (FileNotFoundError, InvalidFilenameError, InvalidFileLocationError) as error:
-        remedy = f"{moved_feature(str(error))}Name a .feature file or a folder, as seen from {Path.cwd()}."
+        remedy = f"{moved_feature(str(error))}Name a .feature file or a folder, relative to {Path.cwd()}."
         raise Refusal(f"There is no feature at {error}.", remedy, ExitCode.USAGE) from error
 
 
 def _names_as_patterns(arguments: Sequence[str]) -> Iterator[str]:
-    """behave takes a name for a regular expression; one that is none is meant as it is written."""
-    for before, word in zip(["", *arguments], arguments, strict=False):
-        joined = re.match(r"--name=|-n(?=.)", word)
-        option = joined[0] if joined and before not in ("--name", "-n") else ""
-        yield option + _pattern(word.removeprefix(option)) if option or before in ("--name", "-n") else word
+    """Yield the arguments, with each --name value escaped unless it is a valid regular expression."""
+    for previous, argument in zip(["", *arguments], arguments, strict=False):
+        if previous in ("--name", "-n"):
+            yield _escape_if_invalid(argument)
+        elif option := re.match(r"--name=|-n(?=.)", argument):
+            yield option[0] + _escape_if_invalid(argument.removeprefix(option[0]))
+        else:
+            yield argument
 
 
-def _pattern(name: str) -> str:
+def _escape_if_invalid(name: str) -> str:
+    """Return a name unchanged if it is a valid regular expression, and escaped otherwise."""
     try:
         re.compile(name)
     except re.error:
@@ -172,26 +199,38 @@ def _pattern(name: str) -> str:
     return name
 
 
-def _shown_as(names: Sequence[str], features: Iterable[Any]) -> list[str]:
-    """A pattern for behave's own name of each scenario that the results or `profile check` show as one of these.
+def _patterns_for_displayed_names(names: Sequence[str], features: Iterable[Any]) -> list[str]:
+    """Return extra --name patterns for the scenarios that the report or `profile check` shows under these names.
 
-    Words of a fault count only where the names choose nothing else: no selection that works breaks more by them.
+    The text of a fault's step is matched only if the names select nothing else, so that a selection that already works
+    never gains more faults.
     """
-    scenarios = [one for feature in features for one in feature.walk_scenarios()]
-    named = [one for one in scenarios if any(fits(name, [name_of(one), one.name]) for name in names)]
-    named += [one for one in scenarios if any(_is_listed_as(name, one) for name in names)]
-    if not (named or renamed(names)):
-        named = [one for one in scenarios if any(fits(name, _faults(one)) for name in names)]
-    own = dict.fromkeys(one.name for one in named if not any(re.search(name, one.name) for name in names))
-    return [f"^{re.escape(one)}$" for one in own]
+    scenarios: list[Any] = []
+    for feature in features:
+        scenarios += feature.walk_scenarios()
+    matching = [
+        scenario for scenario in scenarios if any(fits(name, [name_of(scenario), scenario.name]) for name in names)
+    ]
+    matching += [scenario for scenario in scenarios if any(_is_listed_as(name, scenario) for name in names)]
+    if not (matching or renamed(names)):
+        matching = [
+            scenario for scenario in scenarios if any(fits(name, _fault_step_names(scenario)) for name in names)
+        ]
+    behave_names = dict.fromkeys(
+        scenario.name for scenario in matching if not any(re.search(name, scenario.name) for name in names)
+    )
+    return [f"^{re.escape(name)}$" for name in behave_names]
 
 
-def _faults(scenario: Any) -> list[str]:
-    breaks = harm_of(set(map(str, scenario.effective_tags)))
-    return [step.name for step in scenario.steps if step.step_type == "when"] if breaks else []
+def _fault_step_names(scenario: Any) -> list[str]:
+    """Return the texts of a disruptive scenario's When steps, or none for a harmless scenario."""
+    disruption_level = harm_of(set(map(str, scenario.effective_tags)))
+    return [step.name for step in scenario.steps if step.step_type == "when"] if disruption_level else []
 
 
 def _is_listed_as(name: str, scenario: Any) -> bool:
-    """Whether the name is a line of the list of faults, such as "DB-111: one database crashes"."""
-    ids, _, sentence = name.strip().partition(": ")
-    return sentence in _faults(scenario) and not {*ids.split()}.isdisjoint(scenario.effective_tags)
+    """Return whether `profile check` lists a fault of the scenario by this name, as in "DB-111: one
+    database crashes".
+    """
+    ids, _, step_name = name.strip().partition(": ")
+    return step_name in _fault_step_names(scenario) and not {*ids.split()}.isdisjoint(scenario.effective_tags)

@@ -1,9 +1,10 @@
-"""Sentences as people type them, put into the form in which the steps know them: "1%", "30s", a final period."""
+"""Normalises steps as people type them, with "1%", "30s" or a final period, so that they match their definitions."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from itertools import chain
 from typing import Any
 
 from behave.step_registry import StepRegistry
@@ -15,7 +16,7 @@ _TYPOGRAPHY = str.maketrans("\u201c\u201d\u201e\u2018\u2019", '"""\'\'', "\u200b
 
 
 def amounts(text: str) -> str:
-    """A text with its times and percentages as the features write them."""
+    """Normalise the durations and percentages in a text: "30s" becomes "30 seconds", and "1%" becomes "1 %"."""
     text = re.sub(rf"{_NUMBER} ?(?:%|per ?cent\b)", r"\1 %", text)
     for unit, short in _UNITS.items():
         text = re.sub(rf"{_NUMBER} ?(?:{short}|{unit}s?)\b", rf"\1 {unit}s", text)
@@ -23,20 +24,20 @@ def amounts(text: str) -> str:
     return text
 
 
-def respelt(sentence: str) -> list[str]:
-    """What a sentence may stand for, the nearest first. What is in quotes is the author's, and stays."""
-    pieces = _QUOTED.split(sentence.translate(_TYPOGRAPHY).strip().removesuffix(".").rstrip())
+def respelt(step_name: str) -> list[str]:
+    """Return normalised spellings of a step's text, the least changed first. Quoted text keeps its spelling."""
+    pieces = _QUOTED.split(step_name.translate(_TYPOGRAPHY).strip().removesuffix(".").rstrip())
     pieces[::2] = [amounts(re.sub(r"\s+", " ", piece)) for piece in pieces[::2]]
     plain = "".join(pieces)
     pieces[::2] = [amounts(piece.lower()) for piece in pieces[::2]]
     return [plain, plain[:1].lower() + plain[1:], "".join(pieces)]
 
 
-def respell(scenarios: Iterable[Any], known: StepRegistry) -> None:
-    """Gives each step that does not exist as it is written the spelling in which it does, if there is one."""
-    for step in (step for scenario in scenarios for step in scenario.all_steps):
-        if known.find_step_definition(step) is None:
+def respell(scenarios: Iterable[Any], step_registry: StepRegistry) -> None:
+    """Change the text of each undefined step to a normalised spelling that has a definition, if there is one."""
+    for step in chain.from_iterable(scenario.all_steps for scenario in scenarios):
+        if step_registry.find_step_definition(step) is None:
             for spelling in (*respelt(step.name), step.name):
                 step.name = spelling
-                if known.find_step_definition(step):
+                if step_registry.find_step_definition(step):
                     break

@@ -1,4 +1,4 @@
-"""A selection that was written for a team's own tags must not choose shipped faults by their topics."""
+"""Keeps a --tags that was written for a team's own tags from selecting shipped faults with the same topic tag."""
 
 from __future__ import annotations
 
@@ -11,33 +11,42 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.feature_files import teams_topics
 from holdfast.base.paths import is_own, workspace_dir
 from holdfast.base.topics import ALL, TOPICS
-from holdfast.runner.order import is_chosen
+from holdfast.runner.order import selected_scenarios
 from holdfast.runner.reading.tag_syntax import expressions_of
 from holdfast.runner.tags import holders_in, own_tags, tags_in
 
 
 def make_way(features: Sequence[Any], config: Any) -> None:
-    """Takes a topic off shipped features if --tags has it only by a pattern, or an own feature of this run has it.
+    """Remove a topic tag from the shipped features if the team uses that tag too, or only a wildcard selects it.
 
-    Raises Refusal where the team's cannot be told from the shipped ones: in a checkout, or in a plugin's features.
+    Raises Refusal if the team's features cannot be distinguished from the shipped ones: in a checkout, or in a plugin.
     """
-    chosen = expressions_of(config)
-    words = set(re.findall(r"[^\s()@]+", " ".join(chosen)))
-    shipped = [one for one in features if not is_own(one.filename)]
-    theirs = {tag for one in features if is_own(one.filename) for tag in tags_in(one)}
-    declared = {one.name for one in own_tags(workspace_dir())} - theirs - teams_topics()
-    for topic in (one for one in TOPICS if ALL + one not in words):
-        met = {name for name in (topic, ALL + topic) if any(fnmatchcase(name, word) for word in words)}
-        if met and topic in declared:
-            _refuse_faults_by(topic, shipped, config)
-        elif hidden := met if topic in theirs else met - words:
-            for holder in (one for feature in shipped for one in holders_in(feature)):
-                holder.tags = [tag for tag in holder.tags if tag not in hidden]
+    patterns = set(re.findall(r"[^\s()@]+", " ".join(expressions_of(config))))
+    shipped = []
+    team_tags: set[str] = set()
+    for feature in features:
+        if is_own(feature.filename):
+            team_tags.update(tags_in(feature))
+        else:
+            shipped.append(feature)
+    only_declared = {tag.name for tag in own_tags(workspace_dir())} - team_tags - teams_topics()
+    for topic in TOPICS:
+        if ALL + topic in patterns:
+            continue
+        matched = {name for name in (topic, ALL + topic) if any(fnmatchcase(name, pattern) for pattern in patterns)}
+        hidden = matched if topic in team_tags else matched - patterns
+        if matched and topic in only_declared:
+            _reject_faults_selected_by(topic, shipped, config)
+        elif hidden:
+            for feature in shipped:
+                for element in holders_in(feature):
+                    element.tags = [tag for tag in element.tags if tag not in hidden]
 
 
-def _refuse_faults_by(topic: str, features: Iterable[Any], config: Any) -> None:
-    for scenario in (one for feature in features for one in feature.walk_scenarios() if is_chosen(one, config)):
-        others = set(scenario.effective_tags) - {topic}
-        if others & {"disruptive", "destructive"} and not config.tag_expression.check(others):
-            sentence = f"pyproject.toml declares @{topic}, and shipped scenarios that inject faults have that tag, too."
-            raise Refusal(sentence, f"Rename yours, or write @{ALL}{topic} to run both.", ExitCode.USAGE)
+def _reject_faults_selected_by(topic: str, features: Iterable[Any], config: Any) -> None:
+    """Raise Refusal if a scenario that injects faults is selected only because of this topic tag."""
+    for scenario in selected_scenarios(features, config):
+        other_tags = set(scenario.effective_tags) - {topic}
+        if other_tags & {"disruptive", "destructive"} and not config.tag_expression.check(other_tags):
+            problem = f"pyproject.toml declares @{topic}, and shipped scenarios that inject faults have that tag, too."
+            raise Refusal(problem, f"Rename yours, or write @{ALL}{topic} to run both.", ExitCode.USAGE)
