@@ -160,8 +160,9 @@ def _input(name: str) -> str:
 
 
 def _split_input(name: str) -> list[str]:
-    """Split one of the action's inputs into arguments, as a shell would. Exit with an error if its quoting
-    is invalid.
+    """Split one of the action's inputs into arguments, as a shell would.
+
+    Exit with an error if its quoting is invalid.
     """
     try:
         return shlex.split(_CONTINUATION.sub("", _input(name)))

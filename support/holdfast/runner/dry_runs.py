@@ -102,7 +102,7 @@ class DryRuns:
         """
 
         def dry_run() -> None:
-            if self._is_permitted("create", "pods", self._namespace):  # the pull Secret is of no interest to a policy
+            if self._may("create", "pods", self._namespace):  # the pull Secret is of no interest to a policy
                 source = self.source.model_copy(update={"pull_secret": ""})
                 probe_pods.ProbePods(self._dry, _RUN_ID, lambda *_: None, source).add_free("", self._namespace, _RUN_ID)
 
@@ -123,19 +123,19 @@ class DryRuns:
         """Dry-run adding an ephemeral container that targets this container. Raise Skipped if it is denied."""
 
         def dry_run() -> None:
-            if self._is_permitted("patch", "pods", self._namespace, "ephemeralcontainers"):
+            if self._may("patch", "pods", self._namespace, "ephemeralcontainers"):
                 ephemeral.add(self._dry, self._live.get("pods", place.pod, self._namespace), place, self.source.image)
 
         self._run_once(dry_run, "ephemeral", str(place))
 
     def deletion(self, pod: str) -> None:
         """Dry-run the deletion of a pod. Raise Skipped if it is denied."""
-        if self._is_permitted("delete", "pods", self._namespace):
+        if self._may("delete", "pods", self._namespace):
             self._dry_run_change(f"the deletion of {pod}", lambda: self._dry.delete("pods", pod, self._namespace))
 
     def eviction(self, pod: str) -> None:
         """Dry-run the eviction of a pod. Raise Skipped if it is denied."""
-        if self._is_permitted("create", "pods", self._namespace, "eviction"):
+        if self._may("create", "pods", self._namespace, "eviction"):
             self._dry_run_change(f"the eviction of {pod}", lambda: self._dry.evict(pod, self._namespace))
 
     def release(self, kind: str, name: str, template: Json) -> None:
@@ -145,12 +145,13 @@ class DryRuns:
             body = self._live.get(kind, name, self._namespace)
             Change(self._namespace, kind, body, "template", template).rehearse(self._dry, "strategic")
 
-        if self._is_permitted("patch", kind, self._namespace):
+        if self._may("patch", kind, self._namespace):
             self._dry_run_change(f"this rollout of {name}", dry_run, str(template))
 
     def size(self, kind: str, name: str, size: Callable[[int], int], subresource: str = "") -> None:
-        """Dry-run scaling a workload, and raise Skipped if denied. `size` maps the current replica count to the new
-        one.
+        """Dry-run scaling a workload, and raise Skipped if denied.
+
+        `size` maps the current replica count to the new one.
         """
 
         def dry_run() -> None:
@@ -158,7 +159,7 @@ class DryRuns:
             change = resized(self._namespace, kind, body, size(body["spec"].get("replicas", 1)))
             change.rehearse(self._dry, subresource=subresource)
 
-        if self._is_permitted("patch", kind, self._namespace):
+        if self._may("patch", kind, self._namespace):
             self._dry_run_change(f"scaling {name}", dry_run, subresource, str(size(2)))
 
     def policies(self) -> None:
@@ -174,7 +175,7 @@ class DryRuns:
                         "networkpolicies", body["metadata"]["name"], {"spec": {"ingress": rules}}, self._namespace
                     )
 
-        if self._is_permitted("patch", "networkpolicies", self._namespace):
+        if self._may("patch", "networkpolicies", self._namespace):
             self._dry_run_change("a change of the NetworkPolicies", dry_run)
 
     def note(self, error: ApiError) -> None:
@@ -185,14 +186,14 @@ class DryRuns:
     def _dry_run_workload(self, workload: OwnWorkload, name: str, prepare: Callable[[Json], None]) -> None:
         """Dry-run the observer or janitor and its pod, unless it already runs or the account may not create it."""
         description = f"holdfast's {workload.role}"
-        permitted = self._check_holdfast_namespace() and self._is_permitted("create", workload.kind, NAMESPACE)
+        permitted = self._check_holdfast_namespace() and self._may("create", workload.kind, NAMESPACE)
         if permitted and not Instance(self._live, workload.kind, name).works():
             with admitting(description, NAMESPACE, OTHER_IMAGE):
                 self._dry_run_pod(workload.rehearse(self._dry, name, self.source, prepare))
 
     def _dry_run_job(self, description: str, job: Json) -> bool:
         """Dry-run a Job in holdfast's namespace, and return whether its pod could be dry-run too."""
-        if not (self._check_holdfast_namespace() and self._is_permitted("create", "jobs", NAMESPACE)):
+        if not (self._check_holdfast_namespace() and self._may("create", "jobs", NAMESPACE)):
             return False
         with admitting(description, NAMESPACE):
             self._dry.create("jobs", job, NAMESPACE)
@@ -200,7 +201,7 @@ class DryRuns:
 
     def _dry_run_pod(self, owner: Json) -> bool:
         """Dry-run a pod from a controller's template. Return False if the account may not create pods directly."""
-        if not self._is_permitted("create", "pods", NAMESPACE):
+        if not self._may("create", "pods", NAMESPACE):
             self.untried[f"pods in the namespace {NAMESPACE}, which this account may not create directly"] = None
             return False
         pod = pod_of(owner)
@@ -214,18 +215,19 @@ class DryRuns:
         return True
 
     def _check_holdfast_namespace(self) -> bool:
-        """Return whether holdfast's namespace exists. If not, dry-run its creation and record its pods as
-        unchecked.
+        """Return whether holdfast's namespace exists.
+
+        If not, dry-run its creation and record its pods as unchecked.
         """
         if not self._has_namespace:
             self.untried[f"holdfast's own pods, since there is no namespace {NAMESPACE} yet"] = None
-            if self._is_permitted("create", "namespaces", None):
+            if self._may("create", "namespaces", None):
                 body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE, "labels": MANAGED}}
                 with admitting(f"the namespace {NAMESPACE}", instead="create it first, as that policy requires"):
                     self._dry.create("namespaces", body)
         return self._has_namespace
 
-    def _is_permitted(self, *permission: str | None) -> bool:
+    def _may(self, *permission: str | None) -> bool:
         """Return whether the account has an RBAC permission: verb, kind, namespace and an optional subresource."""
         verb, kind, namespace, *subresource = permission
         if not self._is_admin and permission not in self._permissions:

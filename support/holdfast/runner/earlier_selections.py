@@ -43,8 +43,9 @@ def narrow_again(scenario: Any, description: str) -> str:
 
 
 def _truncate_steps(scenario: Any, step_index: int, reason: str) -> str:
-    """Drop a scenario's steps from this index on, or skip it if no Then would remain. Return a message that
-    says so.
+    """Drop a scenario's steps from this index on, or skip it if no Then would remain.
+
+    Return a message that says so.
     """
     message = f"{_left_out_note(scenario.steps[step_index])}, {reason}"
     if any(step.step_type == "then" for step in scenario.steps[:step_index]):
@@ -66,8 +67,8 @@ def fits(name: str, titles: Iterable[str]) -> bool:
 
 def _excluding_tags(tags: set[str], selection: Any) -> str:
     """Return the tags by which --tags excluded every scenario with this fault in release 15a9604, or ""."""
-    ids, together = tags & promises().keys(), set(_load_old_release()["together"])
-    old_tags = {old for new, old in _load_old_release()["tags"].items() if new in tags}
+    ids, together = tags & promises().keys(), set(_earlier()["together"])
+    old_tags = {old for new, old in _earlier()["tags"].items() if new in tags}
     inseparable = together if together <= ids else set()
     if not (old_tags or inseparable):
         return ""
@@ -90,7 +91,7 @@ def _first_unselected_fault(scenario: Any, config: Any) -> int | None:
     # A scenario that is new since then can also be requested by its promise id.
     selected_by_id = not old_names and any(tag in promises() and tag in str(config.tags) for tag in scenario.tags)
     for index, step in enumerate(scenario.steps):
-        old_scenarios = _load_old_release()["outages"].get(step.name)
+        old_scenarios = _earlier()["outages"].get(step.name)
         if (
             old_scenarios is not None
             and not selected_by_id
@@ -103,13 +104,12 @@ def _first_unselected_fault(scenario: Any, config: Any) -> int | None:
 def _is_selected_by_name(title: str, old_titles: Sequence[str], names: Iterable[str]) -> bool:
     """Return whether a --name matches an old title, or matches the current one and nothing in release 15a9604."""
     return any(
-        fits(name, old_titles) or (fits(name, [title]) and not fits(name, _load_old_release()["names"]))
-        for name in names
+        fits(name, old_titles) or (fits(name, [title]) and not fits(name, _earlier()["names"])) for name in names
     )
 
 
 @cache
-def _load_old_release() -> Mapping[str, Any]:
+def _earlier() -> Mapping[str, Any]:
     """Load the scenario names, tags and outage steps of release 15a9604 from the YAML file next to this module."""
     table: Mapping[str, Any] = yaml.safe_load(Path(__file__).with_suffix(".yaml").read_text(encoding="utf-8"))
     return table

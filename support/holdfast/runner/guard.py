@@ -42,8 +42,9 @@ class NothingRunGuard(Reporter):  # type: ignore[misc]
                     )
 
     def end(self) -> None:
-        """Print the skip reasons, and exit with NOTHING_RUN if no scenario ran. behave itself exits only
-        with 0 or 1.
+        """Print the skip reasons, and exit with NOTHING_RUN if no scenario ran.
+
+        behave itself exits only with 0 or 1.
         """
         by_reason: dict[str, list[str]] = {}
         for subject, name, scenario in self._skipped:

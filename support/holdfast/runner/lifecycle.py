@@ -212,9 +212,7 @@ def _configuration_snapshot(world: World) -> str:
 
 
 def judge(suite: Suite, step: Any, world: World | None = None) -> None:
-    """Discard a step's result and raise Refusal if the run has lost its Lease, or holdfast's own node was
-    disrupted.
-    """
+    """Discard a step's result and raise Refusal if the run has lost its Lease, or its drained node was deleted."""
     try:
         suite.check_lease()
         if world:
@@ -254,8 +252,9 @@ def finish(world: World, *, failed: bool, abort: Callable[[str], object]) -> Non
 
 
 def _wait_out_durations(world: World, abort: Callable[[str], object]) -> None:
-    """Wait out the durations that the scenario's steps state. Ctrl-C aborts the run, but the clean-up still
-    follows.
+    """Wait out the durations that the scenario's steps state.
+
+    Ctrl-C aborts the run, but the clean-up still follows.
     """
     try:
         with contextlib.suppress(Refusal):  # `_diagnose_and_clean_up` raises it again

@@ -96,9 +96,7 @@ class _Target:
         self.words = vocabulary.words_by_owner(scope)[""]
 
     def skips(self, scenario: Any) -> bool:
-        """Return whether the profile lacks something that the scenario's @needs tags require, so that it is
-        skipped.
-        """
+        """Return whether the profile lacks something that the scenario's @needs tags require."""
         requirements = (need.name.removeprefix("needs.") for need in needs(map(str, scenario.effective_tags)))
         return self.profile is not None and any(map(self.profile.lacking, requirements))
 

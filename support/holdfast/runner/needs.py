@@ -61,9 +61,7 @@ class Needs:
         self._cache: dict[str, Any] = {}
 
     def about(self, profile: Profile) -> Needs:
-        """Return a checker for another profile, such as one narrowed to a single store, that shares this
-        one's cache.
-        """
+        """Return a checker for another profile, which shares this one's cache."""
         narrowed = Needs(self._cluster, self._platform, profile, self._run)
         narrowed._cache = self._cache
         return narrowed
@@ -118,8 +116,9 @@ class Needs:
         return f"needs {required} nodes, {len(usable)} are ready and neither cordoned nor tainted"
 
     def _hosts_tested_pod(self, node: Json) -> bool:
-        """Return whether a node runs a pod of the system under test. A tainted node may be reserved for
-        that system.
+        """Return whether a node runs a pod of the system under test.
+
+        A tainted node may be reserved for that system.
         """
         namespace, workloads = (
             self._profile.cluster.namespace,

@@ -94,9 +94,7 @@ class _OwnStepsFirst(StepRegistry):  # type: ignore[misc]
         return self._match_cache[key]
 
     def find_match(self, step: Any) -> Any:
-        """Return behave's match for a step, which has the function and its arguments, or None if the step
-        is undefined.
-        """
+        """Return behave's match for a step, with its function and arguments, or None if the step is undefined."""
         definition = self.find_step_definition(step)
         if definition is None:
             return None

@@ -114,8 +114,9 @@ class ParallelRunner(HoldfastRunner):
         work(self, worker.number, channel, worker.console, worker.unit.key)
 
     def _run_nothing(self) -> bool:
-        """Handle an empty selection. `before_all` still runs, because it may report the cause, such as an
-        unknown tag.
+        """Handle an empty selection.
+
+        `before_all` still runs, because it may report the cause, such as an unknown tag.
         """
         failed = super().run_all()
         NothingRunGuard(self.config).end()
@@ -190,9 +191,7 @@ class _WorkerPool:
         return self._failed
 
     def _reserve_host_early(self) -> None:
-        """If only one system is tested and it has serial scenarios, give it the host's full capacity from
-        the start.
-        """
+        """If only one system is tested and it has serial scenarios, give it the whole host from the start."""
         units = filter(self._has_target, [*self._parallel, *self._serial])
         if self._serial and not self._lanes and len({self._namespace_of(unit) for unit in units}) == 1:
             self._reserve_host(self._serial[0])
@@ -274,8 +273,9 @@ class _WorkerPool:
             self._clear_queues()
 
     def _assign_work(self) -> None:
-        """Give each idle worker a scenario, or tell it to exit. Serial scenarios wait until only one worker
-        is left.
+        """Give each idle worker a scenario, or tell it to exit.
+
+        Serial scenarios wait until only one worker is left.
         """
         while self._idle:
             staying = [worker for worker in self._workers if not worker.told_to_end]
@@ -302,8 +302,9 @@ class _WorkerPool:
         return not self._parallel and all(unit in self._lanes for unit in self._running_units())
 
     def _next_in_lane(self) -> Unit | None:
-        """Pop a disruptive scenario that can run in parallel now, and reserve host capacity. Return None if
-        none can.
+        """Pop a disruptive scenario that can run in parallel now, and reserve host capacity.
+
+        Return None if none can.
         """
         if unit := self._lanes.take(self._running_units()):
             self._scheduler.make_for(*(self._profiles[name].cluster.namespace for name in self._lanes.profiles))
@@ -316,9 +317,7 @@ class _WorkerPool:
         return unit
 
     def _reserve_host(self, unit: Unit) -> None:
-        """On a lab cluster, pause all systems except the one that this scenario tests, so that it has the
-        whole host.
-        """
+        """On a lab cluster, pause all systems except the one that this scenario tests, to free up the host."""
         if namespace := self._namespace_of(unit):
             self._scheduler.make_for(namespace)
 

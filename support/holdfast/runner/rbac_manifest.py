@@ -43,9 +43,7 @@ def name_of(system_namespace: str, role_namespace: str | None, user: str) -> str
 
 
 def roles(system_namespace: str, permissions: Iterable[Permission], user: str) -> Iterator[Json]:
-    """Yield a Role and its binding for each namespace of these permissions, and a ClusterRole for
-    cluster-wide ones.
-    """
+    """Yield a Role and its binding for each namespace of these permissions, or a ClusterRole if they have none."""
     account = {"kind": "ServiceAccount", "name": _ACCOUNT, "namespace": NAMESPACE}
     subject = {"kind": "User", "name": user, "apiGroup": _API} if user else account
     by_namespace: dict[str | None, list[Permission]] = {}

@@ -47,8 +47,9 @@ class RunHooks:
         yield
 
     def catch_up(self, scenarios: Collection[Set[str]], profiles: Collection[str]) -> None:
-        """Once behave has started, install any missing components that the scenarios need. Each is given by
-        its tags.
+        """Once behave has started, install any missing components that the scenarios need.
+
+        Each is given by its tags.
         """
 
     def scheduler(self, profiles: Collection[str]) -> Scheduler:

@@ -77,8 +77,9 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         sys.stdout = cast(TextIO, WithoutRunnerName(sys.stdout))
 
     def run(self) -> bool:
-        """Run behave, and return whether the run failed. Raise SystemExit where holdfast has a more
-        specific exit code.
+        """Run behave, and return whether the run failed.
+
+        Raise SystemExit where holdfast has a more specific exit code.
         """
         if isinstance(sys.stdout, WithoutRunnerName):
             sys.stdout = sys.stdout.stream
@@ -108,8 +109,9 @@ class HoldfastRunner(Runner):  # type: ignore[misc]
         return failed
 
     def _run_on_console(self) -> bool:
-        """Run behave with a heartbeat while it loads, then print the table of promises. Return whether the
-        run failed.
+        """Run behave with a heartbeat while it loads, then print the table of promises.
+
+        Return whether the run failed.
         """
         try:
             with self._loading:

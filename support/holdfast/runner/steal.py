@@ -27,9 +27,7 @@ class CpuTicks:
             return cls()
 
     def steal_since(self) -> list[str]:
-        """Return a message if CPU steal since this reading was high enough to delay responses, or else an
-        empty list.
-        """
+        """Return a message if CPU steal since this reading was high enough to delay responses, or else []."""
         now = self.now()
         share = (now.stolen - self.stolen) / max(1, now.total - self.total)
         message = f"the cluster's host lost {share * 100:.0f} % of its CPU time to its hypervisor (steal)"

@@ -85,8 +85,9 @@ def may_run(file: str, profiles: Iterable[Profile]) -> bool:
 
 
 def subjects_of(file: str, profiles: Mapping[str, Profile], tags: Collection[str] = ()) -> list[Subject]:
-    """Return the targets of a feature file with these tags. If it has none, return a placeholder with the
-    skip reason.
+    """Return the targets of a feature file with these tags.
+
+    If it has none, return a placeholder with the skip reason.
     """
     folder = system_of(file)
     if folder == OUTSIDE and not is_own(file):

@@ -111,8 +111,9 @@ def needs_of_systems() -> list[Tag]:
 
 
 def needs_of_kind(key: str) -> list[Tag]:
-    """Return the @needs tags of a kind of store, such as "redis". They are not in REGISTRY, because this
-    imports it.
+    """Return the @needs tags of a kind of store, such as "redis".
+
+    They are not in REGISTRY, because this imports it.
     """
     return [Tag(f"needs.{key}.{name}", "needs", meaning) for name, meaning in KINDS[key].needs.items()]
 
@@ -216,8 +217,9 @@ def waived(tags: Collection[str], today: date) -> str:
 
 
 def refuse_unknown(names: Iterable[str], origin: str, extra_tags: Collection[str] = ()) -> None:
-    """Raise Refusal for the first unknown tag, and suggest a similar one. `origin` says where the tags were
-    written.
+    """Raise Refusal for the first unknown tag, and suggest a similar one.
+
+    `origin` says where the tags were written.
     """
     for word in names:
         if find(word) or word in extra_tags:
@@ -251,8 +253,9 @@ def origin_of(expression: str) -> str:
 
 
 def words_of_selection(expressions: Iterable[str]) -> list[str]:
-    """Return the tag names in --tags expressions. Raise Refusal for mixed old and new syntax, which behave
-    misreads.
+    """Return the tag names in --tags expressions.
+
+    Raise Refusal for mixed old and new syntax, which behave misreads.
     """
     names: list[str] = []
     for expression in expressions:

@@ -17,9 +17,7 @@ _HOOK_ERROR_STATUSES = (Status.hook_error, Status.cleanup_error)
 
 
 def pack(feature: Any, scenario: Any) -> Json:
-    """Serialise a scenario's result and any errors of its feature or rule, for the summary, JUnit and the
-    exit code.
-    """
+    """Serialise a scenario's result and any errors of its feature or rule, for the parent process."""
     containers = [item for item in (feature, *feature.run_items) if item.type in ("feature", "rule")]
     return {
         "scenario": _pack_status(scenario) | {"skip": scenario.skip_reason, "skipped": scenario.should_skip},

@@ -38,8 +38,9 @@ def versions_of(features: Iterable[Any], suites: Mapping[str, Suite]) -> dict[st
 
 
 def _list_images(suite: Suite, entry: str) -> list[str]:
-    """Return the container images of a store or website, or of the platform if `entry` is "". Return [] on
-    API errors.
+    """Return the container images of a store or website, or of the platform if `entry` is "".
+
+    Return [] on API errors.
     """
     profile = suite.profile
     parts = about(profile, entry).entries

@@ -485,9 +485,7 @@ def leaders(scope: Scope) -> dict[str, inspections.LookUp]:
 
 
 def all_victims(system: str = "") -> list[Victim]:
-    """Return the fault targets that steps can name: the general ones, and those of one system or all loaded
-    systems.
-    """
+    """Return the fault targets that steps can name: the general ones, and those of one or all loaded systems."""
     return _victims(_scope_to_list(system))
 
 
@@ -522,9 +520,7 @@ def _general_victims(scope: Scope, kinds: Iterable[str]) -> list[Victim]:
 
 
 def _victim_words(victims: Sequence[Victim]) -> Words:
-    """Return the step phrases for these fault targets: their names, one-off faults (Loss) and lasting ones
-    (Trouble).
-    """
+    """Return the step phrases for these fault targets: names, one-off faults (Loss) and lasting ones (Trouble)."""
     losses: list[str] = []
     troubles: list[str] = []
     for victim in victims:

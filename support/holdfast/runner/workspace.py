@@ -128,9 +128,7 @@ def has_console(config: Any) -> bool:
 
 
 def from_here(arguments: Sequence[str]) -> Iterator[str]:
-    """Yield the arguments with their paths made absolute, because behave runs in the workspace and not in
-    this folder.
-    """
+    """Yield the arguments with their paths made absolute, because behave runs in the workspace, not here."""
     paths = setup_parser().parse_known_args(arguments)[0].paths if Path.cwd() != workspace_dir() else []
     for previous, argument in zip(["", *arguments], arguments, strict=False):
         option, equals, value = argument.partition("=")

@@ -49,6 +49,7 @@ class Project:
         (self.root / name).write_text(textwrap.dedent(text))
 
     def hooks(self, text):
+        """Write an environment.py with holdfast's hooks and this code."""
         self.write("environment.py", HOOKS + textwrap.dedent(text))
 
     def read(self, name):
@@ -64,10 +65,12 @@ class Project:
         return output
 
     def results(self, folder="reports/results"):
+        """Return the Allure results in a folder, sorted by name and end time."""
         results = [json.loads(file.read_text()) for file in (self.root / folder).glob("*-result.json")]
         return sorted(results, key=lambda result: (result["name"], result["stop"]))
 
     def statuses(self, folder="reports/results"):
+        """Return (scenario name, status) for each Allure result in a folder."""
         return [(result["name"], result["status"]) for result in self.results(folder)]
 
 

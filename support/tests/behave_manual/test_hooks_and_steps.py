@@ -94,7 +94,7 @@ def test_a_default_matcher_and_types_apply_to_the_teams_steps_only(project, setu
     project.hooks(f"from behave import register_type, use_step_matcher\n{setup}\n")
     project.write("steps/till.py", f"given({pattern!r})(lambda context, state: None)")
     output = project.run("behave --dry-run features/till.feature features/web", HOLDFAST_PROFILE="notes")
-    assert "All sentences exist" in output
+    assert "All steps are defined" in output
 
 
 @pytest.mark.parametrize(("file", "decorator"), [("library.py", "then"), ("steps/generic.py", "step")])

@@ -1,4 +1,4 @@
-"""A run inside a test: behave once more, in a process of its own, judged as `holdfast test` judges itself."""
+"""Runs behave in a subprocess from a test, and computes the verdict as `holdfast test` does."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from holdfast.report.verdict import RunVerdict, judge, read_results
 from holdfast.runner import conclusion
 
 _SUMMARY = re.compile(r"^(\d+) scenarios? passed(.*)$", re.MULTILINE)
-_RED = ("failed", "error", "hook_error", "cleanup_error")
-_WITHIN_S = 300.0  # seconds; a run takes some of them, and 180 when a part never becomes ready
+_FAILED_STATUSES = ("failed", "error", "hook_error", "cleanup_error")
+_TIMEOUT_S = 300.0  # a run takes seconds, or 180 s if a workload never becomes ready
 
 
 @dataclass(frozen=True, slots=True)
 class OwnRun:
-    """What a run told in each of its ways."""
+    """The outputs of a finished run: its exit code, console text, results and verdict."""
 
     code: int
     text: str
@@ -34,32 +34,35 @@ class OwnRun:
     verdict: RunVerdict
 
     def disagreements(self) -> list[str]:
-        """Where report, summary and exit code do not say the same of every promise and of the run."""
-        found = _SUMMARY.search(self.text)
-        assert found, f"the run ended without a summary, with {self.code}: {self.text[-300:]}"
-        counts = {word: int(number) for number, word in re.findall(r"(\d+) (\w+)", found[2])}
-        red = sum(counts.get(word, 0) for word in _RED)
+        """Return a message for each mismatch between the report, behave's summary and the exit code."""
+        summary = _SUMMARY.search(self.text)
+        assert summary, f"the run ended without a summary, with {self.code}: {self.text[-300:]}"
+        counts = {word: int(number) for number, word in re.findall(r"(\d+) (\w+)", summary[2])}
+        failed = sum(counts.get(word, 0) for word in _FAILED_STATUSES)
         in_report = self.statuses.get("failed", 0) + self.statuses.get("broken", 0)
         pairs = {
-            "passed": (int(found[1]), self.statuses.get("passed", 0)),
-            "red": (red, in_report),
+            "passed": (int(summary[1]), self.statuses.get("passed", 0)),
+            "red": (failed, in_report),
             "green": (self.code == ExitCode.OK, self.verdict.green),
             "told": (all(line in self.told for line in self.verdict.lines()), True),
         }
-        return [f"{what}: {one} and {other}" for what, (one, other) in pairs.items() if one != other]
+        return [f"{aspect}: {left} and {right}" for aspect, (left, right) in pairs.items() if left != right]
 
 
 def run(home: Path, project: Path, selection: Sequence[str], promises: Mapping[str, str], written: int = 0) -> OwnRun:
-    """A run of `project` over these promises, id -> folder; `written`: scenarios of each, 0: as its features say."""
+    """Run behave in `project`, with results under `home`, and judge these promises (id -> feature folder).
+
+    `written` is the number of scenarios that each promise should have. With 0, they are counted in the features.
+    """
     folder = folders.new_run_dir(new_run(), home)
     environment = {**os.environ, folders.RUN_DIR_VARIABLE: str(folder), "HOLDFAST_RUN": folder.name.split("-")[1]}
     command = [sys.executable, "-m", "behave", *selection]
-    ended = subprocess.run(
-        command, cwd=project, env=environment, capture_output=True, text=True, timeout=_WITHIN_S, check=False
+    process = subprocess.run(
+        command, cwd=project, env=environment, capture_output=True, text=True, timeout=_TIMEOUT_S, check=False
     )
     results = read_results(folder / "results")
-    known = conclusion.scenarios_by_promise(project / "features")
-    verdict = judge(promises, {one: written or len(known.get(one, ())) for one in promises}, results)
+    scenarios = conclusion.scenarios_by_promise(project / "features")
+    verdict = judge(promises, {promise: written or len(scenarios.get(promise, ())) for promise in promises}, results)
     statuses = Counter(result.status for result in results)
-    told = conclusion.tell(folder, verdict)
-    return OwnRun(ended.returncode, ended.stdout + ended.stderr, folder.name, statuses, told, verdict)
+    environment_page = conclusion.tell(folder, verdict)
+    return OwnRun(process.returncode, process.stdout + process.stderr, folder.name, statuses, environment_page, verdict)

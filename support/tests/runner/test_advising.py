@@ -1,4 +1,4 @@
-"""A red scenario is offered only what bears on it; else it is told where to look."""
+"""A failed scenario gets only the fixes that are relevant to it, or else the logs to read."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ def home(monkeypatch):
     monkeypatch.setattr(advising, "attach_text", lambda _, error: pytest.fail(error))
     kinds = ("deployments", "replicasets", "pods", "services", "poddisruptionbudgets")
     monkeypatch.setattr(
-        namespace, "read", lambda *_: namespace.Namespace(SPACE, {one: home.list(one, SPACE) for one in kinds})
+        namespace, "read", lambda *_: namespace.Namespace(SPACE, {kind: home.list(kind, SPACE) for kind in kinds})
     )
     home.objects["deployments", SPACE, "notes"]["spec"]["template"]["spec"]["containers"][1].pop("readinessProbe")
     return home
@@ -55,7 +55,7 @@ def red(world, tags, check=lambda: None, file="features/mine.feature", error=Non
 
 
 def codes(scenario):
-    return {one.text.split()[0] for one in scenario.advice[""].changes}
+    return {change.text.split()[0] for change in scenario.advice[""].changes}
 
 
 def test_only_a_finding_that_explains_the_promise_is_offered(tmp_path, home):
@@ -82,11 +82,11 @@ def test_the_logs_to_read_are_of_the_website_whose_actions_were_done(tmp_path, h
     world = World(suite, "mine", "")
     world.installation = GenericSystem(world)
     world.things.put(Customers(systems={"notes": GenericSystem(World(suite, "mine", "notes"))}))
-    named = [one.text.split()[3] for one in logs_to_read(world, datetime.now(UTC))]
+    named = [suggestion.text.split()[3] for suggestion in logs_to_read(world, datetime.now(UTC))]
     assert named == ["notes", "front"]
 
 
-def test_a_shipped_scenario_is_proved_by_its_name(tmp_path, home, monkeypatch):
+def test_the_rerun_command_selects_a_shipped_scenario_by_name(tmp_path, home, monkeypatch):
     monkeypatch.setattr(advising, "is_own", lambda _: False)
     words = shlex.split(red(world_of(tmp_path, home, PROFILE), "@WB-112 @nightly").advice[""].prove)
     assert words[2:] == ["--tags", "@nightly and (@WB-112)", "--name", r"It's there \(really\)"]
@@ -120,29 +120,29 @@ def test_a_pass_is_unstable_until_the_finding_is_gone(tmp_path, home, monkeypatc
         ),
     ],
 )
-def test_a_red_message_ends_with_a_change_a_remedy_or_a_place(outcome, changes, told):
+def test_a_failure_message_ends_with_a_fix_a_remedy_or_logs_to_read(outcome, changes, told):
     assert with_advice(outcome, Advice(changes, "it", (Item("the log"),)), ["pods"]).explanation.advice == told
 
 
-def test_a_check_that_needs_a_second_replica_gets_it_with_what_that_would_uncover(tmp_path, home):
+def test_advice_to_add_a_replica_includes_the_follow_up_fixes(tmp_path, home):
     world = world_of(tmp_path, home, PROFILE)
     body = home.objects["deployments", SPACE, "notes"]
     body["spec"]["replicas"] = 1
-    for one in body["spec"]["template"]["spec"]["containers"]:
-        one.pop("lifecycle", None)
+    for container in body["spec"]["template"]["spec"]["containers"]:
+        container.pop("lifecycle", None)
     site = SimpleNamespace(name="server", evictable=list)
     with pytest.raises(Unknown) as unknown:
         replacement._evict_two(world, site, alongside=False)
     scenario = red(world, "@WB-108", error=unknown.value)
     assert {"[single-replica]", "[no-prestop-pause]", "[no-readiness-probe]"} <= codes(scenario)
-    assert any("create poddisruptionbudget" in one.copy for one in scenario.advice[""].changes)
+    assert any("create poddisruptionbudget" in change.copy for change in scenario.advice[""].changes)
     assert not codes(red(world, "@WB-108", error=Unknown("Our own trouble.")))
 
 
-def test_more_replicas_than_the_profile_has_get_its_line_first(tmp_path, home):
+def test_advice_to_exceed_the_profiles_replicas_updates_the_profile_first(tmp_path, home):
     state = world_of(tmp_path, home, PROFILE).installation.parts.state("server")
     (finding,) = replace(state, wanted=1, exact=True).findings()
-    assert [one.copy for one in finding.changes] == [f"replicas: {state.desired}"]
+    assert [change.copy for change in finding.changes] == [f"replicas: {state.desired}"]
 
 
 def test_a_sidecars_hook_does_not_clear_the_server(tmp_path, home):

@@ -97,12 +97,12 @@ def test_steps_see_the_same_in_a_fork_as_in_a_new_process(tmp_path: Path, how: s
 
 
 @pytest.mark.parametrize(("name", "code"), [("fails", ExitCode.PROMISE_BROKEN), ("stopped", ExitCode.INTERRUPTED)])
-def test_a_red_or_stopped_fork_gives_its_exit_code(tmp_path: Path, name: str, code: int) -> None:
+def test_a_failed_or_stopped_fork_returns_its_exit_code(tmp_path: Path, name: str, code: int) -> None:
     assert f"code {code:d}\nchildren []\n" in _command(tmp_path, "plain", name).stdout
 
 
 @pytest.mark.parametrize(("how", "said"), [("refused", "children []\n"), ("killed", "")])
-def test_a_fork_that_is_not_needed_ends_without_a_word(tmp_path: Path, how: str, said: str) -> None:
+def test_an_unused_fork_exits_silently(tmp_path: Path, how: str, said: str) -> None:
     ended = _command(tmp_path, how)
     assert (ended.stdout, ended.stderr) == (said, "")
     assert not (tmp_path / "seen.json").exists()

@@ -34,7 +34,7 @@ def test_ctrl_c_says_how_to_go_on(capsys: pytest.CaptureFixture[str], monkeypatc
     assert "goes on where this one stopped" in capsys.readouterr().err
 
 
-def test_what_test_does_not_know_goes_to_behave() -> None:
+def test_unknown_options_of_test_are_passed_to_behave() -> None:
     options = cli._parse(["test", "--tags", "@smoke", "--stop"])
     assert options.behave == ["--tags", "@smoke", "--stop"]
 
@@ -49,12 +49,12 @@ def test_kubectl_gets_its_arguments_as_they_are() -> None:
     assert cli._parse(["kubectl", "get", "pods", "-A", "--help"]).arguments == ["get", "pods", "-A", "--help"]
 
 
-def test_kubectl_is_not_led_to_another_cluster_than_the_one_that_is_said(capsys: pytest.CaptureFixture[str]) -> None:
+def test_kubectl_cannot_be_redirected_to_another_cluster(capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["kubectl", "get", "pods", "--context=theirs"]) == ExitCode.USAGE
     assert "before the word kubectl" in capsys.readouterr().err
 
 
-def test_a_full_disk_is_no_stack_trace(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_full_disk_prints_no_traceback(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     def fill() -> None:
         raise OSError(28, "No space left on device", "some-file")  # 28: ENOSPC
 

@@ -1,4 +1,4 @@
-"""What a run brings into the cluster: where it runs, why it may not, and that nobody waits for it twice."""
+"""holdfast's own pods: their images, security settings and installation errors."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def ready(*, yes: bool) -> dict[str, Any]:
     return {"conditions": [{"type": "Ready", "status": str(yes)}]}
 
 
-def test_why_the_suites_own_pod_may_not_be_made_is_told_too(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_reason_for_a_rejected_pod_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(job, "REFUSED_S", 0.0)
     api = FakeApi()
     api.put("jobs", "suite", NAMESPACE)
@@ -51,7 +51,7 @@ def test_why_the_suites_own_pod_may_not_be_made_is_told_too(monkeypatch: pytest.
         job.Job(api.cluster(), "suite").await_pod([], 0.1)
 
 
-def test_a_deployment_that_may_make_no_pod_tells_why_without_any_event() -> None:
+def test_a_deployment_that_cannot_create_pods_is_explained_without_events() -> None:
     failure = {"type": "ReplicaFailure", "status": "True", "message": "exceeded quota: pods"}
     owner = {"metadata": {"uid": "u"}, "status": {"conditions": [failure]}}
     assert install.why_refused(fake(list=lambda *_, **__: []), owner) == "exceeded quota: pods"
@@ -62,7 +62,7 @@ def test_a_deployment_that_may_make_no_pod_tells_why_without_any_event() -> None
     [agents.WORKLOAD.manifest, janitor.WORKLOAD.manifest, Path(job.__file__).with_suffix(".yaml")],
     ids=lambda path: path.stem,
 )
-def test_what_the_suite_brings_keeps_the_strictest_rules_for_containers(manifest: Path) -> None:
+def test_holdfasts_containers_use_the_strictest_security_settings(manifest: Path) -> None:
     *_, body = yaml.safe_load_all(manifest.read_text())
     spec = body["spec"]["template"]["spec"]
     for container in spec["containers"]:
@@ -78,7 +78,7 @@ def test_what_the_suite_brings_keeps_the_strictest_rules_for_containers(manifest
         (lambda: Unreachable(0, "no answer", "for once"), Unreachable, 3),
     ],
 )
-def test_what_could_not_be_made_is_not_waited_for_again(
+def test_a_failed_installation_is_not_waited_for_again(
     first: Callable[[], BaseException], later: type[Exception], tried: int
 ) -> None:
     attempts: list[int] = []
@@ -96,7 +96,7 @@ def test_what_could_not_be_made_is_not_waited_for_again(
     assert len(attempts) == tried
 
 
-def test_what_goes_with_the_pods_fits_into_config_maps() -> None:
+def test_the_agents_code_fits_into_config_maps() -> None:
     bodies = [*agents.WORKLOAD._objects(Source()), *janitor.WORKLOAD._objects(Source())]
     sizes = [len(json.dumps(body)) for body in bodies if body["kind"] == "ConfigMap"]
     assert len(sizes) == 2
@@ -111,32 +111,34 @@ def test_what_goes_with_the_pods_fits_into_config_maps() -> None:
         ("existing", Source(image="registry.example/python", pull_secret="key"), "registry.example/python"),
     ],
 )
-def test_the_pods_come_from_where_the_profile_says(platform: str, told: Source, image: str) -> None:
+def test_the_pods_use_the_profiles_image_and_pull_secret(platform: str, told: Source, image: str) -> None:
     source = source_of_pods([shop(told), shop(told)], fake(name=platform))
     *_, body = janitor.WORKLOAD._objects(source)
     spec = body["spec"]["template"]["spec"]
-    assert [one["image"] for one in spec["containers"]] == [image]
-    assert [one["name"] for one in spec.get("imagePullSecrets", [])] == ([told.pull_secret] if told.pull_secret else [])
+    assert [container["image"] for container in spec["containers"]] == [image]
+    assert [secret["name"] for secret in spec.get("imagePullSecrets", [])] == (
+        [told.pull_secret] if told.pull_secret else []
+    )
 
 
 @pytest.mark.parametrize("namespace", [NAMESPACE, "shop"])
-def test_a_stranger_gets_its_image_in_any_namespace_and_leaves_no_secret(namespace: str) -> None:
+def test_a_probe_pod_pulls_its_image_in_any_namespace_and_leaves_no_secret(namespace: str) -> None:
     cluster, clean_ups, source = FakeCluster(), CleanUps(), Source(image="own/python", pull_secret="key")
     key = {"type": "kubernetes.io/dockerconfigjson", "data": {".dockerconfigjson": "e30="}}
     cluster.put("secrets", {"metadata": {"name": "key"}, **key}, NAMESPACE)
     before = set(cluster.objects)
     strangers = ProbePods(cluster.as_cluster(), "run", clean_ups.add, source)
-    one = strangers.add("a stranger", namespace, "plain")
-    (named,) = cluster.get("pods", one.name, namespace)["spec"]["imagePullSecrets"]
+    probe_pod = strangers.add("a stranger", namespace, "plain")
+    (named,) = cluster.get("pods", probe_pod.name, namespace)["spec"]["imagePullSecrets"]
     assert key.items() <= cluster.get("secrets", named["name"], namespace).items()
-    cluster.objects["pods", namespace, one.name]["status"] = {**ready(yes=True), "phase": "Running", "podIP": "1"}
-    strangers.wait([one])
+    cluster.objects["pods", namespace, probe_pod.name]["status"] = {**ready(yes=True), "phase": "Running", "podIP": "1"}
+    strangers.wait([probe_pod])
     assert {key for key in cluster.objects if key[0] == "secrets"} == before, "also if the run is killed now"
     clean_ups.run()
     assert set(cluster.objects) == before
 
 
-def test_strangers_are_removed_by_another_run_only_when_their_own_cannot_need_them() -> None:
+def test_another_run_removes_probe_pods_only_when_their_run_cannot_need_them() -> None:
     cluster = FakeCluster()
     old, new = (ProbePods(cluster.as_cluster(), run, CleanUps().add, Source()).namespace() for run in ("old", "new"))
     cluster.objects["namespaces", None, new]["metadata"]["creationTimestamp"] = cluster.now().isoformat()
@@ -145,7 +147,7 @@ def test_strangers_are_removed_by_another_run_only_when_their_own_cannot_need_th
     assert {name for _, _, name in cluster.objects} == {new, "shop"}
 
 
-def test_only_a_profile_with_a_pull_secret_asks_for_the_right_to_copy_it() -> None:
+def test_only_a_profile_with_a_pull_secret_needs_permission_to_copy_it() -> None:
     def kinds(source: Source) -> set[str]:
         allowing = shop(source).model_copy(update={"allow": Allow(namespaces="a test")})
         return {right.kind for right in rights_of(allowing, ["fences"])}
@@ -154,5 +156,5 @@ def test_only_a_profile_with_a_pull_secret_asks_for_the_right_to_copy_it() -> No
 
 
 def test_profiles_that_name_several_images_are_refused() -> None:
-    with pytest.raises(Refusal, match="only one of it"):
+    with pytest.raises(Refusal, match="only one observer"):
         source_of_pods([shop(), shop(Source(image="other"))], fake(name="existing"))

@@ -43,7 +43,7 @@ SENTENCES = {
 def known() -> StepRegistry:
     registry = StepRegistry()
     for kind, patterns in SENTENCES.items():
-        registry.steps[kind] = [ParseMatcher(lambda _: None, one, kind, TYPES) for one in patterns]
+        registry.steps[kind] = [ParseMatcher(lambda _: None, pattern, kind, TYPES) for pattern in patterns]
     return registry
 
 
@@ -94,7 +94,7 @@ def found(*features: Any) -> str:
         (f"  Backgroud:\n    Given pigs fly\n{ONE}", 'Write "Background:"'),
     ],
 )
-def test_what_would_be_green_without_a_check_is_a_mistake(tmp_path: Path, body: str, told: str) -> None:
+def test_a_feature_that_would_pass_without_its_checks_is_rejected(tmp_path: Path, body: str, told: str) -> None:
     assert told in found(parsed(tmp_path, HEAD + body))
 
 
@@ -134,7 +134,7 @@ def test_misspelt_keywords_are_found_in_any_language(tmp_path: Path) -> None:
         *((HEAD + ONE.replace("When ", odd), "utf-8") for odd in ("When\u00a0", "When\t", "\u200bWhen ")),
     ],
 )
-def test_what_cannot_be_seen_changes_nothing(tmp_path: Path, text: str, encoding: str) -> None:
+def test_invisible_characters_are_ignored(tmp_path: Path, text: str, encoding: str) -> None:
     (scenario,) = parsed(tmp_path, text, encoding).scenarios
     assert [step.name for step in scenario.steps] == ["the shop opens", "it sells"]
 
@@ -147,7 +147,7 @@ def test_what_cannot_be_seen_changes_nothing(tmp_path: Path, text: str, encoding
         (HEAD + ONE, "utf-16-le", "it is not UTF-8"),
     ],
 )
-def test_what_behave_would_cut_off_cannot_be_read(tmp_path: Path, text: str, encoding: str, why: str) -> None:
+def test_a_file_that_behave_would_truncate_is_rejected(tmp_path: Path, text: str, encoding: str, why: str) -> None:
     with pytest.raises(Unreadable, match=why):
         parsed(tmp_path, text, encoding)
 
@@ -169,9 +169,7 @@ def test_what_behave_would_cut_off_cannot_be_read(tmp_path: Path, text: str, enc
         ("it sells within -5s", None),
     ],
 )
-def test_a_sentence_is_understood_as_people_type_it_or_stays_unknown(
-    tmp_path: Path, typed: str, value: float | None
-) -> None:
+def test_a_step_is_normalised_or_stays_undefined(tmp_path: Path, typed: str, value: float | None) -> None:
     (scenario,) = parsed(tmp_path, f"{HEAD}  Scenario: a\n    Then {typed}\n").scenarios
     respell([scenario], known())
     match = known().find_match(scenario.steps[0])
@@ -185,7 +183,7 @@ def test_what_is_in_quotes_stays_as_it_is(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("words", ["1%", "1 %"])
-def test_an_agreed_limit_holds_however_the_sentence_spells_it(tmp_path: Path, words: str) -> None:
+def test_a_custom_limit_applies_however_the_step_spells_it(tmp_path: Path, words: str) -> None:
     feature = parsed(tmp_path, f"{HEAD}  @WB-103\n  Scenario: a\n    Then at most 1% are turned away\n")
     respell(feature.scenarios, known())
     agreed_limits.apply_limits(feature, {"WB-103": ChangedLimit.model_validate({words: "5 %", "reason": "slow"})})
@@ -193,10 +191,10 @@ def test_an_agreed_limit_holds_however_the_sentence_spells_it(tmp_path: Path, wo
 
 
 @pytest.mark.parametrize("name", ["api (v2)", "c++ api", "api [eu]", "api (old", "a|b", "a.c"])
-def test_a_name_from_a_profile_is_text_in_a_sentence(name: str) -> None:
+def test_a_name_from_a_profile_is_matched_literally(name: str) -> None:
     types = {"Part": vocabulary._one_of({name: "meant", "web": "other"})}
     matcher = ParseMatcher(lambda _: None, "the {part:Part} has {number:d} instances", "then", types)
-    assert [one.value for one in matcher.check_match(f"the {name} has 2 instances")] == ["meant", 2]
+    assert [argument.value for argument in matcher.check_match(f"the {name} has 2 instances")] == ["meant", 2]
     assert matcher.check_match("the abc has 2 instances") is None
 
 
@@ -217,14 +215,16 @@ def test_a_selection_that_cannot_be_read_is_refused(words: list[str]) -> None:
         (["--name", "^Ro.s"], ["Rows -- @1.1 ", "Rows -- @1.2 "]),
     ],
 )
-def test_a_name_chooses_as_the_results_write_it_or_as_a_pattern(
+def test_a_name_selects_by_displayed_name_or_as_a_pattern(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, words: list[str], chosen: list[str]
 ) -> None:
     (tmp_path / "features").mkdir()
     feature = parsed(tmp_path / "features", HEAD + ROWS + ONE.replace("It sells", "It is whole (EU)"))
     monkeypatch.setattr(feature_files, "feature_dirs", lambda: [tmp_path / "features"])
     config = selection.settings_of(selection.checked(words))
-    assert [one.name for one in feature.walk_scenarios() if one.should_run_with_name_select(config)] == chosen
+    assert [
+        scenario.name for scenario in feature.walk_scenarios() if scenario.should_run_with_name_select(config)
+    ] == chosen
 
 
 def behave(folder: Path, *words: str, cwd: Path | None = None) -> tuple[int, str]:
@@ -244,18 +244,18 @@ def test_plain_behave_refuses_before_it_asks_for_a_cluster_and_junit_says_so(tmp
 
 
 @pytest.mark.process
-def test_an_unknown_sentence_is_a_mistake_of_the_feature_and_a_typed_one_is_none(tmp_path: Path) -> None:
+def test_an_undefined_step_is_an_error_and_a_spelling_variant_is_not(tmp_path: Path) -> None:
     steps = "    Then at most 1% of customers were turned away.\n    And pigs fly\n"
     parsed(tmp_path, f"{HEAD}  Scenario: a\n{steps}", "utf-8-sig")
     code, told = behave(tmp_path, "--dry-run", "features/web", str(tmp_path / "my.feature"))
     assert code == ExitCode.USAGE, told
     assert [line.partition(": ")[2] for line in told.splitlines() if "not exist" in line] == [
-        "this sentence does not exist: Then pigs fly"
+        "this step is undefined: Then pigs fly"
     ]
 
 
 @pytest.mark.process
-def test_a_run_with_an_unknown_sentence_ends_before_its_first_scenario(
+def test_a_run_with_an_undefined_step_ends_before_its_first_scenario(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (folder := tmp_path / "features" / "web").mkdir(parents=True)
@@ -266,7 +266,9 @@ def test_a_run_with_an_unknown_sentence_ends_before_its_first_scenario(
         api.write_kubeconfig(tmp_path, {"token": "good"})
         code, told = behave(tmp_path, "features/web", str(folder))
     assert code == ExitCode.USAGE, told
-    assert [line.rpartition(": ")[2] for line in told.splitlines() if "this sentence does" in line] == ["Then pigs fly"]
+    assert [line.rpartition(": ")[2] for line in told.splitlines() if "this step is undefined" in line] == [
+        "Then pigs fly"
+    ]
 
 
 @pytest.fixture
@@ -292,7 +294,7 @@ def test_a_file_that_is_named_twice_runs_once_and_a_row_by_its_name_in_the_resul
 
 
 @pytest.mark.process
-def test_windows_is_refused_in_a_sentence() -> None:
+def test_windows_is_rejected_with_a_short_message() -> None:
     program = "import sys; sys.modules['fcntl'] = None; import holdfast.cli"
     ended = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True, check=False)
     assert ended.returncode == ExitCode.USAGE

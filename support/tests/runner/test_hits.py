@@ -79,7 +79,7 @@ def disruptive_steps(folder: str, profile: Profile, subject: str) -> Iterator[tu
     with vocabulary.only(scope_of(profile)):
         world = world_of(FakeApi(), profile, subject)
         for _, feature in features_of(shipped_dir() / "features" / folder):
-            for step in (step for one in feature.walk_scenarios() for step in one.all_steps):
+            for step in (step for scenario in feature.walk_scenarios() for step in scenario.all_steps):
                 name = worded_for(Subject(store="orders" if subject else ""), profile, step.name)
                 match = registry.find_match(SimpleNamespace(step_type=step.step_type, name=name))
                 assert match, f"{step.location}: no such step"
@@ -118,7 +118,7 @@ def test_every_shipped_step_and_word_is_described_and_one_that_is_not_is_named(m
 
 def test_the_steps_of_an_earlier_release_are_not_refused_and_are_held_to_their_words() -> None:
     with vocabulary.only(scope_of(PROFILE)):
-        for definition in (one for kind in registry.steps.values() for one in kind):
+        for definition in (candidate for kind in registry.steps.values() for candidate in kind):
             vars(definition.func).pop("hits", None)
         world = world_of(FakeApi(), PROFILE, "orders")
         frozen, rush = (
@@ -219,7 +219,7 @@ def test_what_is_announced_is_injected(subject: str, sentence: str, fault: Fault
         ("notes", RELEASE, Released(NS, "site", {}, "the same", 400, others=["mailer"]), "mailer is not of site"),
     ],
 )
-def test_what_reaches_further_is_refused_before_anything_is_touched(
+def test_a_wider_fault_than_declared_is_rejected_before_any_change(
     subject: str, sentence: str, fault: Fault, why: str
 ) -> None:
     told = attempt(subject, sentence, fault)

@@ -1,4 +1,4 @@
-"""Tags that hold otherwise than they are written: the needs of own_needs.yaml, and topics that a team uses itself."""
+"""Tags that differ from the feature's text: the needs in own_needs.yaml, and topics that a team also uses."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def written(folder: Path, table: str = TABLE) -> Path:
 
 
 def test_the_table_tags_a_feature_a_scenario_and_examples(tmp_path: Path) -> None:
-    assert [sorted(one.effective_tags) for one in read(written(tmp_path)).walk_scenarios()] == [
+    assert [sorted(scenario.effective_tags) for scenario in read(written(tmp_path)).walk_scenarios()] == [
         ["needs.own.jobs"],
         ["needs.own.drafts", "needs.own.jobs", "smoke"],
         ["needs.own.drafts", "needs.own.export", "needs.own.jobs", "smoke"],
@@ -117,9 +117,11 @@ def test_a_topic_that_a_team_uses_itself_selects_no_shipped_fault(
     config = selection.settings_of([f"--tags={tags}", "features/a.feature", f"{SHIPPED}/postgres/failover.feature"])
     said: list[str] = []
     features: list[Any] = parse_features(selection.locations(config, said.append))
-    found = [feature for feature in features if any(is_chosen(one, config) for one in feature.walk_scenarios())]
-    assert {"own" if one.name == "own" else "shipped" for one in found} == chosen
-    assert ("@all.failover means the shipped ones, too" in "".join(said)) == told
+    found = [
+        feature for feature in features if any(is_chosen(scenario, config) for scenario in feature.walk_scenarios())
+    ]
+    assert {"own" if feature.name == "own" else "shipped" for feature in found} == chosen
+    assert ("@all.failover adds the shipped ones" in "".join(said)) == told
 
 
 @pytest.fixture
@@ -132,12 +134,12 @@ def whose(tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
         (tmp_path / place / "a.feature").write_text(f"{own}\nFeature: own\n  Scenario: Ours\n    Then it is so\n")
         monkeypatch.chdir(tmp_path)
         monkeypatch.setattr(sys, "stdout", sys.stdout)
-        monkeypatch.setattr(runner.HoldfastRunner, "_try_out", lambda _: False)
+        monkeypatch.setattr(runner.HoldfastRunner, "_dry_run", lambda _: False)
         words = ["--dry-run", f"--tags={tags}", place, f"{SHIPPED}/postgres/failover.feature"]
         tried = runner.HoldfastRunner(selection.settings_of(words))
         tried.features = parse_features(tried.feature_locations())
         tried.run_model()
-        return {"own" if one.name == "Ours" else "shipped" for one in tried._chosen()}
+        return {"own" if scenario.name == "Ours" else "shipped" for scenario in tried._selected_scenarios()}
 
     return chosen
 

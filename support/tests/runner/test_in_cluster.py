@@ -1,4 +1,4 @@
-"""The first process of the suite's pod, here as a process of this machine, and what is asked of it from outside."""
+"""The agent of an in-cluster run and the calls to it, tested as a local process."""
 
 from __future__ import annotations
 
@@ -68,25 +68,25 @@ def pod(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Pod]:
             first.terminate()
 
 
-def test_what_is_whole_comes_back_once(pod: Pod) -> None:
+def test_each_complete_result_is_returned_once(pod: Pod) -> None:
     ((name, (changed, _)),) = news()["files"].items()
     assert name == "a-result.json"
     assert ask("news", read=len("begun"), known={name: changed}) == {"code": None, "files": {}, "output": ""}
 
 
-def test_a_run_that_is_stopped_tells_how_it_ended(pod: Pod) -> None:
+def test_a_stopped_run_reports_its_exit_code(pod: Pod) -> None:
     ask("stop")
     eventually(lambda _: news()["code"], equal_to(7), HUNG_S, "It must end")
     assert pod.poll() is None
 
 
-def test_a_pod_that_has_to_go_repairs_and_tells_nothing_more(pod: Pod) -> None:
+def test_a_terminating_pod_cleans_up_and_reports_nothing_more(pod: Pod) -> None:
     pod.terminate()
     assert (pod.wait(HUNG_S), news()) == (1, {})
     assert Path(agent.PROJECT, "repaired").exists()
 
 
-def test_a_pod_that_nobody_asks_repairs_and_completes_its_job(pod: Pod) -> None:
+def test_a_pod_that_nobody_polls_cleans_up_and_completes_its_job(pod: Pod) -> None:
     os.utime("asked", (0, 0))
     assert pod.wait(HUNG_S) == 0
     assert Path(agent.PROJECT, "repaired").exists()
@@ -161,7 +161,7 @@ class TwoPods:
 
 
 @pytest.mark.process
-def test_a_red_step_stays_red_when_its_pod_is_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_failed_step_is_still_reported_when_its_pod_is_lost(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     feature = f"{FEATURE}  Scenario: not begun\n    Given nothing\n"
     files = {"environment.py": _HOOKS, "steps/a.py": STEPS, "features/a.feature": feature}
     project = archives.packed({f"{agent.PROJECT}/{name}": text for name, text in files.items()})
@@ -172,20 +172,20 @@ def test_a_red_step_stays_red_when_its_pod_is_lost(tmp_path: Path, monkeypatch: 
     job: Any = TwoPods(tmp_path, monkeypatch)
     code = run._Run(job, {}, ["features"], {}, tmp_path / "results", Steps()).to_its_end()
     results = Ran(code, "", tmp_path).results
-    assert sorted((one["name"], one["status"]) for one in results) == [
+    assert sorted((result["name"], result["status"]) for result in results) == [
         ("always green", "passed"),
         ("by chance", "broken"),
         ("not begun", "passed"),
     ]
-    (red,) = (one["statusDetails"]["message"] for one in results if one["status"] == "broken")
-    assert red == 'The step "luck" was red; then the pod was lost that knew why.'
+    (red,) = (result["statusDetails"]["message"] for result in results if result["status"] == "broken")
+    assert red == 'The step "luck" failed, and the details were lost with the runner pod.'
 
 
 @pytest.mark.parametrize("signals", [0, 1], ids=["| head", "Ctrl-C ends tee, too"])
-def test_a_reader_that_has_gone_stops_the_run_and_is_no_second_signal(monkeypatch, signals) -> None:
+def test_a_closed_pipe_stops_the_run_with_only_one_signal(monkeypatch, signals) -> None:
     monkeypatch.setattr(run, "_EVERY_S", 0.0)
     monkeypatch.setattr(run, "write", MagicMock(side_effect=[False, True, True]))
     job, codes = MagicMock(living=lambda: ["pod"]), iter([None, None, 1])
     job.ask.side_effect = lambda _, what, **__: what == "news" and {"output": "YQ==", "files": {}, "code": next(codes)}
     assert run._Run(job, {}, [], {}, Path("no results"), Steps(), signals=signals)._follow("pod") == 1
-    assert [one.args[1] for one in job.ask.call_args_list].count("stop") == 1
+    assert [call.args[1] for call in job.ask.call_args_list].count("stop") == 1

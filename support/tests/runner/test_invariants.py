@@ -1,4 +1,4 @@
-"""Promises that are looked at after whatever scenario: of what they are said to be kept or broken."""
+"""When the invariants, which are checked after every scenario, are recorded as kept or broken."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def unable() -> None:
         "broken after a red one",
     ],
 )
-def test_an_invariant_is_filed_where_the_scenario_speaks_for_it(
+def test_an_invariant_is_recorded_only_if_the_scenario_is_evidence_for_it(
     monkeypatch: pytest.MonkeyPatch, kept: bool, clean_up: Callable[[], None], failed: bool, filed: list[str]
 ) -> None:
     seen: list[str] = []
@@ -64,7 +64,7 @@ def test_an_invariant_is_filed_where_the_scenario_speaks_for_it(
     assert seen == filed
 
 
-def test_nothing_is_said_of_a_return_when_nothing_was_lost() -> None:
+def test_recovery_is_not_recorded_if_nothing_was_lost() -> None:
     world = World(MagicMock(), "js1152")
     with raises_explained(Unknown, headline="named any injector"):
         after_a_loss(world)

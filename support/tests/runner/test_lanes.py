@@ -17,7 +17,7 @@ def lanes(width=2, tags=("disruptive",), **changed):
     return lanes_of({_make_unit(0, number, tags): name for number, name in enumerate(NAMES)}, profiles, lambda: width)
 
 
-def test_one_scenario_of_each_profile_at_a_time_and_no_more_than_there_is_room_for():
+def test_each_profile_runs_one_scenario_at_a_time_within_the_capacity():
     found = lanes()
     first = found.take([])
     second = found.take([first])
@@ -39,15 +39,19 @@ def test_profiles_of_one_namespace_share_it():
 @pytest.mark.parametrize(
     "how", [{"width": 1}, {"tags": ["destructive"]}, {"tags": ["disruptive", "needs.load_generator"]}]
 )
-def test_without_room_or_beyond_a_namespace_everything_runs_alone(how):
+def test_scenarios_run_alone_without_capacity_or_with_cluster_wide_faults(how):
     assert not lanes(**how)
 
 
 @pytest.mark.parametrize(("machines", "room"), [("aaa", 1), ("abc", 5)])
-def test_nodes_of_one_machine_have_its_cores_once(machines, room):
+def test_the_cores_of_a_shared_host_are_counted_once(machines, room):
     ready = [{"type": "Ready", "status": "True"}]
-    states = [{"allocatable": {"cpu": "3900m"}, "nodeInfo": {"bootID": one}, "conditions": ready} for one in machines]
-    cluster = SimpleNamespace(list=lambda _: [{"metadata": {"name": "n"}, "spec": {}, "status": one} for one in states])
+    states = [
+        {"allocatable": {"cpu": "3900m"}, "nodeInfo": {"bootID": boot_id}, "conditions": ready} for boot_id in machines
+    ]
+    cluster = SimpleNamespace(
+        list=lambda _: [{"metadata": {"name": "n"}, "spec": {}, "status": status} for status in states]
+    )
     assert room_in(SimpleNamespace(platform=SimpleNamespace(name="existing"), connect=lambda: cluster)) == room
 
 
@@ -55,6 +59,6 @@ def test_nodes_of_one_machine_have_its_cores_once(machines, room):
     ("run", "namespace", "elsewhere"),
     [("r", "caches", True), ("r", "shop", False), ("r", "", False), ("x", "caches", False)],
 )
-def test_only_a_fault_of_the_same_run_in_another_namespace_is_not_in_the_way(run, namespace, elsewhere):
+def test_only_a_fault_of_the_same_run_in_another_namespace_may_overlap(run, namespace, elsewhere):
     intent = SimpleNamespace(run=run, name=intents.name_of(run, 1, namespace))
     assert intents.is_elsewhere(intent, "r", "shop") is elsewhere

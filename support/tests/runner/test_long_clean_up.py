@@ -12,7 +12,9 @@ from support.tests.runner.test_parallel import ENVIRONMENT, PARALLEL, Ran, comma
 pytestmark = pytest.mark.process
 
 
-def test_red_is_said_before_a_long_clean_up_and_further_signals_leave_a_result_and_no_traceback(tmp_path: Path) -> None:
+def test_a_failure_is_printed_before_a_long_clean_up_and_signals_leave_a_result_and_no_traceback(
+    tmp_path: Path,
+) -> None:
     home = project(tmp_path, {"a": "it is wrong"})
     deaf = "def before_step(context, step): signal.signal(signal.SIGTERM, signal.SIG_IGN)\n"
     (home / "environment.py").write_text(ENVIRONMENT + deaf)

@@ -58,7 +58,7 @@ def grant_uncordon(cluster):
         ("configmaps", "leftovers-x", NAMESPACE, lambda cluster: Note(cluster, "x", "r1", Leftover("", "", "", ""))),
     ],
 )
-def test_a_run_refuses_to_overwrite_it(api, kind, name, namespace, action):
+def test_a_run_does_not_overwrite_a_teams_object(api, kind, name, namespace, action):
     team(api, "shop", "n004")
     name = name.format(janitor=janitor.WORKLOAD.name_for(Source(image=GOOD)))
     before = put_teams(api, kind, name, namespace)
@@ -81,7 +81,7 @@ def test_a_run_refuses_to_overwrite_it(api, kind, name, namespace, action):
         ("configmaps", "leftovers-shop", NAMESPACE),
     ],
 )
-def test_uninstall_leaves_it(api, monkeypatch, kind, name, namespace):
+def test_uninstall_leaves_a_teams_object(api, monkeypatch, kind, name, namespace):
     monkeypatch.setattr("holdfast.kube.Cluster.namespaced_kinds", lambda _: ["configmaps", kind])
     profile = team(api, "shop", "n004")
     before = put_teams(api, kind, name, namespace)

@@ -1,4 +1,4 @@
-"""A run is green only when something was checked and nothing is broken, and says so alike in all its ways (HF-01)."""
+"""A run passes only if something was checked and nothing is broken, and all its outputs agree (HF-01)."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def sample(tmp_path_factory: pytest.TempPathFactory) -> OwnRun:
     return own_run.run(tmp_path_factory.mktemp("sample"), SAMPLE, FORMATS, PROMISES)
 
 
-def test_what_was_broken_not_known_or_not_checked_is_counted_as_that_and_never_as_kept(sample: OwnRun) -> None:
+def test_broken_inconclusive_and_unchecked_promises_never_count_as_kept(sample: OwnRun) -> None:
     assert sample.disagreements() == []
     assert sample.verdict.lines() == [
         "3 of 5 checks are green; 1 promise is kept, 1 is broken, 1 could not be judged, "
@@ -56,5 +56,5 @@ def test_a_run_that_checks_nothing_is_not_green(tmp_path: Path) -> None:
         ({"told": "Promises = all kept"}, "told: False and True"),
     ],
 )
-def test_every_disagreement_is_seen(sample: OwnRun, spoil: dict[str, object], words: str) -> None:
+def test_every_disagreement_between_outputs_is_detected(sample: OwnRun, spoil: dict[str, object], words: str) -> None:
     assert words in replace(sample, **spoil).disagreements()  # type: ignore[arg-type]

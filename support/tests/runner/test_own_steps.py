@@ -1,4 +1,4 @@
-"""A team's step wins over a shipped sentence in the team's features, and nowhere else."""
+"""A team's step overrides a shipped step in the team's features, and nowhere else."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def test_a_step_with_a_shipped_wording_wins_in_the_teams_features_and_is_still_d
             behave.when("one database crashes")(of_colleague)
 
 
-def test_a_pattern_keeps_the_sentences_that_it_had_before_a_release_added_a_victim() -> None:
+def test_a_teams_pattern_keeps_its_steps_when_a_release_adds_a_victim() -> None:
     with vocabulary.only(scope_of(PROFILE)):
         behave.when("{somebody} crashes")(of_team)
         behave.step("one cache server is killed without warning")(of_team)
@@ -92,7 +92,7 @@ def test_a_run_knows_the_records_of_faults_and_the_teams_steps(tmp_path: Path) -
     assert run.returncode == 0, run.stderr
 
 
-def test_a_sentence_is_searched_for_once_while_the_definitions_stay_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_step_lookup_is_cached_while_the_definitions_stay_the_same(monkeypatch: pytest.MonkeyPatch) -> None:
     known, searched, search = _OwnStepsFirst(), [], StepRegistry.find_step_definition
     monkeypatch.setattr(StepRegistry, "find_step_definition", lambda *both: searched.append(both) or search(*both))
     step = SimpleNamespace(step_type="when", name="it rains")

@@ -63,10 +63,10 @@ def behave(project: Path, folder: Path, runner: str, *arguments: str, **variable
 @pytest.fixture(scope="module")
 def both(tmp_path_factory: pytest.TempPathFactory) -> tuple[Ran, Ran, Path, Path]:
     """The known mixture of outcomes, once in file order by behave alone and once by three workers."""
-    one, three = tmp_path_factory.mktemp("one"), tmp_path_factory.mktemp("three")
-    alone = behave(MIXTURE, one, PLAIN, "--tags", "not @not_chosen", "features")
-    beside = behave(MIXTURE, three, PARALLEL, "--jobs", "3", "--tags", "not @not_chosen", "features")
-    return alone, beside, one, three
+    serial_folder, parallel_folder = tmp_path_factory.mktemp("one"), tmp_path_factory.mktemp("three")
+    alone = behave(MIXTURE, serial_folder, PLAIN, "--tags", "not @not_chosen", "features")
+    beside = behave(MIXTURE, parallel_folder, PARALLEL, "--jobs", "3", "--tags", "not @not_chosen", "features")
+    return alone, beside, serial_folder, parallel_folder
 
 
 def test_report_summary_and_exit_code_are_those_of_behave_alone(both: tuple[Ran, Ran, Path, Path]) -> None:
@@ -76,13 +76,13 @@ def test_report_summary_and_exit_code_are_those_of_behave_alone(both: tuple[Ran,
     assert beside.code == alone.code == 1
 
 
-def test_only_trouble_around_scenarios_is_reported_once_for_each_of_them(both: tuple[Ran, Ran, Path, Path]) -> None:
+def test_only_errors_outside_scenarios_are_reported_once_for_each_scenario(both: tuple[Ran, Ran, Path, Path]) -> None:
     alone, beside, _, _ = both
     twice = Counter(result["name"] for result in beside.results) - Counter(result["name"] for result in alone.results)
     assert all(name.startswith("Around the ") for name in twice), "hooks of a feature run once for each scenario"
 
 
-def test_junit_says_the_same(both: tuple[Ran, Ran, Path, Path]) -> None:
+def test_junit_is_the_same_as_without_workers(both: tuple[Ran, Ran, Path, Path]) -> None:
     words = {"failure": "failed", "error": "broken", "skipped": "skipped"}
     cases = ElementTree.parse(both[3] / "TESTS-holdfast.xml").getroot().iter("testcase")
     assert {case.attrib["name"]: words[case[0].tag] if len(case) else "passed" for case in cases} == both[0].statuses
@@ -199,7 +199,7 @@ def test_the_only_process_may_die_too(tmp_path: Path) -> None:
     assert ran.statuses == {"a": "broken", "b": "passed"}
 
 
-def test_a_refusal_is_said_once_and_keeps_its_exit_code(tmp_path: Path) -> None:
+def test_a_refusal_is_printed_once_and_keeps_its_exit_code(tmp_path: Path) -> None:
     names = {f"h{number}": "all is well" for number in range(4)}
     ran, _ = run(tmp_path, project(tmp_path, names), "--jobs", "2", REFUSE="yes")
     assert ran.code == ExitCode.NO_PLATFORM
@@ -217,7 +217,7 @@ def test_a_refusal_is_said_once_and_keeps_its_exit_code(tmp_path: Path) -> None:
         (["it is unsafe", "nobody wrote this"], ExitCode.PROMISE_BROKEN),
     ],
 )
-def test_a_refusal_that_was_the_only_trouble_is_the_exit_code(
+def test_a_refusal_sets_the_exit_code_if_it_is_the_only_error(
     tmp_path: Path, sentences: list[str], code: int, runner: str
 ) -> None:
     home = project(tmp_path, {f"s{number}": sentence for number, sentence in enumerate(sentences)})
@@ -246,7 +246,7 @@ HALF = "Feature: Half\n  @JS-101\n  Scenario: a\n    Given all is well\n    Giev
         (["features/one.feature"], ExitCode.OK),
     ],
 )
-def test_an_unreadable_feature_stops_only_a_run_that_may_mean_it(
+def test_an_unreadable_feature_stops_only_a_run_that_may_select_it(
     tmp_path: Path, arguments: list[str], code: int, runner: str
 ) -> None:
     home = project(tmp_path, {"a": "all is well"}, {"a": "@smoke"})
@@ -257,12 +257,12 @@ def test_an_unreadable_feature_stops_only_a_run_that_may_mean_it(
     assert ("half.feature:" in ran.text) == (arguments[0] == "features")
 
 
-def test_a_run_that_chose_nothing_is_not_green(tmp_path: Path) -> None:
+def test_an_empty_selection_fails(tmp_path: Path) -> None:
     ran, _ = run(tmp_path, project(tmp_path, {"a": "all is well"}), "--tags", "@disruptive")
     assert ran.code == ExitCode.NOTHING_RUN
 
 
-def test_a_run_that_chose_nothing_still_says_what_refuses_it(tmp_path: Path) -> None:
+def test_an_empty_selection_still_reports_a_startup_error(tmp_path: Path) -> None:
     home = project(tmp_path, {"a": "all is well"})
     ran, _ = run(tmp_path, home, "--tags", "@disruptive", REFUSE="yes")
     assert ran.code == ExitCode.NO_PLATFORM
@@ -299,7 +299,7 @@ def test_the_order_is_that_of_the_seed(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("how", [signal.SIGTERM, signal.SIGINT])
-def test_who_stops_a_run_gets_its_clean_ups(tmp_path: Path, how: signal.Signals) -> None:
+def test_an_interrupted_run_still_cleans_up(tmp_path: Path, how: signal.Signals) -> None:
     home = project(tmp_path, dict.fromkeys("abc", "it takes long"))
     words, environment = command(home, tmp_path, PARALLEL, "--jobs", "2", "features")
     diary = tmp_path / "diary"

@@ -18,7 +18,7 @@ from holdfast.runner.worker import Console
 from holdfast_examples.jewelry_shop.binding.shops import Naming
 
 
-def test_harm_decides_who_runs_alone() -> None:
+def test_the_disruption_level_decides_which_scenarios_run_alone() -> None:
     assert harm_of({"smoke", "JS-101"}) == 0
     assert harm_of({"serial"}) == harm_of({"disruptive"}) == 1
     assert harm_of({"disruptive", "destructive"}) == 2
@@ -60,7 +60,7 @@ def test_every_row_of_an_outline_is_a_unit_of_its_own() -> None:
 def test_a_seed_that_is_no_number_is_refused() -> None:
     assert seed_from({"HOLDFAST_SEED": "12"}) == 12
     assert seed_from({}) >= 0
-    with pytest.raises(Refusal, match="is no number"):
+    with pytest.raises(Refusal, match="is not a number"):
         seed_from({"HOLDFAST_SEED": "twelve"})
 
 
@@ -80,7 +80,7 @@ def test_two_scenarios_of_one_promise_never_share_a_name() -> None:
     assert all(re.fullmatch(r"e2e-abcdef-js205w\d*n\d+-[a-z]{4}", slug) and len(slug) <= 60 for slug in slugs)
 
 
-def test_what_was_taken_leaves_no_gap_before_what_follows() -> None:
+def test_reading_a_workers_output_leaves_no_gap_in_the_buffer() -> None:
     console = Console()
     os.write(console._file.fileno(), b"first")
     assert console.take() == "first"

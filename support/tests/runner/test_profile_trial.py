@@ -1,4 +1,4 @@
-"""`holdfast profile check` really asks, through a real agent, and says so when it has not."""
+"""`holdfast profile check` sends real requests through a real agent, and reports when it could not."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def trial(checked: Checked, observer: Observer | str) -> Checked:
     return found
 
 
-def test_a_page_that_answers_is_told_and_disproves_the_warning(observer: Observer) -> None:
+def test_a_responding_page_is_reported_and_clears_the_warning(observer: Observer) -> None:
     with served(pages({"/": (200, "")}), None) as port:
         found = trial(fitting(site(port)), observer)
     assert found.tried[1:] == [f"  notes: http://127.0.0.1:{port}/ answers"]
@@ -85,13 +85,15 @@ def test_a_website_that_cannot_be_reached_is_a_difference(observer: Observer) ->
 
 
 @pytest.mark.parametrize(("asleep", "why"), [("", "--read-only"), ("holdfast up", "it is asleep")])
-def test_what_was_not_tried_is_said_and_keeps_its_warning(asleep: str, why: str) -> None:
+def test_an_unchecked_target_is_reported_and_keeps_its_warning(asleep: str, why: str) -> None:
     found = trial(replace(fitting(site()), asleep=asleep), "--read-only")
     assert f"Not tried, so nothing is known of passwords, ports and pages: {why}." in found.lines()
     assert (found.exit_code, found.warnings) == (ExitCode.OK, [WARNING])
 
 
-def test_who_comes_too_late_is_counted_and_not_called_well(observer: Observer, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_checks_that_time_out_are_counted_and_not_called_healthy(
+    observer: Observer, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setattr(profile_trial, "_BEGIN_S", 0.0)
     found = trial(fitting(site()), observer)
     assert "not tried, for want of time" in "\n".join(found.lines())
@@ -105,7 +107,7 @@ def store(monkeypatch: pytest.MonkeyPatch, try_out: Any, *risks: str) -> None:
 
 
 @pytest.mark.parametrize("risks", [(), ("fsync is off",)])
-def test_a_store_tells_who_leads_and_why_no_run_would_stop_it(
+def test_a_store_reports_its_primary_and_why_no_run_would_stop_it(
     observer: Observer, monkeypatch: pytest.MonkeyPatch, risks: tuple[str, ...]
 ) -> None:
     store(monkeypatch, list, *risks)
@@ -116,7 +118,7 @@ def test_a_store_tells_who_leads_and_why_no_run_would_stop_it(
 
 
 @pytest.mark.parametrize("try_out", [lambda: ["wrong password"], mock.Mock(side_effect=Unknown("wrong password"))])
-def test_a_store_that_lets_nobody_in_is_a_difference(
+def test_a_store_that_rejects_the_login_is_a_difference(
     observer: Observer, monkeypatch: pytest.MonkeyPatch, try_out: Any
 ) -> None:
     store(monkeypatch, try_out)

@@ -1,4 +1,4 @@
-"""What was red is run again, and only that; green on an unchanged platform is then no green (HF-07, HF-08)."""
+"""Only failed scenarios are rerun, and a pass on an unchanged platform does not count (HF-07, HF-08)."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def last(home: Path) -> dict[str, str]:
 
 @pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
-def test_green_after_red_counts_only_when_something_was_changed(home: Path, runner: str) -> None:
+def test_a_pass_after_a_failure_counts_only_if_something_changed(home: Path, runner: str) -> None:
     assert run(home, luck="", runner=runner).code == ExitCode.PROMISE_BROKEN
     for _ in range(2):  # however often
         second = run(home, luck="yes", runner=runner)
@@ -96,7 +96,7 @@ def test_another_scenario_of_the_same_name_may_be_green(home: Path) -> None:
 
 @pytest.mark.process
 @pytest.mark.parametrize(("end", "code"), [("a stop", ExitCode.PROMISE_BROKEN), ("a refusal", ExitCode.UNSAFE_TARGET)])
-def test_a_run_that_was_stopped_or_refused_says_nothing_of_the_next(home: Path, end: str, code: ExitCode) -> None:
+def test_a_stopped_or_refused_run_does_not_affect_the_next(home: Path, end: str, code: ExitCode) -> None:
     (home / "features/a.feature").write_text(FEATURE.replace("luck", end))
     assert run(home, luck="").code == code
     assert last(home)["by chance"] == "broken"
@@ -109,7 +109,7 @@ def test_the_last_run_is_looked_up(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     results.mkdir(parents=True)
     told = {"name": "a", "status": "passed", "historyId": "a", "labels": [{"name": "epic", "value": "postgres"}]}
     (results / "1-result.json").write_text(json.dumps(told))
-    with pytest.raises(Refusal, match=r"Nothing was red in the last run \(one\)") as refused:
+    with pytest.raises(Refusal, match=r"Nothing failed in the last run \(one\)") as refused:
         rerun.last_run()
     assert refused.value.exit_code == ExitCode.NOTHING_RUN
     (results / "1-result.json").write_text(json.dumps(told | {"status": "failed"}))
@@ -144,6 +144,6 @@ def test_the_command_continues_the_last_run_and_tells_chat_and_workflow_how_it_e
     (folder,) = (home / "reports/runs").iterdir()
     attempts = Counter(result["name"] for result in Ran(0, "", folder).results)
     assert attempts == {"always green": 1, "by chance": 2}
-    assert ["A ring is missing." in one for one in told] == [True, False]
+    assert ["A ring is missing." in message for message in told] == [True, False]
     summary = (home / "reports/latest/summary.md").read_text()
     assert summary.replace("**", "*").splitlines()[0] == told[-1].splitlines()[0], "the same headline in other markup"

@@ -1,4 +1,4 @@
-"""The rights that a run asks for before it begins, and the roles that give exactly these."""
+"""The RBAC permissions that a run checks at its start, and the roles that grant exactly those."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def test_what_a_run_needs_follows_from_its_scenarios() -> None:
     assert rbac.uses_of([{"needs.network_policies"}, {"disruptive"}], absent=["fences"]) == ["look", "faults"]
 
 
-def test_nobody_needs_more_than_he_uses() -> None:
+def test_unused_permissions_are_not_required() -> None:
     reading = {right.verb for right in rbac.rights_of(PROFILE, ["look"]) if right.namespace == SYSTEM}
     assert reading == {"get", "list", "create", "delete"}
     changed = {right.kind for right in rbac.rights_of(PROFILE, ["look"]) if right.verb in ("create", "delete")}
@@ -86,7 +86,7 @@ def test_nobody_needs_more_than_he_uses() -> None:
     assert Permission("patch", "deployments", SYSTEM) not in rbac.rights_of(PROFILE, ["look", "fences"])
 
 
-def test_who_has_only_a_database_is_not_asked_for_what_only_a_website_or_a_quota_needs() -> None:
+def test_a_database_profile_needs_no_website_or_quota_permissions() -> None:
     database = {"orders": {"statefulset": "orders", "account": {"secret": "orders/password"}}}
     small = {"promises": ["postgres"], "cluster": {"namespace": SYSTEM}, "postgres": database}
     asked = set(map(str, rbac.rights_of(Profile.model_validate(small), ["look"])))
@@ -96,7 +96,7 @@ def test_who_has_only_a_database_is_not_asked_for_what_only_a_website_or_a_quota
     assert asked < whole
 
 
-def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
+def test_the_printed_permissions_follow_from_the_promises() -> None:
     never_demanded = ("crashes", "causes", "forwarding", "rollouts", "drains", "node_agent", "tidying", "uninstall")
     of_the_shop = [use for use in rbac.uses() if use not in ("clusters", *never_demanded)]
     assert rbac.uses_promised(PROFILE) == of_the_shop
@@ -108,7 +108,7 @@ def test_the_rights_that_are_printed_follow_from_the_promises() -> None:
     assert elsewhere == [use for use in of_the_shop if use != "machines"], "nobody cuts the power of their machines"
 
 
-def test_the_right_to_crash_is_printed_with_the_faults_and_never_demanded() -> None:
+def test_the_permission_for_crashes_is_printed_with_faults_but_optional() -> None:
     grant = (SYSTEM, "", "pods/ephemeralcontainers", "patch", "")
     assert grant in set(granted(rbac.manifest([(PROFILE, ["look", "faults"])])))
     assert grant not in set(granted(rbac.manifest([(PROFILE, ["look"])])))
@@ -124,24 +124,24 @@ def test_no_line_of_the_table_is_overruled_by_a_later_one() -> None:
         assert len(keys) == len(set(keys)), keys
 
 
-def test_the_roles_give_exactly_what_is_asked_for() -> None:
+def test_the_roles_grant_exactly_the_required_permissions() -> None:
     asked = set()
     for right in rbac.rights_of(PROFILE, rbac.uses()):
         known = kind_of(right.kind)
         resource = f"{known.plural}/{right.subresource}" if right.subresource else known.plural
         asked.add((right.namespace, known.group, resource, right.verb, right.name))
     assert set(granted(rbac.manifest([(PROFILE, rbac.uses())]))) == asked
-    assert not any("*" in str(one) for one in asked), "no rule for everything"
+    assert not any("*" in str(permission) for permission in asked), "no rule for everything"
 
 
 @pytest.mark.parametrize("fault", FAULTS, ids=lambda fault: type(fault).__name__)
-def test_what_a_fault_needs_was_asked_for_at_the_start(fault: Fault) -> None:
+def test_a_faults_permissions_are_checked_at_the_start(fault: Fault) -> None:
     asked = rbac.rights_of(PROFILE, ["look", "faults"])
     assert {*guards._BOOKKEEPING, *fault.rights()} <= set(asked)
 
 
 @pytest.mark.parametrize("machines", [False, True], ids=["", "machines"])
-def test_the_suite_may_whatever_it_gives_the_janitor(machines: bool) -> None:
+def test_holdfast_has_every_permission_that_it_grants_the_janitor(machines: bool) -> None:
     """The API server lets nobody give away a right that he has not."""
     bodies = [*janitor._role(SYSTEM), *(janitor._node_reader() if machines else [])]
     bodies += list(yaml.safe_load_all(janitor.WORKLOAD.manifest.read_text()))
@@ -151,25 +151,25 @@ def test_the_suite_may_whatever_it_gives_the_janitor(machines: bool) -> None:
     assert given <= own
 
 
-def test_nothing_is_asked_of_an_entrance_whose_address_is_known() -> None:
+def test_a_known_address_needs_no_permissions_for_the_ingress_controller() -> None:
     site = PROFILE.site.model_copy(update={"address": "192.0.2.1"})
     told = rbac.rights_of(PROFILE.model_copy(update={"web": {"shop": site}}), ["look"])
     assert {right.namespace for right in told} == {None, SYSTEM, OWN}
     assert "projectcontour" in {right.namespace for right in rbac.rights_of(PROFILE, ["look"])}
 
 
-def test_the_roles_go_to_an_account_of_their_own_or_to_somebody() -> None:
+def test_the_roles_are_bound_to_a_service_account_or_a_user() -> None:
     bodies = list(yaml.safe_load_all(rbac.manifest([(PROFILE, ["look"])])))
     assert [body["kind"] for body in bodies[:2]] == ["Namespace", "ServiceAccount"]
     given = [body["subjects"][0] for body in bodies if "subjects" in body]
     assert given
-    assert all(one == {"kind": "ServiceAccount", "name": "suite", "namespace": OWN} for one in given)
+    assert all(subject == {"kind": "ServiceAccount", "name": "suite", "namespace": OWN} for subject in given)
     bodies = list(yaml.safe_load_all(rbac.manifest([(PROFILE, ["look"])], "carol")))
     assert "ServiceAccount" not in {body["kind"] for body in bodies}
     assert {body["subjects"][0]["name"] for body in bodies if "subjects" in body} == {"carol"}
 
 
-def test_who_holds_them_all_is_let_in(api: FakeApi) -> None:
+def test_an_account_with_all_permissions_is_accepted(api: FakeApi) -> None:
     rbac.demand(api.cluster(), PROFILE, rbac.uses())
     assert api.mutating == []
 
@@ -184,7 +184,7 @@ def test_who_holds_them_all_is_let_in(api: FakeApi) -> None:
         (["look", "machines"], ("list", "clusterroles"), "may not list clusterroles."),
     ],
 )
-def test_a_missing_right_is_one_sentence_before_the_run(
+def test_a_missing_permission_is_reported_before_the_run(
     api: FakeApi, uses: list[str], forbidden: tuple[str, str], words: str
 ) -> None:
     api.forbidden.add(forbidden)
@@ -201,14 +201,14 @@ def test_what_is_not_used_may_be_missing(api: FakeApi) -> None:
     rbac.demand(api.cluster(), PROFILE, ["look"])
 
 
-def test_who_may_next_to_nothing_hears_a_few_and_how_many_more(api: FakeApi) -> None:
+def test_a_long_list_of_missing_permissions_is_truncated(api: FakeApi) -> None:
     api.trusted = False
     with pytest.raises(Refusal, match=r"may not get namespaces, .* and \d+ more\."):
         rbac.demand(api.cluster(), PROFILE, rbac.uses())
 
 
-def test_an_administrator_is_asked_once() -> None:
+def test_an_administrator_needs_only_one_access_review() -> None:
     api = FakeApi()
     rbac.demand(api.cluster(), PROFILE, rbac.uses())
-    asked = [(one["verb"], one["group"], one["resource"], one["namespace"]) for one in api.reviews]
+    asked = [(review["verb"], review["group"], review["resource"], review["namespace"]) for review in api.reviews]
     assert asked == [("*", "*", "*", "")]

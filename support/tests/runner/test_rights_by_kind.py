@@ -1,4 +1,4 @@
-"""Rights that only some clusters and workloads need are printed, and no run demands them."""
+"""Permissions that only some clusters and workloads need are printed, but no run requires them."""
 
 from __future__ import annotations
 
@@ -38,20 +38,25 @@ def printed(profile: Profile, *uses: str) -> set[Any]:
     return set(granted(rbac.manifest([(profile, ["look", *uses])])))
 
 
-def test_they_are_printed_only_for_who_can_use_them() -> None:
+def test_optional_permissions_are_printed_only_where_they_apply() -> None:
     assert {*FORWARDING, *ROUTES} <= printed(site_on("deployment"))
     assert PATCHING in printed(site_on("daemonset"), "faults")
     assert PATCHING not in printed(site_on("daemonset")) | printed(site_on("deployment"), "faults")
 
 
-def test_an_account_without_them_is_let_in() -> None:
+def test_an_account_without_optional_permissions_is_accepted() -> None:
     api, profile = FakeApi(), site_on("daemonset")
     api.forbidden.add(("*", "*"))
     rbac.demand(api.cluster(), profile, rbac.uses_of([{"disruptive", "needs.rollout"}]))
-    asked = {(one["namespace"], one["verb"], one["resource"], one.get("subresource", "")) for one in api.reviews}
+    asked = {
+        (review["namespace"], review["verb"], review["resource"], review.get("subresource", ""))
+        for review in api.reviews
+    }
     assert ("shop", "get", "daemonsets", "") in asked
     assert ("shop", "patch", "daemonsets", "") not in asked
-    assert {word for one in asked for word in one}.isdisjoint({"portforward", "httproutes", "ingressroutes", "routes"})
+    assert {word for permission in asked for word in permission}.isdisjoint(
+        {"portforward", "httproutes", "ingressroutes", "routes"}
+    )
 
 
 @pytest.mark.parametrize("kind", ["Deployment", "StatefulSet", "DaemonSet"])

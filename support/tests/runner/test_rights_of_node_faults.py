@@ -38,7 +38,9 @@ def printed(uses: str = "look faults", **more: Any) -> str:
 
 def of_suite(manifest: str) -> set[Any]:
     roles = [
-        one for one in yaml.load_all(manifest, yaml.CSafeLoader) if one["metadata"]["name"].startswith("holdfast-suite")
+        body
+        for body in yaml.load_all(manifest, yaml.CSafeLoader)
+        if body["metadata"]["name"].startswith("holdfast-suite")
     ]
     return set(granted(yaml.safe_dump_all(roles)))
 
@@ -56,11 +58,11 @@ def test_the_node_agent_adds_exec_in_the_own_namespace_and_its_label_and_nothing
     }
     assert all(allows(allowed, right) for right in RIGHTS)
     manifests = (plain, allowed, printed("look", allow=AGENT))
-    labels = [next(yaml.safe_load_all(one))["metadata"]["labels"].get(ENFORCE) for one in manifests]
+    labels = [next(yaml.safe_load_all(manifest))["metadata"]["labels"].get(ENFORCE) for manifest in manifests]
     assert labels == [None, "privileged", None]
 
 
-def test_the_pods_of_other_teams_may_be_evicted_only_with_consent() -> None:
+def test_evicting_other_teams_pods_needs_an_opt_in() -> None:
     assert all(allows(printed(allow=CORDON), right) for right in drain.rights_of("shop"))
     assert not allows(printed(allow=CORDON), Permission("create", "pods", "team", "eviction"))
     assert all(allows(printed(allow=EVERYBODY), right) for right in drain.rights_of(None))
@@ -76,7 +78,7 @@ def test_the_pods_of_other_teams_may_be_evicted_only_with_consent() -> None:
         {"lacks": {"destructive": "it is shared"}},
     ],
 )
-def test_who_may_not_drain_gets_no_hold_of_nodes(how: Any) -> None:
+def test_a_profile_that_forbids_drains_gets_no_node_permissions(how: Any) -> None:
     manifest = printed(**{"allow": EVERYBODY} | how)
     assert not allows(manifest, Permission("patch", "nodes"))
     assert not allows(manifest, Permission("create", "pods", "team", "eviction"))
@@ -91,12 +93,12 @@ def lacking(tags: str, denied: set[str] = frozenset(), machines: bool = False, z
         node["metadata"]["labels"] = {"topology.kubernetes.io/zone": zone.lower()}
         cluster.put("nodes", node)
     platform = fake(name="existing", node_faults=object() if machines else None)
-    asked = needs(f"needs.{one}" for one in tags.split())
+    asked = needs(f"needs.{name}" for name in tags.split())
     assert len(asked) == len(tags.split())
     return Needs(cluster.as_cluster(), platform, profile(**more)).lacking(asked)
 
 
-def test_an_old_account_is_let_in_and_skips_only_what_needs_the_new_rights() -> None:
+def test_an_old_account_is_accepted_and_skips_only_what_needs_new_permissions() -> None:
     cluster = WithJobs()
     cluster.denied = NEW
     tags = [{"disruptive", "needs.drain"}, {"destructive", "needs.node_agent", "needs.node_loss", "needs.zones"}]

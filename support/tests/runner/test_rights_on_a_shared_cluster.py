@@ -41,9 +41,9 @@ def loaded(name: str) -> Profile:
     return MINIMAL.get(name) or load_profile(str(examples_dir() / name))
 
 
-def changes(one: Profile) -> set[tuple[str, str]]:
+def changes(team_profile: Profile) -> set[tuple[str, str]]:
     """Verb and resource of each cluster-wide right that does more than read, if every use is asked for."""
-    rights = granted(rbac.manifest([(one, rbac.uses())]))
+    rights = granted(rbac.manifest([(team_profile, rbac.uses())]))
     wide = {(verb, resource) for place, _, resource, verb, _ in rights if place is None}
     return {(verb, resource) for verb, resource in wide if verb not in ("get", "list") or resource == "pods/exec"}
 
@@ -63,19 +63,23 @@ def documented() -> dict[str, set[tuple[str, str]]]:
 
 
 @pytest.mark.parametrize("name", [*MINIMAL, *SHIPPED])
-def test_without_a_consent_nothing_can_be_changed_cluster_wide(name: str) -> None:
+def test_nothing_can_be_changed_cluster_wide_without_an_opt_in(name: str) -> None:
     others = Allow(data_loss="a test", node_agent="a test")
     assert changes(loaded(name).model_copy(update={"allow": others, "lacks": Lacks()})) == set()
 
 
-def test_only_the_set_ups_of_holdfasts_own_cluster_ship_such_a_consent() -> None:
+def test_only_the_labs_fixtures_ship_with_a_cluster_wide_opt_in() -> None:
     assert {name.partition("/")[0] for name in SHIPPED if changes(loaded(name))} == {"setups"}
 
 
 @pytest.mark.parametrize("key", ["cordon", "drain", "namespaces"])
-def test_each_consent_adds_what_the_manual_says(key: str) -> None:
+def test_each_opt_in_adds_the_documented_permissions(key: str) -> None:
     some = [*MINIMAL.values(), load_profile("bud-stack")]
-    added = {right for one in some for right in changes(one.model_copy(update={"allow": Allow(**{key: "a test"})}))}
+    added = {
+        right
+        for team_profile in some
+        for right in changes(team_profile.model_copy(update={"allow": Allow(**{key: "a test"})}))
+    }
     assert added
     assert added == documented()[key]
 
@@ -89,7 +93,7 @@ def test_the_janitors_role_for_nodes_is_printed_since_the_account_cannot_make_it
     ("need", "more"), [("network_policies", {}), ("own.clusters", {"own": {"clusters": True}})], ids=["", "clusters"]
 )
 @pytest.mark.parametrize("allowed", [False, True])
-def test_an_account_that_may_not_create_namespaces_is_let_in_and_skips(need: str, more: Any, allowed: bool) -> None:
+def test_an_account_that_cannot_create_namespaces_is_accepted_and_skips(need: str, more: Any, allowed: bool) -> None:
     cluster, more = WithJobs(), more | {"allow": {"namespaces": "a test"} if allowed else {}}
     cluster.denied = {"create namespaces", "patch namespaces", "create clusterroles", "patch clusterroles"}
     rbac.demand(cluster.as_cluster(), profile(**more), rbac.uses_of([{f"needs.{need}", "needs.node_power"}]))
@@ -100,13 +104,13 @@ def test_an_account_that_may_not_create_namespaces_is_let_in_and_skips(need: str
         ProbePods(cluster.as_cluster(), "run", lambda *_: pytest.fail("nothing is to be removed"), Source()).namespace()
 
 
-def test_an_account_that_has_these_rights_needs_no_consent() -> None:
+def test_an_account_that_has_the_permissions_needs_no_opt_in() -> None:
     assert lacking("own.clusters", {"patch nodes"}, own={"clusters": True}) == ""
 
 
 def objects(namespace: str, user: str = "", **more: Any) -> dict[tuple[str, str, str], Any]:
-    one = profile(cluster={"namespace": namespace}, **more)
-    bodies = yaml.load_all(rbac.manifest([(one, rbac.uses())], user), yaml.CSafeLoader)
+    team_profile = profile(cluster={"namespace": namespace}, **more)
+    bodies = yaml.load_all(rbac.manifest([(team_profile, rbac.uses())], user), yaml.CSafeLoader)
     return {(body["kind"], body["metadata"].get("namespace"), body["metadata"]["name"]): body for body in bodies}
 
 
@@ -143,7 +147,7 @@ def test_in_the_teams_namespace_only_the_janitors_role_may_be_deleted() -> None:
         for place, _, resource, verb, name in rights
         if verb == "delete" and resource in ("roles", "rolebindings", "serviceaccounts")
     }
-    assert {one[1:] for one in deleted if not one[0]} == {
-        (one, "holdfast-janitor") for one in ("roles", "rolebindings")
+    assert {permission[1:] for permission in deleted if not permission[0]} == {
+        (resource, "holdfast-janitor") for resource in ("roles", "rolebindings")
     }
-    assert "serviceaccounts" not in {one[1] for one in deleted}
+    assert "serviceaccounts" not in {permission[1] for permission in deleted}

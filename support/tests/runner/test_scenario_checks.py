@@ -1,4 +1,4 @@
-"""What somebody who writes a scenario is told: sentences that do not exist, and tags that are wrong or missing."""
+"""The errors that a scenario's author gets for undefined steps, and for wrong or missing tags."""
 
 from __future__ import annotations
 
@@ -39,39 +39,39 @@ def known() -> StepRegistry:
     return registry
 
 
-def test_an_unknown_sentence_is_told_with_those_like_it(tmp_path: Path) -> None:
+def test_an_undefined_step_is_reported_with_similar_steps(tmp_path: Path) -> None:
     (tmp_path / "one.feature").write_text(TEXT)
     mine = TEXT.replace("the database crashes", "the databse crashs").replace("a shop", "xyz")
     undefined = parse_feature(mine, filename="my.feature").scenarios[0].steps[:2]
     first, second = unknown_sentences(undefined, known(), tmp_path)
-    assert first == "my.feature:4: this sentence does not exist: Given xyz\n"
+    assert first == "my.feature:4: this step is undefined: Given xyz\n"
     assert second.splitlines() == [
-        "my.feature:5: this sentence does not exist: When the databse crashs",
-        "  Sentences like it:",
+        "my.feature:5: this step is undefined: When the databse crashs",
+        "  Similar steps:",
         "    When the database crashes",
     ]
 
 
 @pytest.mark.process
 @pytest.mark.parametrize("words", [[], ["--dry-run"]])
-def test_an_unknown_sentence_is_explained_before_behaves_snippet(tmp_path: Path, words: list[str]) -> None:
+def test_an_undefined_step_is_explained_before_behaves_snippet(tmp_path: Path, words: list[str]) -> None:
     (tmp_path / "steps").mkdir()
     (tmp_path / "one.feature").write_text(TEXT)
     command = [sys.executable, "-m", "behave", "--runner=holdfast.runner.runner:HoldfastRunner", *words, "."]
     variables = {**os.environ, "PYTHONPATH": str(project_dir())}
     ended = forked.run(command, cwd=tmp_path, env=variables)
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
-    assert "one.feature:4: this sentence does not exist: Given a shop\n" in ended.stdout
+    assert "one.feature:4: this step is undefined: Given a shop\n" in ended.stdout
     assert ended.stdout.index("does not exist") < ended.stdout.index("@given")
-    assert "All sentences exist" not in ended.stdout
+    assert "All steps are defined" not in ended.stdout
 
 
 @pytest.mark.process
-def test_a_dry_run_says_that_all_sentences_exist() -> None:
+def test_a_dry_run_reports_that_all_steps_are_defined() -> None:
     command = [sys.executable, "-m", "behave", "--dry-run", "features/jewelry-shop/operating"]
     ended = forked.run(command, cwd=project_dir())
     assert ended.returncode == ExitCode.OK, ended.stdout + ended.stderr
-    assert ended.stdout.endswith("\n\nAll sentences exist.\n")
+    assert ended.stdout.endswith("\n\nAll steps are defined.\n")
     assert "0 failed" not in ended.stdout
 
 
@@ -117,7 +117,7 @@ def test_an_undeclared_fault_is_refused_before_the_cluster_is_touched() -> None:
 @pytest.mark.process
 def test_a_dry_run_names_a_fault_that_cannot_happen_to_its_victim(tmp_path: Path) -> None:
     faults = ["an instance of the website crashes", "the release freezes for 5 seconds", "the leading database crashes"]
-    scenarios = [f"  @disruptive\n  Scenario: {one}\n    When {one}\n" for one in faults]
+    scenarios = [f"  @disruptive\n  Scenario: {fault}\n    When {fault}\n" for fault in faults]
     (tmp_path / "my.feature").write_text("".join(["Feature: Mine\n", *scenarios]))
     command = [sys.executable, "-m", "behave", "--dry-run", "features/web", str(tmp_path / "my.feature")]
     ended = forked.run(command, cwd=project_dir())

@@ -54,11 +54,11 @@ def run(folder: Path, name: str, red: str = "-", unknown: str = "-"):
     ended = subprocess.run(words, cwd=folder, env=variables, capture_output=True, text=True, timeout=90, check=False)
     assert ended.returncode == 1, ended.stdout + ended.stderr
     found = prove.outcomes(folder / "results")
-    return {promise: one.statuses for promise, one in found.items()}, (folder / "diary").read_text()
+    return {promise: judged.statuses for promise, judged in found.items()}, (folder / "diary").read_text()
 
 
 @pytest.mark.process
-def test_a_red_then_neither_hides_nor_taints_the_other_promises(tmp_path):
+def test_a_failed_then_neither_hides_nor_fails_the_other_promises(tmp_path):
     statuses, diary = run(tmp_path, "and only one leads", red=KEPT, unknown=ACCEPTS)
     assert statuses == {"PG-103": ["broken"], "PG-104": ["failed"], "PG-105": ["passed"]}
     assert ONE in diary
@@ -82,7 +82,7 @@ def test_a_red_then_neither_hides_nor_taints_the_other_promises(tmp_path):
         ("database crashes", {"PG-102": ["failed"], "PG-104": ["failed"]}, False),
     ],
 )
-def test_another_fault_follows_only_for_a_promise_that_is_not_red(tmp_path, red, statuses, restarted):
+def test_another_fault_follows_only_for_a_promise_that_has_not_failed(tmp_path, red, statuses, restarted):
     found, diary = run(tmp_path, "later all databases restart", red=red)
     assert found == statuses
     assert ("is restarted" in diary) is restarted
@@ -92,9 +92,10 @@ def chosen(*arguments):
     """For each selected scenario its promises, and its steps."""
     feature, config = read(FILE), settings_of(arguments)
     shared_faults.divide([feature], config)
-    found = [one for one in feature.walk_scenarios() if is_chosen(one, config)]
+    found = [scenario for scenario in feature.walk_scenarios() if is_chosen(scenario, config)]
     return [
-        ([tag for tag in one.tags if tag in promises()], [f"{s.keyword} {s.name}" for s in one.steps]) for one in found
+        ([tag for tag in scenario.tags if tag in promises()], [f"{s.keyword} {s.name}" for s in scenario.steps])
+        for scenario in found
     ]
 
 
@@ -126,13 +127,13 @@ def test_to_leave_one_promise_out_keeps_the_others_of_its_fault():
         ("and only one leads", [["PG-103", "PG-104", "PG-105"]]),
     ],
 )
-def test_an_earlier_name_selects_what_it_did_and_a_part_of_todays_everything(name, ids):
+def test_a_former_name_selects_its_promise_and_a_current_name_the_whole_scenario(name, ids):
     assert [found for found, _ in chosen("--name", name)] == ids
 
 
 def test_every_earlier_name_leads_to_a_scenario_of_its_promise():
-    scenarios = [one for _, feature in features_of() for one in feature.walk_scenarios()]
-    tags = {one.name.partition(" -- @")[0]: one.effective_tags for one in scenarios}
-    pairs = [(one.id, new) for one in promises().values() for new in one.formerly.values()]
+    scenarios = [scenario for _, feature in features_of() for scenario in feature.walk_scenarios()]
+    tags = {scenario.name.partition(" -- @")[0]: scenario.effective_tags for scenario in scenarios}
+    pairs = [(promise.id, new) for promise in promises().values() for new in promise.formerly.values()]
     assert pairs
     assert [pair for pair in pairs if pair[0] not in tags.get(pair[1], ())] == []

@@ -23,7 +23,7 @@ TOLD = labelled(MEANWHILE, "the cluster's host lost 20 % of its CPU time to its 
     ],
     ids=["a fifth", "little", "no time", "no column", "no file"],
 )
-def test_steal_is_told_where_it_is_enough_to_matter(tmp_path, monkeypatch, capfd, after, told):
+def test_cpu_steal_is_reported_above_the_threshold(tmp_path, monkeypatch, capfd, after, told):
     for name in ("faults_of_others", "unexplained_restarts", "known_causes", "logged_errors", "collect"):
         monkeypatch.setattr(lifecycle, name, lambda *_: [])
     monkeypatch.setattr(steal, "_STAT", stat := tmp_path / "stat")

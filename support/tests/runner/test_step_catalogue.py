@@ -20,7 +20,7 @@ def told(*about: str) -> list[list[str]]:
     return [entry.splitlines() for entry in text.strip().split("\n\n")]
 
 
-def test_every_sentence_has_an_explanation_and_an_example() -> None:
+def test_every_step_has_an_explanation_and_an_example() -> None:
     paragraphs = told()
     entries = [entry for entry in paragraphs if not entry[0].endswith(" is one of")]
     assert len(entries) > 100  # the list is whole; the fewer sentences say the same, the better
@@ -43,7 +43,7 @@ def test_every_sentence_has_an_explanation_and_an_example() -> None:
     assert all(re.fullmatch(r"    runs steps\.(examples\.)?\w+:\w+.*", entry[-2]) for entry in entries)
 
 
-def test_only_what_is_about_a_word_is_told() -> None:
+def test_a_search_lists_only_matching_steps() -> None:
     sentences = [entry[0] for entry in told("Rush", "of")]
     assert "When a rush of customers comes for {span:Duration}" in sentences
     assert len(sentences) < 10

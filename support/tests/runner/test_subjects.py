@@ -1,4 +1,4 @@
-"""Each feature runs for everybody who promises it, by name, and nobody else's limits or defects are mixed in."""
+"""Each feature runs once for each target, with only that profile's limits and known defects."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ OTHER = profile(f"promises: [postgres]\npostgres: {{orders: {DATABASE}}}")
 
 
 def names(found: list[Any]) -> list[tuple[str, str]]:
-    return [(one.name, subject_of(one).missing) for one in found]
+    return [(bound.name, subject_of(bound).missing) for bound in found]
 
 
 def test_a_single_platform_keeps_the_names_of_its_features() -> None:
@@ -74,9 +74,13 @@ def test_a_general_feature_runs_for_every_entry_of_every_profile() -> None:
         "Failover",
         "Failover (orders of other)",
     ]
-    scenarios = [one.walk_scenarios()[0] for one in found]
-    assert len({history_id_of(one) for one in scenarios}) == len({full_name_of(one) for one in scenarios}) == 4
-    assert [label.value for one in scenarios for label in labels_of(one) if label.name == "subject"] == [
+    scenarios = [bound.walk_scenarios()[0] for bound in found]
+    assert (
+        len({history_id_of(scenario) for scenario in scenarios})
+        == len({full_name_of(scenario) for scenario in scenarios})
+        == 4
+    )
+    assert [label.value for scenario in scenarios for label in labels_of(scenario) if label.name == "subject"] == [
         "orders of shop",
         "users of shop",
         "shop",
@@ -89,19 +93,19 @@ def test_two_platforms_of_one_system_are_told_apart() -> None:
     assert [name for name, _ in names(found)] == ["Failover (a/shop.yaml)", "Failover (b/shop.yaml)"]
 
 
-def test_a_folder_without_a_profile_says_that_it_is_not_delivered() -> None:
+def test_a_folder_without_a_profile_gets_a_skip_reason() -> None:
     ((name, missing),) = names(for_every_subject([feature("hello-dd")], {"shop": SHOP}))
-    assert (name, missing) == ("Failover", "hello-dd is not delivered: no profile of this run promises it")
+    assert (name, missing) == ("Failover", "hello-dd is not tested: no profile of this run lists it under `promises`")
 
 
-def test_what_breaks_things_runs_system_by_system() -> None:
+def test_disruptive_scenarios_run_system_by_system() -> None:
     found = for_every_subject([feature("postgres") for _ in range(8)], {"shop": SHOP, "other": OTHER})
     config = SimpleNamespace(tag_expression=SimpleNamespace(check=lambda _: True), name=None, name_re=None)
     platforms = [subject_of(found[unit.feature]).profile for unit in order_of(found, config, 7).alone]
     assert platforms == ["shop"] * 16 + ["other"] * 8
 
 
-def test_a_worker_begins_with_what_is_promised() -> None:
+def test_a_worker_starts_with_scenarios_that_have_a_target() -> None:
     files = [f"features/{folder}/a.feature" for folder in ("hello-dd", "postgres") * 4]
     harmless = [parse_feature("Feature: F\n  Scenario: S\n    Given x\n", filename=file) for file in files]
     found = for_every_subject(harmless, {"shop": SHOP})
@@ -119,9 +123,11 @@ def test_the_steps_of_every_feature_that_runs_are_checked(folder: str) -> None:
 AGREED = 'limits: {JS-503: {"30 seconds": "60 seconds", reason: "Our machines are slow."}}'
 
 
-def test_an_agreed_limit_stands_in_the_sentence_that_promises_it_for_that_platform_only() -> None:
+def test_a_custom_limit_changes_the_step_only_for_its_platform() -> None:
     slow = profile(f"promises: [postgres]\npostgres: {{orders: {DATABASE}}}\n{AGREED}")
-    made, usual = (one.walk_scenarios()[0] for one in for_every_subject([feature("postgres")], {"a": slow, "b": OTHER}))
+    made, usual = (
+        bound.walk_scenarios()[0] for bound in for_every_subject([feature("postgres")], {"a": slow, "b": OTHER})
+    )
     assert [step.name for step in made.steps] == [
         'it is lost for "30 seconds"',
         'writes are confirmed within "60 seconds"',
@@ -133,7 +139,7 @@ def test_an_agreed_limit_stands_in_the_sentence_that_promises_it_for_that_platfo
     assert usual.description == []
 
 
-def test_limits_that_change_nothing_are_told_with_all_other_mistakes(tmp_path: Path) -> None:
+def test_limits_without_effect_are_reported_with_the_other_mistakes(tmp_path: Path) -> None:
     file, begin = tmp_path / "p.yaml", f"promises: [postgres]\npostgres: {{orders: {DATABASE}}}\n"
     file.write_text(f"{begin}cluster: {{namespace: x}}\n{AGREED}")
     assert load_profile(str(file)).limits
@@ -144,7 +150,7 @@ def test_limits_that_change_nothing_are_told_with_all_other_mistakes(tmp_path: P
     assert refusal.value.exit_code == ExitCode.USAGE
 
 
-def test_a_known_defect_is_said_of_a_red_result_until_its_day_and_leaves_it_red() -> None:
+def test_a_known_defect_is_noted_until_it_expires_and_the_result_still_fails() -> None:
     known = profile("promises: [x]\nexpected: {JS-503: {reason: Copies are late., until: 2026-06-30}}")
     told = agreed_limits.known_defects(known, {"JS-503", "smoke"}, date(2026, 6, 30))
     assert told == ["JS-503 is known to be broken, until 2026-06-30: Copies are late."]
@@ -198,7 +204,7 @@ KUBECONFIG: Mapping[str, Any] = {
 
 @pytest.mark.process
 @pytest.mark.parametrize("runner", ["runner:HoldfastRunner", "parallel:ParallelRunner"])
-def test_both_runners_run_every_subject_and_hide_no_red_one(tmp_path: Path, runner: str) -> None:
+def test_both_runners_test_every_target_and_hide_no_failure(tmp_path: Path, runner: str) -> None:
     files = {
         "features/postgres/failover.feature": TEXT,
         "features/hello-dd/failover.feature": TEXT,
@@ -220,13 +226,13 @@ def test_both_runners_run_every_subject_and_hide_no_red_one(tmp_path: Path, runn
     )
     assert ended.returncode == ExitCode.PROMISE_BROKEN, ended.stdout + ended.stderr
     told = [json.loads(file.read_text()) for file in (tmp_path / "run/results").glob("*-result.json")]
-    assert {(one["titlePath"][1], one["status"]) for one in told} == {
+    assert {(result["titlePath"][1], result["status"]) for result in told} == {
         ("Failover (users of mine)", "failed"),
         ("Failover (orders of mine)", "passed"),
         ("Failover", "skipped"),
     }
-    assert any("hello-dd is not delivered" in one.get("statusDetails", {}).get("message", "") for one in told)
-    assert "Skipped: hello-dd is not delivered" in ended.stdout
+    assert any("hello-dd is not tested" in result.get("statusDetails", {}).get("message", "") for result in told)
+    assert "Skipped: hello-dd is not tested" in ended.stdout
     assert ended.stdout.count("Feature: Failover") == 2, "what nobody promises is not printed"
     failures = re.findall(r'<testsuite name=.*failures="(\d)"', (tmp_path / "run/TESTS-holdfast.xml").read_text())
     assert sorted(failures) == ["0", "0", "1"], "one suite for each"

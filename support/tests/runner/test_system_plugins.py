@@ -1,4 +1,4 @@
-"""The seam for systems: what is imported, whose words are meant, and which steps fit a subject."""
+"""System plugins: what is imported, which system defines a word, and which steps apply to a target."""
 
 from __future__ import annotations
 
@@ -97,18 +97,18 @@ def feature(folder: Path, *steps: str) -> str:
                 "When the leading database crashes": "",
                 "Then the database is complete again within 30 seconds": "",
                 "Then every database and cache server keeps its data on a disk of its own": "",
-                "When the leading cache server crashes": "speaks of the cache, which orders of the profile patroni",
+                "When the leading cache server crashes": "refers to the cache, which orders of the profile patroni",
                 "Then the cache refuses new data within 5 seconds": "is a step of Redis",
-                "When the application is cut off from the database for 9 seconds": "speaks of the application",
+                "When the application is cut off from the database for 9 seconds": "refers to the application",
                 "When every machine hands over to a copy": "cannot be done",
                 "When the leading database loses 5 % of its packets for 10 minutes": "",
                 "When the leading database loses 0 % of its packets for 9 seconds": "is no fault",
                 "When the leading database sends its packets 6 seconds late for 9 seconds": "5 seconds late at most",
                 "When the leading database is cut off from the others for 11 minutes": "10 minutes at most",
                 "When every machine loses 5 % of its packets for 9 seconds": "cannot be done",
-                "When an instance of the stock service hangs": 'speaks of "an instance of the stock service"',
+                "When an instance of the stock service hangs": 'refers to "an instance of the stock service"',
                 "When the salesperson parks a basket": "is a step of jewelry-shop",
-                "When the sidecars are looked up": "words of bud-stack",
+                "When the sidecars are looked up": "defined for bud-stack",
             },
         ),
         (
@@ -119,8 +119,8 @@ def feature(folder: Path, *steps: str) -> str:
                 "When the leading database crashes": "",
                 "Then the orders is complete again within 30 seconds": "",
                 "Then the database is complete again within 30 seconds": "",
-                "Then customers can buy again within 30 seconds": "speaks of the customers",
-                "Given data is being saved in the cache all the time": "speaks of the cache, which the profile patroni",
+                "Then customers can buy again within 30 seconds": "refers to the customers",
+                "Given data is being saved in the cache all the time": "refers to the cache, which the profile patroni",
                 "When the salesperson parks a basket": "is a step of jewelry-shop, not of the profile patroni",
             },
         ),
@@ -132,7 +132,7 @@ def feature(folder: Path, *steps: str) -> str:
                 "When an instance of the stock service hangs": "",
                 "Then the sale costs 12.00": "",
                 "When an instance of the cache watcher hangs": "which the profile hello-dd does not have",
-                "When a background worker hangs": "words of jewelry-shop",
+                "When a background worker hangs": "defined for jewelry-shop",
             },
         ),
         (
@@ -141,12 +141,12 @@ def feature(folder: Path, *steps: str) -> str:
             None,
             {
                 "When the salesperson parks a basket": "",
-                "When the operator asks which clusters are fit for stops": "words of persys-cloud, not of bud-stack",
+                "When the operator asks which clusters are fit for stops": "defined for persys-cloud, not for bud-stack",
             },
         ),
     ],
 )
-def test_a_step_must_fit_its_subject(
+def test_a_step_must_apply_to_its_target(
     tmp_path: Path, folder: str, profile: str, imported: list[str] | None, steps: dict[str, str]
 ) -> None:
     ended = python("-c", CHECK, feature(tmp_path / "features" / folder, *steps), profile=profile)
@@ -198,7 +198,7 @@ def test_a_package_brings_a_system_with_its_steps_and_features(bakery: Path) -> 
     ended = python("-m", "behave", "--dry-run", "-f", "plain", "features/bakery", profile=str(profile), path=bakery)
     assert ended.returncode == 0, ended.stdout + ended.stderr
     assert "Then there is dark bread" in ended.stdout
-    assert ended.stdout.endswith("All sentences exist.\n")
+    assert ended.stdout.endswith("All steps are defined.\n")
 
 
 def test_a_run_for_postgres_alone_imports_no_example(tmp_path: Path) -> None:
@@ -212,7 +212,7 @@ code = main(["--runner=holdfast.runner.runner:HoldfastRunner", "--dry-run", "-f"
 print(code, [name for name in sys.modules if name.startswith("holdfast_examples")])
 """
     ended = python("-c", program, str(tmp_path), profile="patroni")
-    assert ended.stdout.endswith("All sentences exist.\n0 []\n"), ended.stdout + ended.stderr
+    assert ended.stdout.endswith("All steps are defined.\n0 []\n"), ended.stdout + ended.stderr
 
 
 @pytest.mark.parametrize("profile", ["sentinel", "notes"])

@@ -112,7 +112,7 @@ HALF = GOOD.replace("      When", "      Given a\n      Wehn")
 def test_a_half_written_feature_costs_only_itself(tmp_path: Path, body: bytes, why: str) -> None:
     (tmp_path / "half.feature").write_bytes(body)
     (tmp_path / "whole.feature").write_text(GOOD)
-    assert [str(one) for one in unreadable(tmp_path)] == [f"{tmp_path / 'half.feature'}{why}"]
+    assert [str(error) for error in unreadable(tmp_path)] == [f"{tmp_path / 'half.feature'}{why}"]
     assert scenarios_by_promise(tmp_path) == {"JS-101": ["The outcome is told in a sentence"]}
     tags.refuse_unknown_tags(["@smoke"], tmp_path)
     assert any("cannot be read" in str(finding) for finding in check_features(tmp_path))
@@ -138,7 +138,7 @@ def test_the_project_is_clean() -> None:
 
 
 @pytest.mark.process
-def test_every_sentence_has_a_step_and_every_step_a_sentence() -> None:
+def test_every_step_is_defined_and_every_definition_is_used() -> None:
     command = [
         sys.executable,
         "-m",
@@ -220,7 +220,7 @@ def test_allures_tags_are_known(word: str, known: bool) -> None:
     assert bool(tags.find(word)) == known
 
 
-def test_tags_of_ones_own_are_named_in_the_projects_settings(tmp_path: Path) -> None:
+def test_a_team_declares_its_tags_in_pyproject(tmp_path: Path) -> None:
     with pytest.raises(Refusal, match=r'below \[tool\.holdfast\.tags\]: "team-till" = "what it means"'):
         tags.refuse_unknown(["team-till"], "own.feature")
     (tmp_path / "pyproject.toml").write_text('[tool.holdfast.tags]\n"team-till" = "whom to ask"\n')
@@ -280,14 +280,14 @@ def test_the_catalogue_is_read() -> None:
 
 
 @pytest.mark.parametrize("status", [Status.passed, Status.failed, Status.error, Status.hook_error])
-def test_a_run_that_judged_something_is_left_alone(status: Status) -> None:
+def test_the_guard_accepts_a_run_in_which_a_scenario_ran(status: Status) -> None:
     guard = NothingRunGuard(SimpleNamespace())
     scenario = SimpleNamespace(status=status, skip_reason=None, effective_tags=["WB-109"])
     guard.feature(SimpleNamespace(walk_scenarios=lambda: [scenario]))
     guard.end()
 
 
-def test_why_a_promise_was_skipped_is_said_at_the_end(capsys: pytest.CaptureFixture[str]) -> None:
+def test_skip_reasons_are_printed_at_the_end(capsys: pytest.CaptureFixture[str]) -> None:
     skipped = SimpleNamespace(status=Status.skipped, skip_reason="there is no autoscaler", effective_tags=["WB-109"])
     guard = NothingRunGuard(SimpleNamespace())
     guard.feature(SimpleNamespace(walk_scenarios=lambda: [skipped, skipped]))
@@ -307,7 +307,7 @@ def test_a_promise_is_not_called_skipped_when_it_ran_for_the_stores_shape(capsys
 
 
 @pytest.mark.parametrize("status", [Status.skipped, Status.untested])
-def test_a_run_that_judged_nothing_is_not_green(status: Status, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_run_in_which_no_scenario_ran_fails(status: Status, capsys: pytest.CaptureFixture[str]) -> None:
     guard = NothingRunGuard(SimpleNamespace())
     scenario = SimpleNamespace(status=status, skip_reason=None, effective_tags=["WB-109"])
     guard.feature(SimpleNamespace(walk_scenarios=lambda: [scenario]))

@@ -89,7 +89,7 @@ def fault(api: Nodes, of: str, target: str, *remedies: intents.Remedy) -> str:
     return made.name
 
 
-def test_the_last_one_leaves_nothing_and_a_second_call_is_harmless(api: Nodes) -> None:
+def test_the_last_team_removes_everything_and_a_second_call_is_harmless(api: Nodes) -> None:
     shop, blog = equipped(api, "shop", "n004"), equipped(api, "blog", "n005")
     staying = {node: pod for node, pod in api.agents().items() if node != "n004"}
     code, said = run(api, shop)
@@ -125,7 +125,7 @@ def test_a_team_whose_namespace_is_gone_keeps_nothing(api: Nodes) -> None:
 
 
 @pytest.mark.parametrize("kind", ["harmless", "with faults", "dead, with a fault"])
-def test_nothing_shared_goes_during_anothers_run(api: Nodes, kind: str) -> None:
+def test_nothing_shared_is_removed_during_another_teams_run(api: Nodes, kind: str) -> None:
     shop, _ = equipped(api, "shop", "n004"), team(api, "blog")
     if kind == "with faults":
         lease(api, "other", "blog")
@@ -171,7 +171,7 @@ def test_its_own_faults_are_reverted_and_its_dead_runs_leave_no_trace(api: Nodes
     fault(api, "dead", "the calls to the bank", ByJob(NAMESPACE, "agent"))
     theirs = fault(api, "other", "blog/db-0", ByItself(""))
     run(api, shop)
-    assert [one.name for one in intents.read_all(api.cluster())] == [theirs]
+    assert [intent.name for intent in intents.read_all(api.cluster())] == [theirs]
     assert (list(api.all("jobs")), api.all("leases")) == (["load-other"], {})
     assert [path for path, _ in api.posts if path.endswith("/stop")], "its probes are stopped"
 
@@ -227,10 +227,10 @@ def test_a_run_that_begins_while_a_killed_one_is_waited_for_keeps_its_fault(api:
     monkeypatch.setattr(own, "SYSTEM_CLOCK", mock.Mock(sleep=retry))
     with pytest.raises(Refusal, match="run retry is still at work"):
         run(api, shop)
-    assert [one.run for one in intents.read_all(api.cluster())] == ["retry"]
+    assert [intent.run for intent in intents.read_all(api.cluster())] == ["retry"]
 
 
-def test_a_janitor_that_anothers_harmless_run_does_not_need_goes(api: Nodes) -> None:
+def test_a_janitor_is_removed_if_another_teams_harmless_run_does_not_need_it(api: Nodes) -> None:
     team(api, "blog")
     api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
     with another_run(api, "blog"):
@@ -238,13 +238,13 @@ def test_a_janitor_that_anothers_harmless_run_does_not_need_goes(api: Nodes) -> 
     assert api.all("deployments") == {}
 
 
-def test_the_consent_to_privileged_pods_is_named_when_only_other_teams_stay(api: Nodes) -> None:
+def test_the_privileged_opt_in_is_reported_when_only_other_teams_remain(api: Nodes) -> None:
     shop, _ = equipped(api, "shop", "n004"), equipped(api, "blog", "n005")
     api.all("namespaces", None)[NAMESPACE]["metadata"]["labels"]["pod-security.kubernetes.io/enforce"] = "privileged"
     assert "It admits privileged pods" in run(api, shop)[1]
 
 
-def test_data_of_a_killed_run_that_cannot_be_reached_is_no_success(api: Nodes) -> None:
+def test_unreachable_data_of_a_killed_run_fails_the_uninstall(api: Nodes) -> None:
     team(api, "shop")
     api.put("namespaces", NAMESPACE, metadata={"labels": dict(MANAGED)})
     lease(api, "dead", "shop", silent=60)
@@ -364,7 +364,7 @@ def test_of_the_last_two_teams_that_uninstall_at_once_one_removes_what_they_shar
     assert ours(api) == set()
 
 
-def test_what_every_namespace_gets_and_what_our_objects_own_does_not_keep_the_namespace(api: Nodes) -> None:
+def test_default_and_owned_objects_do_not_keep_the_namespace(api: Nodes) -> None:
     shop = equipped(api, "shop", "n004")
     api.put("configmaps", "istio-ca-root-cert", NAMESPACE)
     api.put("serviceaccounts", "builder", NAMESPACE)

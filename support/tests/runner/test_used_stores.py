@@ -34,14 +34,21 @@ def test_each_store_that_a_website_uses_crashes_and_falls_silent_by_its_name() -
     body |= {"workloads": {"site": {"deployment": "site"}}, "web": {"notes": site}}
     profile = Profile.model_validate({"promises": ["web"], "cluster": {"namespace": "app"}, **body})
     with vocabulary.only(scope_of(profile)):
-        shipped = [one for _, one in features_of(shipped_dir() / "features/web") if "needs.web.uses" in one.tags]
+        shipped = [
+            parsed for _, parsed in features_of(shipped_dir() / "features/web") if "needs.web.uses" in parsed.tags
+        ]
         for feature, (name, noun, _) in zip(for_every_subject(shipped, {"p": profile}), STORES.values(), strict=True):
             world = world_of(FakeApi(), profile, "notes")
-            told = [step.name for one in feature.walk_scenarios() for step in one.steps if step.step_type == "when"]
+            told = [
+                step.name
+                for scenario in feature.walk_scenarios()
+                for step in scenario.steps
+                if step.step_type == "when"
+            ]
             assert told == [f'the {noun} "{name}" that it uses {it}' for it in ("crashes", "is silent for 30 seconds")]
-            matches = [registry.find_match(SimpleNamespace(step_type="when", name=one)) for one in told]
-            (crash,), (silence,) = (step_faults.located(one, world) for one in matches)
-            assert [[*one.workloads(world.installation)] for one in (crash, silence)] == [[name], ["site"]]
+            matches = [registry.find_match(SimpleNamespace(step_type="when", name=step_name)) for step_name in told]
+            (crash,), (silence,) = (step_faults.located(match, world) for match in matches)
+            assert [[*hit.workloads(world.installation)] for hit in (crash, silence)] == [[name], ["site"]]
             assert any_store_of(world.installation, noun).name == name
 
 
@@ -52,5 +59,9 @@ def test_a_website_that_uses_only_a_queue_fits_the_feature_about_its_stores(monk
     profile = Profile.model_validate(body)
     monkeypatch.setattr(vocabulary, "readable", lambda _: {"p": profile})
     with vocabulary.only(scope_of(profile)):
-        shipped = [one for _, one in features_of(shipped_dir() / "features/web") if "needs.web.uses" in one.tags]
-        assert misfits.misfits([one for feature in shipped for one in feature.walk_scenarios()], registry) == []
+        shipped = [
+            parsed for _, parsed in features_of(shipped_dir() / "features/web") if "needs.web.uses" in parsed.tags
+        ]
+        assert (
+            misfits.misfits([scenario for feature in shipped for scenario in feature.walk_scenarios()], registry) == []
+        )

@@ -1,4 +1,4 @@
-"""The suite's own pods have a fixed user, the profile's, or the one that the cluster assigns."""
+"""holdfast's own pods run as a fixed user, the profile's, or the one that the cluster assigns."""
 
 from __future__ import annotations
 
@@ -24,8 +24,8 @@ from support.tests.runner.test_equipment import shop
 
 def stranger(source: Source) -> Json:
     cluster = FakeCluster()
-    one = ProbePods(cluster.as_cluster(), "run", CleanUps().add, source).add("a stranger", "shop", "plain")
-    return cluster.get("pods", one.name, "shop")
+    probe_pod = ProbePods(cluster.as_cluster(), "run", CleanUps().add, source).add("a stranger", "shop", "plain")
+    return cluster.get("pods", probe_pod.name, "shop")
 
 
 def suite(source: Source) -> Json:

@@ -1,4 +1,4 @@
-"""A run records what was tested with what."""
+"""A run records holdfast's version and the tested images."""
 
 from threading import Barrier
 from types import SimpleNamespace
@@ -25,10 +25,10 @@ def test_a_store_has_its_own_images_and_a_system_has_all(monkeypatch):
     name, store = next(iter(profile.postgres.items()))
     found = recorded(monkeypatch, pods, name, "")
     assert found[f"Images of {name}"] == f"{store.name}:1"
-    assert found["Images of all"].split(", ") == sorted({f"{one.name}:1" for one in profile.entries.values()})
+    assert found["Images of all"].split(", ") == sorted({f"{workload.name}:1" for workload in profile.entries.values()})
 
 
-def test_the_workloads_are_asked_beside_each_other(monkeypatch):
+def test_the_workloads_are_queried_concurrently(monkeypatch):
     first = list(load_profile("jewelry-shop").entries.values())[:2]
     both = Barrier(2, timeout=HUNG_S)
 

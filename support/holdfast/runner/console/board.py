@@ -229,8 +229,9 @@ class Board:
         return _indented("\n".join(dict.fromkeys(references.get(entry, entry) for entry in entries)))
 
     def _unprinted_stop_entries(self, stop: RunStop, headline: str, entries: list[str]) -> list[str]:
-        """Return the entries about a stopped run that are not printed yet. All interrupted scenarios give the same
-        reason.
+        """Return the entries about a stopped run that are not printed yet.
+
+        All interrupted scenarios give the same reason.
         """
         new_entries = []
         for entry in entries:

@@ -15,8 +15,9 @@ from holdfast.runner.console.screen import TICK_S, Screen
 
 
 class WorkersConsole:
-    """Displays the events of all workers. If `shown` is false it is idle, and behave's own formatters print
-    instead.
+    """Displays the events of all workers.
+
+    If `shown` is false it is idle, and behave's own formatters print instead.
     """
 
     def __init__(self, config: Any, total: int, *, shown: bool) -> None:
@@ -38,8 +39,9 @@ class WorkersConsole:
 
     @contextmanager
     def forking(self, worker: int) -> Iterator[EventFile | None]:
-        """Pause the screen's thread while a worker is forked. Yield the worker's event file, or None
-        without a screen.
+        """Pause the screen's thread while a worker is forked.
+
+        Yield the worker's event file, or None without a screen.
         """
         sys.stdout.flush()
         if self._screen is None:

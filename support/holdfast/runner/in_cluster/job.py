@@ -110,7 +110,7 @@ class Job:
             # After a lost pod, a rejection proves nothing: that pod may have filled a quota until a moment ago.
             never_had_pod = not (pod_problems or lost)
             if never_had_pod and within - deadline.left() > REFUSED_S and (reason := self._why_refused(job)):
-                problem = f"holdfast's runner pod was rejected in the namespace {NAMESPACE}: {reason}"
+                problem = f"holdfast's runner pod may not run in the namespace {NAMESPACE}: {reason}"
                 exempt = "Have the namespace exempted from that policy, or leave out --in-cluster."
                 raise Refusal(problem, exempt if denial(reason) else remedy, ExitCode.PLATFORM_FAILED)
             return "" if ready_pods else next(filter(None, pod_problems), "no pod was created")

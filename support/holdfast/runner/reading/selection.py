@@ -43,8 +43,9 @@ def checked(arguments: Sequence[str]) -> list[str]:
 
 
 def settings_of(arguments: Sequence[str]) -> Any:
-    """Return the configuration that behave will have in the workspace with these arguments. Raise Refusal
-    if invalid.
+    """Return the configuration that behave will have in the workspace with these arguments.
+
+    Raise Refusal if invalid.
     """
     try:
         with contextlib.chdir(workspace_dir()):
@@ -229,8 +230,6 @@ def _fault_step_names(scenario: Any) -> list[str]:
 
 
 def _is_listed_as(name: str, scenario: Any) -> bool:
-    """Return whether `profile check` lists a fault of the scenario by this name, as in "DB-111: one
-    database crashes".
-    """
+    """Return whether `profile check` lists a scenario's fault by this name, as in "DB-111: one database crashes"."""
     ids, _, step_name = name.strip().partition(": ")
     return step_name in _fault_step_names(scenario) and not {*ids.split()}.isdisjoint(scenario.effective_tags)

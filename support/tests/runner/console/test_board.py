@@ -71,7 +71,7 @@ def test_a_terminal_shows_what_runs_on_each_worker_and_keeps_only_the_end():
     assert shown.now[0] == "1 of 3 done, 1 min 5 s ######--------------"
 
 
-def test_a_red_step_is_seen_during_the_clean_up_and_outlives_its_process():
+def test_a_failed_step_is_shown_during_clean_up_and_after_its_worker_dies():
     shown = Shown(live=True)
     shown(BEGIN, STEP, RED)
     assert shown.now[2:] == ["0 s cleaning up", "It is not back."]
@@ -79,7 +79,7 @@ def test_a_red_step_is_seen_during_the_clean_up_and_outlives_its_process():
     assert lost[-3:] == ["    It is not back.", f"    {SEEN.entries()[0]}", "    It has died."]
 
 
-def test_a_quiet_log_is_told_what_goes_on():
+def test_a_quiet_log_gets_a_heartbeat():
     shown = Shown()
     shown(Event("activity", "compiling"))
     assert [line.text for line in shown.board.still()] == ["... 0 of 3 done, 0 s; compiling"]
@@ -100,13 +100,13 @@ def test_why_a_scenario_was_skipped_is_left_to_the_end_of_the_run(live):
 
 
 @pytest.mark.parametrize("live", [True, False])
-def test_the_same_trouble_of_several_scenarios_is_told_once(live):
+def test_the_same_error_in_several_scenarios_is_printed_once(live):
     shown = Shown(live=live)
     text = "\n".join(shown(*[BEGIN, STEP, RED, FAILED], *[Event("begin", "Next", place="a:9"), STEP, RED, FAILED]))
     assert (text.count("It is not back."), text.count("Add a replica."), "The same as for" in text) == (1, 1, True)
 
 
-def test_a_stop_is_told_once_unless_a_fault_could_not_be_ended():
+def test_a_stop_is_printed_once_unless_a_fault_could_not_be_reverted():
     shown = Shown()
     stops = [RunStop("All ended."), RunStop("A fault could NOT be ended.", faults_ended=False)]
     ends = [Explanation(stop.summary, causes=["errors is 2"], stop=stop) for stop in stops]
@@ -114,7 +114,7 @@ def test_a_stop_is_told_once_unless_a_fault_could_not_be_ended():
     for message in (ends[0], *ends):
         lines += shown(BEGIN, Event("end", status="broken", seconds=1.0, message=message))
     text = "\n".join(lines)
-    assert [text.count(one) for one in ("All ended.", "errors is 2", "could NOT be ended", "NOT JUDGED")] == [
+    assert [text.count(phrase) for phrase in ("All ended.", "errors is 2", "could NOT be ended", "INCONCLUSIVE")] == [
         1,
         1,
         1,

@@ -24,35 +24,35 @@ def table(statuses, outages=None, restores=()):
         bounds = [outages[name]] if name in (outages or ()) else []
         judged.append(Judged(name, 1, [result], result.subject))
         checks.append(
-            Check(result, outages=[Failure("", result, outage_of(*one)) for one in bounds], restores=restores)
+            Check(result, outages=[Failure("", result, outage_of(*bound)) for bound in bounds], restores=restores)
         )
     catalogue = {name: Promise(name, f"Title of {name}.", "") for name in statuses}
     print_table(run_of(RunVerdict(judged), checks, {}, catalogue), stream := io.StringIO(), None)
     return [" ".join(line.split()) for line in stream.getvalue().splitlines() if line]
 
 
-def test_red_ones_come_first_and_an_outage_stands_beside_the_promise_that_it_has_decided():
+def test_failures_come_first_and_each_outage_is_shown_with_its_promise():
     statuses = {"A-1": "passed", "A-2": "skipped", "A-3": "failed", "A-4": "failed", "A-5": "broken"}
     assert table(statuses, {"A-1": (1, 2), "A-3": (3, 4), "A-4": (31, 32)}) == [
         "Promises of the website blog:",
-        "broken A-4 away for 31.00 to 32.00 s, promised 30 s Title of A-4.",
+        "broken A-4 down for 31.00 to 32.00 s, limit 30 s Title of A-4.",
         "broken A-3 Title of A-3.",
-        "not known A-5 Title of A-5.",
-        "kept A-1 away for 1.00 to 2.00 s, promised 30 s Title of A-1.",
+        "inconclusive A-5 Title of A-5.",
+        "kept A-1 down for 1.00 to 2.00 s, limit 30 s Title of A-1.",
     ]
 
 
-def test_customers_of_whom_none_failed_were_not_away():
+def test_no_downtime_is_shown_if_no_request_failed():
     assert table({"A-1": "passed"}, {"A-1": (0, 2.59, 0)})[1] == "kept A-1 no request failed Title of A-1."
 
 
-def test_a_drill_shows_its_own_figures():
+def test_a_restore_shows_its_own_measurements():
     figures = [RestoreFigure("time", 6, 7, 600, "kept"), RestoreFigure("loss", 1200, None, 900, "broken")]
     lines = table({"A-1": "failed"}, {"A-1": (0, 0.4, 0)}, figures)
     assert lines[1] == "broken A-1 back after 7 s, loses over 20 minutes Title of A-1."
 
 
-def test_many_kept_ones_are_counted_but_no_red_one_is_left_out():
+def test_a_long_table_omits_only_kept_promises():
     lines = table({f"A-{number}": "failed" if number >= 50 else "passed" for number in range(75)})
     assert (len(lines), lines[-1]) == (27, "50 more kept, in whole or in part")
     assert table({"A-1": "skipped"}) == []

@@ -49,13 +49,13 @@ def test_a_log_has_no_noise_and_no_secret(tmp_path, runner):
     text = ended.stdout + ended.stderr
     assert ended.returncode == ExitCode.PROMISE_BROKEN, text
     noise = ("USING RUNNER", "Background", "hunter22", "\x1b", "site-packages", "Traceback", "\nHOOK-ERROR", "CAPTURED")
-    assert [one for one in noise if one in text] == []
+    assert [phrase for phrase in noise if phrase in text] == []
     once = (
         labelled(OUTAGE, "sales at the entrance: away for 21.45"),
         "the probe did not start",
         "the rule could not be",
     )
-    assert [text.count(one) for one in once] == [1, 1, 1]
+    assert [text.count(phrase) for phrase in once] == [1, 1, 1]
     assert re.search(r"^\[\d+/32\]   When 3 orders are placed \.\.\. passed in ", text, re.MULTILINE)
     assert "Raised at: steps/mixture_steps.py:" in text
     assert "\n8 scenarios passed, " in text
@@ -98,12 +98,12 @@ def test_a_narrow_terminal_shows_the_running_step_and_is_left_clean_by_a_signal(
     assert "0 of 1 done" in areas[-1][0] or "1 of 1 done" in areas[-1][0]
     assert "\x1b" not in seen.rpartition("\x1b[J")[2], "the last thing drawn was erased"
     assert not re.search(r"\x1b\[\d+m|\x1b\[\?25l|Traceback", seen)
-    assert "the run was stopped before this was known" in seen.rpartition("NOT JUDGED")[2]
+    assert "the run was stopped before this was known" in seen.rpartition("INCONCLUSIVE")[2]
 
 
 @pytest.mark.process
 @pytest.mark.parametrize("runner", [ALONE, PARALLEL])
-def test_a_closed_pipe_ends_the_run_in_good_order(tmp_path, runner):
+def test_a_closed_pipe_stops_the_run_gracefully(tmp_path, runner):
     home = project(tmp_path, {f"s{number}": "all is well" for number in range(200)})
     streams = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, "text": True}
     with subprocess.Popen(command(runner), cwd=home, env=variables(tmp_path), **streams) as process:
@@ -132,7 +132,7 @@ def test_a_pipe_that_another_program_has_made_non_blocking_loses_nothing():
 @pytest.mark.parametrize(
     "text", ["\x1b]0;title\x07", "\x9b2J", "a\rb", "a\n  ::error::b", "a ##[error]b", "##vso[task.x]", "a\u2028::x::"]
 )
-def test_text_from_a_server_is_no_command(text):
+def test_control_sequences_from_a_server_are_neutralised(text):
     shown = screen.Screen(stream := io.StringIO(), COLOURED, shared=False)
     shown.show(Event("end", "One", "failed", message=text, place="a:1"))
     shown.write_beside(stream, text)
@@ -156,8 +156,8 @@ def test_a_hook_can_have_github_mask_a_value():
     ],
 )
 def test_what_counts_as_a_terminal(monkeypatch, name, value, live, coloured):
-    for one in {"TERM": "xterm", "CI": "", "NO_COLOR": "", name: value}.items():
-        monkeypatch.setenv(*one)
+    for variable in {"TERM": "xterm", "CI": "", "NO_COLOR": "", name: value}.items():
+        monkeypatch.setenv(*variable)
     stream = SimpleNamespace(isatty=lambda: True)
     assert (terminal.is_live(stream), screen.is_coloured(stream, COLOURED)) == (live, coloured)
 

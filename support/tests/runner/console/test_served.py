@@ -40,11 +40,11 @@ class Observed:
     [
         (["ok", "ok", ""], ("served", "customers are served")),
         (["fail", "info"], ("not served", "customers are NOT served: connection refused")),
-        (["", "", ""], ("not served", "customers are NOT served: no answer")),
+        (["", "", ""], ("not served", "customers are NOT served: no response")),
         (["ok", "fail"], ("in part", "some customers are not served: 1 of 2 failed: connection refused")),
     ],
 )
-def test_it_says_what_has_come_since_the_last_look(outcomes, told):
+def test_the_state_reflects_the_attempts_since_the_last_poll(outcomes, told):
     observed = Observed()
     observed.tried("fail", "ok")
     observed.look()
@@ -52,7 +52,7 @@ def test_it_says_what_has_come_since_the_last_look(outcomes, told):
     assert observed.look() == told
 
 
-def test_the_worst_way_in_is_named():
+def test_the_worst_endpoint_is_named():
     observed = Observed("proxy")
     observed.tried("ok")
     assert observed.look()[0] == "unknown", "nothing is known of the proxy"
@@ -60,7 +60,7 @@ def test_the_worst_way_in_is_named():
     assert observed.look()[1] == "customers are NOT served (through the proxy): connection refused"
 
 
-def test_old_news_and_an_observer_out_of_reach_are_unknown():
+def test_stale_results_and_an_unreachable_observer_give_an_unknown_state():
     observed = Observed()
     observed.tried("ok")
     assert [observed.look()[0] for _ in range(6)] == [*["served"] * 5, "unknown"]
