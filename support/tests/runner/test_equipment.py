@@ -47,7 +47,7 @@ def test_the_reason_for_a_rejected_pod_is_reported(monkeypatch: pytest.MonkeyPat
     with pytest.raises(Refusal, match=f"may not run in the namespace holdfast: {REFUSED}"):
         job.Job(api.cluster(), "suite").await_pod([], 1)
     api.failing["events"] = ApiError(403, "Forbidden", "events")
-    with pytest.raises(Refusal, match="no pod was made"):
+    with pytest.raises(Refusal, match="no pod was created"):
         job.Job(api.cluster(), "suite").await_pod([], 0.1)
 
 

@@ -141,7 +141,7 @@ def feature(folder: Path, *steps: str) -> str:
             None,
             {
                 "When the salesperson parks a basket": "",
-                "When the operator asks which clusters are fit for stops": "defined for persys-cloud, not for bud-stack",
+                "When the operator asks which clusters are fit for stops": "for persys-cloud, not for bud-stack",
             },
         ),
     ],
