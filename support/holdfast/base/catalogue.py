@@ -1,4 +1,4 @@
-"""The catalogue of promises under features/requirements: which ids exist, and what each one says."""
+"""Reads and validates the catalogues of promises in features/requirements."""
 
 from __future__ import annotations
 
@@ -13,9 +13,18 @@ from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import feature_dirs
 
-_TEXTS = ("id", "title", "capability", "harm", "source", "priority", "limit", "tests")  # the keys that are read
-_PART_TEXTS = {"how", "tag", "fallback_tag", "includes", "untested"}
-_HARMS = ("none", "disruptive", "destructive")
+_PROMISE_TEXT_KEYS = (
+    "id",
+    "title",
+    "capability",
+    "harm",
+    "source",
+    "priority",
+    "limit",
+    "tests",
+)  # the keys that are read
+_PART_TEXT_KEYS = {"how", "tag", "fallback_tag", "includes", "untested"}
+_HARM_LEVELS = ("none", "disruptive", "destructive")
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,12 +35,12 @@ class Promise:
     title: str
     capability: str = "The suite itself"
     harm: str = "none"  # none | disruptive | destructive
-    source: str = ""  # where the owner asked for it
+    source: str = ""  # where the product owner's document asks for it
     priority: str = ""
     limit: str = ""
-    system: str = ""  # the folder of features that keeps it, which the catalogue is named after
-    tests: str = ""  # of the project itself, which cover it where no feature does
-    # Where one scenario serves several promises: words of the Then steps that judge this one.
+    system: str = ""  # the folder with its features, which is also the name of the catalogue file
+    tests: str = ""  # holdfast's own tests that cover it, if no feature does
+    # If one scenario tests several promises: phrases from the Then steps that check this one.
     judged_by: Sequence[str] = ()
     formerly: Mapping[str, str] = field(default_factory=dict, hash=False)  # name of an earlier scenario -> today's
     untested: str = ""  # what `tests` do not cover
@@ -39,14 +48,14 @@ class Promise:
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """Something that the owner's document asks for, and what stands for it in the report."""
+    """An item in a product owner's requirements document, and the promises that cover it."""
 
     system: str
     group: str  # the document's own heading
     name: str
     promises: tuple[str, ...]
-    how: str = ""  # what is done otherwise than the document says
-    tag: str = ""  # by which its scenarios are run alone
+    how: str = ""  # how the tests deviate from the document
+    tag: str = ""  # the tag that selects only its scenarios
     tag_is_fallback: bool = False  # written as `fallback_tag`: a team's own tag of the same name wins
     includes: str = ""  # the heading under which the document lists the tests of this script
     untested: str = ""  # what the document asks for here and has never been run
@@ -54,34 +63,37 @@ class Part:
 
 @cache
 def promises(folder: Path | None = None) -> Mapping[str, Promise]:
-    """All promises by id, of every system that has a catalogue. Raises Refusal USAGE when one has a mistake."""
-    found: dict[str, Promise] = {}
+    """Return the promises of all catalogues by id. Raises Refusal if a catalogue is invalid."""
+    by_id: dict[str, Promise] = {}
     for system, body in _catalogues(folder):
         for entry in body["requirements"]:
-            texts = {key: entry[key] for key in _TEXTS if key in entry}
+            texts = {key: entry[key] for key in _PROMISE_TEXT_KEYS if key in entry}
             judged_by, formerly = tuple(entry.get("judged_by", ())), entry.get("formerly", {})
             texts["untested"] = str(entry.get("untested", ""))
-            found[entry["id"]] = Promise(**texts, system=system, judged_by=judged_by, formerly=formerly)
-    return found
+            by_id[entry["id"]] = Promise(**texts, system=system, judged_by=judged_by, formerly=formerly)
+    return by_id
 
 
 def document(folder: Path | None = None) -> list[Part]:
-    """Every part of the owners' documents, in their order: a list of promises, or {ids: [...], how: ..., tag: ...}."""
-    found = []
+    """Return every item of the requirements documents that the catalogues map to promises, in document order.
+
+    In a catalogue, an item is a list of promise ids, or `{ids: [...], how: ..., tag: ...}`.
+    """
+    all_parts = []
     for system, body in _catalogues(folder):
         for group, parts in body.get("document", {}).items():
             for name, entry in parts.items():
-                found.append(_part(system, str(group), str(name), entry, body["document"]))
-    return found
+                all_parts.append(_build_part(system, str(group), str(name), entry, body["document"]))
+    return all_parts
 
 
-def _part(system: str, group: str, name: str, entry: Any, groups: Mapping[str, Any]) -> Part:
+def _build_part(system: str, group: str, name: str, entry: Any, groups: Mapping[str, Any]) -> Part:
     """Build a part from its YAML. Its promises are its own `ids` and those under the heading that it `includes`."""
     keys = entry if isinstance(entry, dict) else {}
-    ids = _own_ids(entry)
+    ids = _listed_ids(entry)
     if "includes" in keys:
         for included in groups[keys["includes"]].values():
-            ids += _own_ids(included)
+            ids += _listed_ids(included)
     return Part(
         system,
         group,
@@ -95,7 +107,8 @@ def _part(system: str, group: str, name: str, entry: Any, groups: Mapping[str, A
     )
 
 
-def _own_ids(entry: Any) -> list[str]:
+def _listed_ids(entry: Any) -> list[str]:
+    """Return the promise ids that a document item lists itself, without those that it `includes`."""
     return list(entry.get("ids", ()) if isinstance(entry, dict) else entry)
 
 
@@ -118,32 +131,50 @@ def selections(disabled_fallbacks: Collection[str] = ()) -> Mapping[str, Sequenc
 
 @cache
 def _catalogues(folder: Path | None) -> Sequence[tuple[str, Any]]:
-    """The content of each file, shipped and the workspace's, with the system that it is named after."""
-    found: dict[Path, Any] = {}
-    homes: dict[str, str] = {}
-    folders = [folder] if folder else [home / "requirements" for home in feature_dirs()]
-    for file in (one for home in folders for one in sorted(home.glob("[!.]*.yaml"))):  # no editor's files
-        try:
-            read = yaml_files.read(file, unquoted=lambda value, text, _: "" if value is None else text)  # all is text
-            mistake = next(read.mistakes("it"), "") or next(_mistakes(read.body, file.name, homes), "")
-        except yaml_files.Unreadable as error:
-            mistake = f"{error}."
-        if mistake:
-            raise _refusal(file, mistake)
-        found[file] = read.body
-    for file, body in found.items():
-        for told in (told for parts in body.get("document", {}).values() for told in parts.values()):
-            for unknown in (one for one in _own_ids(told) if one not in homes):
-                raise _refusal(file, f"`document` names {unknown}, which is no promise.")
-    return [(file.stem, body) for file, body in found.items()]
+    """Return the system name and validated content of each catalogue file. Raises Refusal for an invalid one.
+
+    Without a folder, read the shipped catalogues and those of the workspace.
+    """
+    bodies: dict[Path, Any] = {}
+    file_by_id: dict[str, str] = {}
+    directories = [folder] if folder else [features / "requirements" for features in feature_dirs()]
+    for directory in directories:
+        for file in sorted(directory.glob("[!.]*.yaml")):  # skips the hidden files of editors
+            bodies[file] = _read_catalogue(file, file_by_id)
+    for file, body in bodies.items():
+        for _, entry in _document_entries(body.get("document", {})):
+            for promise_id in _listed_ids(entry):
+                if promise_id not in file_by_id:
+                    raise _invalid_catalogue_error(
+                        file, f"`document` names {promise_id}, which is not the id of any promise."
+                    )
+    return [(file.stem, body) for file, body in bodies.items()]
 
 
-def _refusal(file: Path, mistake: str) -> Refusal:
+def _read_catalogue(file: Path, file_by_id: dict[str, str]) -> Any:
+    """Return a catalogue's content with all values as text, and add its ids to `file_by_id`. Raises Refusal."""
+    try:
+        parsed = yaml_files.read(file, unquoted=lambda value, text, _: "" if value is None else text)
+        mistake = next(parsed.mistakes("it"), "") or next(_validate_catalogue(parsed.body, file.name, file_by_id), "")
+    except yaml_files.Unreadable as error:
+        mistake = f"{error}."
+    if mistake:
+        raise _invalid_catalogue_error(file, mistake)
+    return parsed.body
+
+
+def _document_entries(groups: Mapping[str, Any]) -> Iterator[tuple[str, Any]]:
+    """Yield the name and the YAML value of each item under all headings of a catalogue's `document`."""
+    for parts in groups.values():
+        yield from parts.items()
+
+
+def _invalid_catalogue_error(file: Path, mistake: str) -> Refusal:
     return Refusal(f"The catalogue {file} has a mistake: {mistake}", "", ExitCode.USAGE)
 
 
-def _mistakes(body: Any, file: str, homes: dict[str, str]) -> Iterator[str]:
-    """What is wrong with one file; `homes` has the file of each id so far, and gets those of this one."""
+def _validate_catalogue(body: Any, file: str, file_by_id: dict[str, str]) -> Iterator[str]:
+    """Yield a message for each error in one catalogue file, and add its ids to `file_by_id` to detect duplicates."""
     if not isinstance(body, dict) or not isinstance(body.get("requirements"), list):
         yield "it needs the key `requirements`, with a list of promises below it."
         return
@@ -152,45 +183,58 @@ def _mistakes(body: Any, file: str, homes: dict[str, str]) -> Iterator[str]:
             yield f"promise number {number} needs keys, such as {{id: WB-900, title: ...}}."
             continue
         name = str(entry.get("id") or f"promise number {number}")
-        yield from (f"{name} {mistake}." for mistake in _mistakes_of_promise(entry))
-        if name in homes:
-            yield f"{name} occurs twice, first in {homes[name]}. Give one of them another id."
-        homes[name] = file
-    yield from _mistakes_of_document(body.get("document", {}))
+        yield from (f"{name} {mistake}." for mistake in _validate_promise(entry))
+        if name in file_by_id:
+            yield f"{name} occurs twice, first in {file_by_id[name]}. Give one of them another id."
+        file_by_id[name] = file
+    yield from _validate_document(body.get("document", {}))
 
 
-def _mistakes_of_promise(entry: Mapping[str, Any]) -> Iterator[str]:
-    """Other keys are notes for readers, unless they look like one that is read."""
-    for key in [key for key in entry if key not in (*_TEXTS, "evidence", "refusal", "judged_by", "formerly")]:
-        for meant in difflib.get_close_matches(key.lower(), _TEXTS, n=1, cutoff=0.75):
-            if meant not in entry:
-                yield f"has the key {key!r}: write {meant!r}"
+def _validate_promise(entry: Mapping[str, Any]) -> Iterator[str]:
+    """Yield a message for each error in one promise. Unknown keys are allowed as notes, unless they look
+    like typos.
+    """
+    for key in [
+        key for key in entry if key not in (*_PROMISE_TEXT_KEYS, "evidence", "refusal", "judged_by", "formerly")
+    ]:
+        for intended_key in difflib.get_close_matches(key.lower(), _PROMISE_TEXT_KEYS, n=1, cutoff=0.75):
+            if intended_key not in entry:
+                yield f"has the key {key!r}: write {intended_key!r}"
     yield from (f"lacks {key!r}" for key in ("id", "title") if not entry.get(key))
-    yield from (
-        f"needs text as its {key}: put it in quotes" for key in _TEXTS if not isinstance(entry.get(key, ""), str)
-    )
-    for key, form, example in (("judged_by", list, "[is still there]"), ("formerly", dict, "{old name: new name}")):
-        told = entry.get(key, form())
-        texts = [*told, *(told.values() if isinstance(told, dict) else ())] if isinstance(told, form) else [None]
-        if not all(isinstance(one, str) and one for one in texts):
-            yield f"needs texts as its {key}, such as {example}"
+    for key in _PROMISE_TEXT_KEYS:
+        if not isinstance(entry.get(key, ""), str):
+            yield f"needs text as its {key}: put it in quotes"
+    collections = (("judged_by", list, "[is still there]"), ("formerly", dict, "{old name: new name}"))
+    for key, expected_type, example in collections:
+        value = entry.get(key, expected_type())
+        if not isinstance(value, expected_type) or not _has_only_strings(value):
+            yield f"needs strings as its {key}, such as {example}"
     if len(str(entry.get("id")).split()) > 1:
-        yield "has a space in its id, which no tag can have"
-    if entry.get("harm", "none") not in _HARMS:
-        yield f"has the harm {entry['harm']!r}; it may be {', '.join(_HARMS)}"
+        yield "has a space in its id, so the id cannot be used as a tag"
+    if entry.get("harm", "none") not in _HARM_LEVELS:
+        yield f"has the harm {entry['harm']!r}; use one of: {', '.join(_HARM_LEVELS)}"
 
 
-def _mistakes_of_document(groups: Any) -> Iterator[str]:
+def _has_only_strings(collection: Any) -> bool:
+    """Return whether all items of a list, or all keys and values of a dict, are non-empty strings."""
+    items = list(collection)
+    if isinstance(collection, dict):
+        items.extend(collection.values())
+    return all(isinstance(item, str) and item for item in items)
+
+
+def _validate_document(groups: Any) -> Iterator[str]:
+    """Yield a message for each error in a catalogue's `document` section."""
     if not isinstance(groups, dict) or not all(isinstance(parts, dict) for parts in groups.values()):
-        yield "`document` needs headings, each with its parts by name."
+        yield "`document` must map each heading to its named parts, such as {Heading: {Part: [WB-900]}}."
         return
-    for name, told in (part for parts in groups.values() for part in parts.items()):
-        beside = dict(told) if isinstance(told, dict) else {"ids": told}
-        ids = beside.pop("ids", [] if "includes" in beside else None)
-        texts = isinstance(ids, list) and all(isinstance(one, str) for one in (*ids, *beside.values()))
-        if not texts or beside.keys() - _PART_TEXTS:
+    for name, entry in _document_entries(groups):
+        options = dict(entry) if isinstance(entry, dict) else {"ids": entry}
+        ids = options.pop("ids", [] if "includes" in options else None)
+        all_strings = isinstance(ids, list) and all(isinstance(value, str) for value in (*ids, *options.values()))
+        if not all_strings or options.keys() - _PART_TEXT_KEYS:
             yield f"the part {name!r} of `document` needs a list of ids, or {{ids: [...], how: ..., tag: ...}}."
-        elif "includes" in beside and beside["includes"] not in groups:
-            yield f"the part {name!r} includes {beside['includes']!r}, which is not a heading of `document`."
-        elif {"tag", "fallback_tag"} <= beside.keys():
+        elif "includes" in options and options["includes"] not in groups:
+            yield f"the part {name!r} includes {options['includes']!r}, which is not a heading of `document`."
+        elif {"tag", "fallback_tag"} <= options.keys():
             yield f"the part {name!r} has both `tag` and `fallback_tag`. Remove one of them."

@@ -13,7 +13,7 @@ Action = Callable[[], None]
 
 @dataclass(frozen=True, slots=True)
 class Undone:
-    """One clean-up that was tried."""
+    """The result of one cleanup action. `kept` means that it was skipped because the user wants to keep the data."""
 
     name: str
     seconds: float
@@ -21,53 +21,58 @@ class Undone:
     kept: bool = False
 
     def __str__(self) -> str:
-        end = "kept" if self.kept else f"failed: {self.error}" if self.error else "done"
-        return f"{self.seconds:6.2f} s  {self.name}: {end}"
+        if self.kept:
+            outcome = "kept"
+        elif self.error:
+            outcome = f"failed: {self.error}"
+        else:
+            outcome = "done"
+        return f"{self.seconds:6.2f} s  {self.name}: {outcome}"
 
 
 class CleanUpFailed(ExplainedError):
-    """Something could not be undone; the first line names it, the others follow."""
+    """One or more cleanup actions failed. The headline names the first, and the notes name the others."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Registered:
+class _RegisteredAction:
     name: str
     action: Action
     keepable: bool
 
 
 class CleanUps:
-    """The stack of one scenario."""
+    """The stack of cleanup actions of one scenario."""
 
     def __init__(self) -> None:
-        self._stack: list[_Registered] = []
-        self.registered = 0  # how many there have been
+        self._stack: list[_RegisteredAction] = []
+        self.registered = 0  # the number of actions added so far, including those that have run
 
     def add(self, name: str, action: Action, *, keepable: bool = False) -> None:
-        """Registers an action under a name; `keepable` is left out when the user wants to look at what remains."""
-        self._stack.append(_Registered(name, action, keepable))
+        """Register a cleanup action. A `keepable` one is skipped if the user wants to inspect the test data."""
+        self._stack.append(_RegisteredAction(name, action, keepable))
         self.registered += 1
 
     def renew(self, name: str, action: Action) -> None:
-        """Registers an action in the place of an earlier one of that name, so that it comes before all others."""
+        """Replace any action of this name with a new one, which will run before all that are registered so far."""
         self._stack = [entry for entry in self._stack if entry.name != name]
         self.add(name, action)
 
     def run(self, *, keep: bool = False) -> list[Undone]:
-        """Undoes everything, last first; an action that fails does not stop the others."""
-        done: list[Undone] = []
+        """Run all cleanup actions, newest first, even if some fail. With `keep`, skip the keepable ones."""
+        results: list[Undone] = []
         while self._stack:
             entry = self._stack.pop()
             if keep and entry.keepable:
-                done.append(Undone(entry.name, 0.0, kept=True))
+                results.append(Undone(entry.name, 0.0, kept=True))
                 continue
-            done.append(_try(entry))
-        return done
+            results.append(_run_action(entry))
+        return results
 
 
-def raise_first(done: list[Undone]) -> None:
-    """Raises what went wrong: a broken promise as it is, anything else as CleanUpFailed; nothing when all went well."""
-    errors = [(entry.name, entry.error) for entry in done if entry.error]
+def raise_first(results: list[Undone]) -> None:
+    """Raise the first broken promise among the cleanup results, or CleanUpFailed if there are only other errors."""
+    errors = [(entry.name, entry.error) for entry in results if entry.error]
     for _, error in errors:
         if isinstance(error, AssertionError):
             raise error
@@ -78,10 +83,11 @@ def raise_first(done: list[Undone]) -> None:
         raise CleanUpFailed(explanation) from errors[0][1]
 
 
-def _try(entry: _Registered) -> Undone:
+def _run_action(entry: _RegisteredAction) -> Undone:
+    """Run one cleanup action, and return its duration and any exception that it raised."""
     started = time.monotonic()
     try:
         entry.action()
-    except Exception as error:  # kept and raised when the others have had their turn
+    except Exception as error:  # raised later, after the other actions have run
         return Undone(entry.name, time.monotonic() - started, error)
     return Undone(entry.name, time.monotonic() - started)

@@ -23,7 +23,7 @@ class ExitCode(IntEnum):
     OK = 0
     PROMISE_BROKEN = 1
     USAGE = 2
-    NO_PLATFORM = 10  # no kubeconfig, or the API server does not answer
+    NO_PLATFORM = 10  # no kubeconfig, or the API server does not respond
     WRONG_CONTEXT = 11
     MISSING_RIGHT = 12
     UNKNOWN_TAG = 13
@@ -33,7 +33,7 @@ class ExitCode(IntEnum):
     IN_THE_WAY = 17  # another cluster or another run occupies what is needed
     UNSAFE_TARGET = 18
     NOTHING_RUN = 19
-    BUILD_FAILED = 20  # a registry is away or a build step ended with an error
+    BUILD_FAILED = 20  # a registry is unavailable or a build step failed
     PLATFORM_FAILED = 21  # the platform did not become ready
     STOPPED = 22  # a stop condition of the profile has tripped, or could not be read
     INTERRUPTED = 130  # 128 + SIGINT, as shells report it
@@ -67,12 +67,14 @@ class ExplainedError(Exception):
             vars(self)["explanation"] = explanation
 
     def _fields_of(self, message: str) -> Explanation:
+        """Return the stored explanation if it still matches the message, and otherwise parse the message."""
         # A plugin may have changed `args`, or overridden `__str__`. Then its text counts.
         if isinstance(self._explanation, Explanation) and message == self._explained_message:
             return self._explanation
         return parse_message(message)
 
     def _explain(self, explanation: Explanation) -> None:
+        """Store the explanation, and use its rendered text as the error's message."""
         self.set_explained_message(str(explanation), explanation)
 
     def set_explained_message(self, message: str, explanation: Explanation) -> None:
@@ -91,6 +93,7 @@ class ExplainedError(Exception):
 
 
 def _restore_error(error_class: type[ExplainedError], args: tuple[object, ...]) -> ExplainedError:
+    """Recreate an error for pickle or copy without calling its constructor."""
     error = error_class.__new__(error_class)
     error.args = args
     return error
@@ -110,10 +113,11 @@ class Broken(ExplainedError, AssertionError):
             self.whole = message if was_cut else ""
 
     def _explain(self, explanation: Explanation) -> None:
-        whole = str(explanation)
+        """Store the explanation, and use its shortened text as the error's message."""
+        full = str(explanation)
         short = str(shorten(explanation))
         self.set_explained_message(short, explanation)
-        self.whole = whole if is_cut(short, whole) else ""
+        self.whole = full if is_cut(short, full) else ""
 
 
 class Unknown(ExplainedError):
@@ -121,12 +125,12 @@ class Unknown(ExplainedError):
 
 
 class AccessDenied(Unknown):
-    """A server rejects the suite's credentials. `certain`: it said so explicitly, so retrying is useless."""
+    """A server rejected holdfast's credentials. `certain` means that it did so explicitly, so a retry is useless."""
 
     def __init__(self, message: str | Explanation, *, certain: bool, store: str = "") -> None:
         super().__init__(message)
         self.certain = certain
-        self.store = store  # its name, if the headline says only that the suite cannot log in to it
+        self.store = store  # the store's name, if the headline says only that holdfast cannot log in to it
 
 
 class Refusal(ExplainedError):
@@ -153,7 +157,7 @@ class Refusal(ExplainedError):
 
 
 def unsafe_target(sentence: str | Explanation, remedy: str) -> Refusal:
-    """The Refusal of a fault that is not safe to inject."""
+    """Return the error to raise when a fault is not safe to inject. `sentence` says why, and `remedy` what to do."""
     return Refusal(sentence, remedy, ExitCode.UNSAFE_TARGET)
 
 
@@ -182,7 +186,7 @@ def explanation_of(error: BaseException) -> Explanation:
 
 
 def whole_of(error: BaseException | None) -> str:
-    """Return the full messages that were cut, of this error and of those that led to it. Empty if none was."""
+    """Return the full text of each shortened message in this error's chain of causes, or "" if none was shortened."""
     messages = []
     while error is not None:
         if isinstance(error, Broken) and error.whole:

@@ -1,4 +1,4 @@
-"""The suite's only assertion: a value, a matcher of ours, and the sentence that its reader gets when it is broken."""
+"""holdfast's assertion function, which checks a value against a Hamcrest matcher."""
 
 from __future__ import annotations
 
@@ -15,9 +15,11 @@ T = TypeVar("T")
 
 
 def expect(actual: T, matcher: Matcher[T], reason: str, look_at: str = "") -> None:
-    """Raises Broken when `actual` is not as promised: first the owner's sentence, then what an engineer needs.
+    """Assert that `actual` matches, and raise Broken if it does not.
 
-    Raises TypeError when `matcher` is no matcher, which would otherwise pass for ever.
+    `reason` becomes the failure's headline, so write it for a product owner, without a full stop. `look_at` optionally
+    tells an engineer where to investigate. Raises TypeError if `matcher` is not a matcher, because such an assertion
+    would always pass.
     """
     if not isinstance(matcher, Matcher):
         raise TypeError(f"expect() needs a matcher, not {type(matcher).__name__}: {matcher!r}")

@@ -49,7 +49,7 @@ def _as_tuple(items: object) -> tuple[Any, ...]:
     return tuple(items)
 
 
-_set = object.__setattr__  # lets a frozen dataclass normalise its arguments
+_set_frozen_field = object.__setattr__  # lets a frozen dataclass normalise its arguments
 
 
 @runtime_checkable
@@ -77,7 +77,7 @@ class Detail:
     text: str
 
     def __post_init__(self) -> None:
-        _set(self, "text", str(self.text))
+        _set_frozen_field(self, "text", str(self.text))
 
     def __str__(self) -> str:
         return labelled(self.label, self.text) if self.label else self.text
@@ -96,15 +96,15 @@ class Suggestion:
     codes: Sequence[str] = field(default=(), compare=False)  # of the findings that it fixes, which `text` names too
 
     def __post_init__(self) -> None:
-        _set(self, "text", " ".join(self.text.split()))
-        _set(self, "codes", _as_tuple(self.codes))
+        _set_frozen_field(self, "text", " ".join(self.text.split()))
+        _set_frozen_field(self, "codes", _as_tuple(self.codes))
 
     def entry(self, label: str) -> Detail:
-        """Return the labelled sentence, with the lines to paste indented below it."""
+        """Return this suggestion as a labelled entry, with its command or YAML indented below the text."""
         return Detail(label, f"\n{INDENT}".join([self.text, *self.copy.splitlines()]))
 
     def lines(self, label: str) -> Iterator[str]:
-        """Yield the lines of `entry`."""
+        """Yield the lines that show this suggestion under the given label."""
         yield from str(self.entry(label.rstrip(": "))).split("\n")
 
 
@@ -119,7 +119,7 @@ class Advice:
     def __post_init__(self) -> None:
         for name in ("changes", "look_at"):
             items = _as_tuple(getattr(self, name))
-            _set(self, name, tuple(Suggestion(item) if isinstance(item, str) else item for item in items))
+            _set_frozen_field(self, name, tuple(Suggestion(item) if isinstance(item, str) else item for item in items))
 
     def __bool__(self) -> bool:
         return bool(self.changes or self.prove or self.look_at)
@@ -130,7 +130,7 @@ class Advice:
         return Advice(tuple(changes), later.prove or self.prove, tuple(places))
 
     def entries(self) -> list[Detail]:
-        """Return the last entries of a failure's message."""
+        """Return the advice as labelled entries, which form the end of a failure's message."""
         entries = [change.entry(CHANGE) for change in self.changes]
         if self.prove:
             entries.append(Detail(PROVE, self.prove))
@@ -138,7 +138,7 @@ class Advice:
         return entries
 
     def lines(self) -> list[str]:
-        """Return the last lines of a failure's message."""
+        """Return the advice as lines of text, which form the end of a failure's message."""
         lines: list[str] = []
         for entry in self.entries():
             lines.extend(str(entry).split("\n"))
@@ -185,24 +185,26 @@ class Explanation:
     meanwhile: Sequence[str] = ()  # what the diagnosis found that may be unrelated
 
     def __post_init__(self) -> None:
-        _set(self, "headline", str(self.headline))
+        _set_frozen_field(self, "headline", str(self.headline))
         findings = list(_as_tuple(self.findings))
         for finding in findings:
             if not isinstance(finding, CitedFinding):
                 raise TypeError(f"`findings` takes findings, not {type(finding).__name__}: use `causes` for text")
-        _set(self, "observations", _as_tuple(self.observations))
+        _set_frozen_field(self, "observations", _as_tuple(self.observations))
         if starts_with_slow_settings(self.observations):
-            _set(self, "blames_settings", True)
+            _set_frozen_field(self, "blames_settings", True)
         for name in ("causes", "observations", "remedies", "known_defects", "meanwhile"):
             items = _as_tuple(getattr(self, name))
             findings.extend(findings_among(items))
-            _set(self, name, tuple(complaint_text(item) for item in items))
+            _set_frozen_field(self, name, tuple(complaint_text(item) for item in items))
         # By identity, because findings about different workloads can have the same text.
-        _set(self, "findings", tuple({id(finding): finding for finding in findings}.values()))
+        _set_frozen_field(self, "findings", tuple({id(finding): finding for finding in findings}.values()))
         for name in ("context", "details", "notes"):
             items = _as_tuple(getattr(self, name))
-            _set(self, name, tuple(item if isinstance(item, Detail) else Detail("", item) for item in items))
-        _set(self, "timeline", _as_tuple(self.timeline))
+            _set_frozen_field(
+                self, name, tuple(item if isinstance(item, Detail) else Detail("", item) for item in items)
+            )
+        _set_frozen_field(self, "timeline", _as_tuple(self.timeline))
         if not isinstance(self.advice, Advice):
             raise TypeError(f"`advice` takes an Advice, not {type(self.advice).__name__}: use `remedies` for text")
 
@@ -260,22 +262,22 @@ class Explanation:
         )
 
     def quoted(self, label: str = "") -> list[Detail]:
-        """Return all of this as details for another explanation, with the label before the headline."""
+        """Return this explanation as details to embed in another one. The headline gets the given label."""
         return [Detail(label, self.headline), *self.entries()]
 
 
 def labelled(label: str, text: str) -> str:
-    """Return one line of a failure's message."""
+    """Return "Label: text", padded so that the texts of all lines start in the same column."""
     return f"{label}: ".ljust(len(INDENT)) + text
 
 
 def findings_among(complaints: Iterable[object]) -> list[CitedFinding]:
-    """Return the complaints that are findings."""
+    """Return those of a matcher's complaints that are configuration findings rather than plain strings."""
     return [complaint for complaint in complaints if _is_finding(complaint)]
 
 
 def starts_with_slow_settings(complaints: Sequence[object]) -> bool:
-    """Return whether the most important complaint is that the settings alone exceed the limit."""
+    """Return whether the first complaint says that the configured timeouts alone exceed the promised limit."""
     return bool(complaints) and isinstance(complaints[0], SlowSettings)
 
 
@@ -287,7 +289,7 @@ def complaint_text(complaint: object) -> str:
 
 
 def distinct_complaints(complaints: Iterable[str]) -> list[str]:
-    """Return the first complaint with each text. Findings stay findings."""
+    """Return the complaints without duplicates, keeping the first object that has each text."""
     by_text: dict[str, str] = {}
     for complaint in complaints:
         by_text.setdefault(complaint_text(complaint), complaint)

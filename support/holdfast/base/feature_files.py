@@ -1,4 +1,4 @@
-"""Feature files as they lie there, also half-written ones: what can be read is read, the rest is named in a line."""
+"""Finds and parses feature files. A malformed file gives a one-line error, and does not affect the others."""
 
 from __future__ import annotations
 
@@ -19,54 +19,60 @@ from holdfast.base.paths import feature_dirs, is_own, shipped_dir, workspace_dir
 from holdfast.base.releases import table
 from holdfast.base.topics import ALL, TOPICS
 
-_MARKS = (
+_BYTE_ORDER_MARKS = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "utf-32"),
     ((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE), "utf-16"),
 )
-# The first word of a line between what cannot be seen: a tab, a no-break space, a character without width.
+# A line's first word, with any invisible characters around it: tabs, no-break spaces or zero-width characters.
 _KEYWORD = re.compile(r"^(\s*)[\u200b\u2060\ufeff]*([^\s|]+)\s+")
 
 
 class Unreadable(Exception):
-    """A file that holds no feature that behave could run: a sentence with the place and the reason."""
+    """A feature file cannot be parsed. The message gives the file, the line and the reason."""
 
     def __init__(self, file: Path, line: int, why: str) -> None:
-        shown = file.relative_to(workspace_dir()) if file.is_relative_to(workspace_dir()) else file
-        super().__init__(f"{shown}:{line} cannot be read: {why}.")
+        display_path = file.relative_to(workspace_dir()) if file.is_relative_to(workspace_dir()) else file
+        super().__init__(f"{display_path}:{line} cannot be read: {why}.")
         self.line = line
         self.why = why
 
 
 class Described(str):
-    """A line of a description that knows its number."""
+    """A line of a feature's or scenario's description, with its line number."""
 
     line: int
 
 
 class _Parser(Parser):  # type: ignore[misc]
-    """behave's own, which also takes any space behind a keyword, and refuses what it would silently cut off."""
+    """behave's parser, changed to accept any whitespace after a keyword, and to reject input that it would drop."""
 
     def action(self, line: str) -> None:
-        """Reads the next line."""
+        """Parse the next line, and record its line number if it is part of a description."""
         if self.state != State.MULTILINE_TEXT:
             line = _KEYWORD.sub(r"\1\2 ", line, count=1)
             if line.lstrip().startswith("|") and not line.rstrip().endswith("|"):
-                raise Unreadable(Path(self.filename), self.line, 'a row of a table ends with "|"')
-        holder = self.statement or self.feature
-        before = len(holder.description) if holder else 0
+                raise Unreadable(Path(self.filename), self.line, 'a table row must end with "|"')
+        element = self.statement or self.feature
+        previous_length = len(element.description) if element else 0
         super().action(line)
-        if holder and len(holder.description) > before:
-            holder.description[-1] = described = Described(holder.description[-1])
+        if element and len(element.description) > previous_length:
+            element.description[-1] = described = Described(element.description[-1])
             described.line = self.line
 
     def parse_tags(self, line: str) -> list[Any]:
-        """The tags of a line; those of an earlier release get today's names, and topics make way for a team's own."""
+        """Parse a line of tags, and replace the tags of earlier releases with their current names.
+
+        In a shipped feature, a topic tag gets the prefix "all." if the team's features use the same tag.
+        """
         tags = super().parse_tags(line)
-        shipped = TOPICS.keys() & tags and not is_own(self.filename)
-        names = {**table("tags"), **{topic: ALL + topic for topic in (teams_topics() if shipped else ())}}
-        return [type(tag)(names.get(tag, tag), tag.line) for tag in tags]
+        new_names = dict(table("tags"))
+        if TOPICS.keys() & tags and not is_own(self.filename):
+            for topic in teams_topics():
+                new_names[topic] = ALL + topic
+        return [type(tag)(new_names.get(tag, tag), tag.line) for tag in tags]
 
     def parse(self, text: str, filename: str) -> Any:
+        """Parse a feature, and add its tags from own_needs.yaml. Raises Unreadable for an unclosed doc string."""
         feature = super().parse(text, filename)
         if self.state == State.MULTILINE_TEXT:
             raise Unreadable(Path(filename), self.multiline_start, f"{self.multiline_terminator} is never closed")
@@ -76,42 +82,45 @@ class _Parser(Parser):  # type: ignore[misc]
 
 
 def teams_topics() -> frozenset[str]:
-    """Those of the topics that are tags of the workspace's own features."""
-    return _topics_below(workspace_dir() / "features")
+    """Return the topic tags, such as "failover", that the team's own features use."""
+    return _find_topic_tags(workspace_dir() / "features")
 
 
 @cache
-def _topics_below(folder: Path) -> frozenset[str]:
-    """By the text, so that a file with a mistake counts, too."""
-    found: set[str] = set()
-    for file in filter(is_own, _files(folder)):
+def _find_topic_tags(folder: Path) -> frozenset[str]:
+    """Return the topic tags in the team's features below a folder. It searches the text, so malformed files count."""
+    tags: set[str] = set()
+    for file in filter(is_own, _find_feature_files(folder)):
         with contextlib.suppress(OSError):
             for line in re.findall(r"^\s*@[^#\n]*", text_of(file, errors="replace"), re.MULTILINE):
-                found.update(re.findall(r"@([^\s@]+)", line))
-    return frozenset(found & TOPICS.keys())
+                tags.update(re.findall(r"@([^\s@]+)", line))
+    return frozenset(tags & TOPICS.keys())
 
 
 def text_of(file: Path, errors: str = "strict") -> str:
-    """The text of a file in UTF-8, or in what its byte order mark says."""
+    """Return a file's text, decoded as UTF-8 unless a byte order mark says otherwise."""
     data = file.read_bytes()
-    return data.decode(next((name for marks, name in _MARKS if data.startswith(marks)), "utf-8-sig"), errors)
+    for marks, encoding in _BYTE_ORDER_MARKS:
+        if data.startswith(marks):
+            return data.decode(encoding, errors)
+    return data.decode("utf-8-sig", errors)
 
 
 def read(file: Path, language: str | None = None) -> Any:
-    """The feature in a file, None when the file is empty. Raises Unreadable."""
+    """Parse a feature file, and return behave's Feature, or None if the file is empty. Raises Unreadable."""
     text = ""
     if language != "en" and file.absolute().is_relative_to(shipped_dir() / "features"):
         language = language if workspace_dir() == shipped_dir() else "en"  # a team's setting is for its own files
     try:
         text = text_of(file)
-        if "\0" in text:  # UTF-16 without its mark
+        if "\0" in text:  # UTF-16 without a byte order mark
             raise Unreadable(file, 1, "it is not UTF-8")
         with contextlib.redirect_stdout(io.StringIO()):  # behave prints a line of its own about a malformed table
             return _Parser(language).parse(text, str(file))
     except ParserError as error:
         line = error.line or 1
-        words = "".join(text.splitlines()[line - 1 : line]).strip()
-        raise Unreadable(file, line, f'"{words}" does not belong there') from error
+        line_text = "".join(text.splitlines()[line - 1 : line]).strip()
+        raise Unreadable(file, line, f'"{line_text}" does not belong there') from error
     except own_needs.Misfit as error:
         raise Unreadable(file, 1, str(error)) from error
     except UnicodeDecodeError as error:
@@ -124,33 +133,37 @@ def read(file: Path, language: str | None = None) -> Any:
 
 
 def shared(file: Path, language: str | None = None) -> Any:
-    """Like `read`, but parsed once for all callers, who must neither run nor change the feature."""
+    """Parse a feature file with caching. Callers share the result, so they must neither run nor change it."""
     try:
-        return _parsed(file.absolute(), language or configured_language(), file.read_bytes(), Path.cwd())
+        return _parse_cached(file.absolute(), language or configured_language(), file.read_bytes(), Path.cwd())
     except OSError as error:
         raise Unreadable(file, 1, str(error.strerror)) from error
 
 
 @lru_cache(maxsize=1024)
-def _parsed(file: Path, language: str, _content: bytes, _cwd: Path) -> Any:
-    """behave keeps locations relative to the working directory, so that is a part of the key."""
+def _parse_cached(file: Path, language: str, _content: bytes, _cwd: Path) -> Any:
+    """Parse a feature file. The unused arguments are part of the cache key.
+
+    The working directory matters because behave stores locations relative to it.
+    """
     return read(file, language)
 
 
 def features_of(folder: Path | None = None) -> Iterator[tuple[Path, Any]]:
-    """The `shared` features below a folder (default: shipped and own) with their files, except unreadable ones."""
-    return _readable_features(_files(folder))
+    """Yield the path and cached feature of each valid file below a folder (default: shipped and the team's)."""
+    return _readable_features(_find_feature_files(folder))
 
 
 def features_that_may_run() -> Iterator[tuple[Path, Any]]:
     """Yield the shipped features, and the team's in features/ and in behave's `paths` setting, each with its file."""
     files: dict[Path, Path] = {}
-    for file in (*_files(None), *configured_files()):
+    for file in (*_find_feature_files(None), *configured_files()):
         files.setdefault(file.resolve(), file)
     return _readable_features(files.values())
 
 
 def _readable_features(files: Iterable[Path]) -> Iterator[tuple[Path, Any]]:
+    """Yield the path and cached feature of each file, skipping empty and malformed ones."""
     for file in files:
         try:
             feature = shared(file)
@@ -161,14 +174,18 @@ def _readable_features(files: Iterable[Path]) -> Iterator[tuple[Path, Any]]:
 
 
 def unreadable(folder: Path | None = None) -> Iterator[Unreadable]:
-    """Those files below a folder that `features_of` leaves out."""
-    for file in _files(folder):
+    """Yield the parse error of each malformed feature file below a folder."""
+    for file in _find_feature_files(folder):
         try:
             shared(file)
-        except Unreadable as why:
-            yield why
+        except Unreadable as error:
+            yield error
 
 
-def _files(folder: Path | None) -> list[Path]:
-    homes = [folder] if folder else feature_dirs()
-    return [file for home in homes for file in sorted(home.rglob("*.feature"))]
+def _find_feature_files(folder: Path | None) -> list[Path]:
+    """Return the feature files below a folder, or all shipped and team features if it is None."""
+    directories = [folder] if folder else feature_dirs()
+    files: list[Path] = []
+    for directory in directories:
+        files.extend(sorted(directory.rglob("*.feature")))
+    return files

@@ -1,4 +1,4 @@
-"""The wording that tells an inferred figure or statement from a measured one.
+"""Marks the figures and statements in a report that were inferred rather than measured.
 
 A figure is measured if holdfast observed it on the running system. It is inferred if holdfast concluded it from
 a manifest, a label, a setting or a timestamp. Whatever a report does not mark in this way must be measured.
@@ -18,7 +18,7 @@ def mark_inferred(text: str, source: str) -> str:
 
 
 def mark_inferred_briefly(text: str, source: str) -> str:
-    """Return the text with a one-word note, for a narrow table. An empty source leaves it as it is."""
+    """Append "(inferred)" to the text, for a narrow table. An empty source means measured, and adds nothing."""
     if not source:
         return text
     return f"{text} (inferred)"

@@ -15,109 +15,109 @@ from types import FrameType
 from typing import Protocol
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM)
-ONCE_MORE = "Once more ends it at once; the cluster then takes faults back by itself."
+ONCE_MORE = "Press Ctrl-C again to exit immediately; the cluster then reverts the faults by itself."
 CALLER_VARIABLE = "HOLDFAST_CALLER"  # PID of the parent process with which a run must end
 _PR_SET_PDEATHSIG = 1  # of prctl(2)
-_ONE_PRESS_S = 1.0  # signals within so many seconds are one: `timeout` signals a process and then its group
+_DEBOUNCE_S = 1.0  # signals this close together count as one: `timeout` signals a process and then its group
 _STOPPING = threading.Event()
 Handler = Callable[[int, FrameType | None], None]
 
 
 def is_stopping() -> bool:
-    """Whether a signal has come during the scenario that is cleaned up now."""
+    """Return whether SIGINT or SIGTERM arrived during the current scenario or its cleanup."""
     return _STOPPING.is_set()
 
 
 def debounced(handler: Handler) -> Handler:
-    """The same handler, deaf to the echo of a signal that was passed on by more than one way."""
-    last = -inf
+    """Wrap a signal handler to ignore repeats within a second, because one signal can arrive by several routes."""
+    last_handled_at = -inf
 
     def handle(number: int, frame: FrameType | None) -> None:
-        nonlocal last
-        if (now := time.monotonic()) - last >= _ONE_PRESS_S:
-            last = now
+        nonlocal last_handled_at
+        if (now := time.monotonic()) - last_handled_at >= _DEBOUNCE_S:
+            last_handled_at = now
             handler(number, frame)
 
     return handle
 
 
 def raised(number: int, _frame: FrameType | None) -> None:
-    """A handler that raises KeyboardInterrupt, on which behave ends a scenario cleanly."""
+    """Handle a signal by raising KeyboardInterrupt, which makes behave end the scenario cleanly."""
     _STOPPING.set()
     raise KeyboardInterrupt(signal.Signals(number).name)
 
 
 @contextmanager
-def handled_by(handler: Handler, *, although_ignored: bool = True) -> Iterator[None]:
-    """Handles Ctrl-C and SIGTERM inside the block.
+def handled_by(handler: Handler, *, override_ignored: bool = True) -> Iterator[None]:
+    """Install a handler for SIGINT and SIGTERM during the block. Call this only in the main thread.
 
-    Also where they were ignored before, as by a shell that started this program in the background, unless told
-    otherwise. Only for the main thread.
+    A shell that starts a program in the background may have set these signals to be ignored. They are handled anyway,
+    unless `override_ignored` is false.
     """
-    before = {number: signal.getsignal(number) for number in SIGNALS}
-    changed = {number: old for number, old in before.items() if although_ignored or old is not signal.SIG_IGN}
+    old_handlers = {number: signal.getsignal(number) for number in SIGNALS}
+    replaced = {number: old for number, old in old_handlers.items() if override_ignored or old is not signal.SIG_IGN}
     handler = debounced(handler)
     try:
-        for number in changed:
+        for number in replaced:
             signal.signal(number, handler)
         yield
     finally:
-        for number, old in changed.items():
+        for number, old in replaced.items():
             signal.signal(number, old)
 
 
 @contextmanager
-def put_off(then: Callable[[str], object]) -> Iterator[None]:
-    """Defers a signal until the block ends, then calls `then` with its name; a second signal raises."""
+def put_off(on_signal: Callable[[str], object]) -> Iterator[None]:
+    """Defer SIGINT or SIGTERM until the block ends, then call `on_signal` with its name. A second signal raises."""
     caught: list[str] = []
 
-    def note(number: int, frame: FrameType | None) -> None:
+    def record_signal(number: int, frame: FrameType | None) -> None:
         if caught:
             raised(number, frame)
         caught.append(signal.Signals(number).name)
         _STOPPING.set()
         sys.stderr.write(f"Cleaning up first. {ONCE_MORE}\n")
 
-    with handled_by(note, although_ignored=False):  # Ctrl-C is not for the workers of a parallel run
+    with handled_by(record_signal, override_ignored=False):  # parallel workers must keep ignoring Ctrl-C
         try:
             yield
-        finally:  # also when the clean-up itself has failed: nothing more is to be run
+        finally:  # even if the cleanup failed, so that no further scenario starts
             _STOPPING.clear()
             if caught:
-                then(caught[0])
+                on_signal(caught[0])
 
 
 def end_with_caller() -> None:
-    """Requests SIGTERM when the parent process dies (PR_SET_PDEATHSIG; Linux only)."""
+    """Ask the kernel to send this process SIGTERM when its parent dies (PR_SET_PDEATHSIG; Linux only)."""
     caller = os.environ.pop(CALLER_VARIABLE, "")
     if caller and sys.platform == "linux":
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGTERM.value)
-        if os.getppid() != int(caller):  # it was killed while this one started
+        if os.getppid() != int(caller):  # the parent died while this process was starting
             signal.raise_signal(signal.SIGTERM)
 
 
 class Child(Protocol):
-    """A child process, as `subprocess.Popen` is one."""
+    """A child process, such as a `subprocess.Popen`."""
 
     def terminate(self) -> None:
-        """Sends SIGTERM, unless it has ended."""
+        """Send SIGTERM, unless the process has exited."""
 
     def wait(self) -> int:
-        """Its exit code, or minus the signal that has ended it."""
+        """Wait for the process, and return its exit code, or the negated number of the signal that killed it."""
 
 
 def wait_for(process: Child) -> tuple[int, bool]:
-    """Exit code of a child with a process group of its own, and whether it was interrupted.
+    """Wait for a child in its own process group. Return its exit code, and whether this process was interrupted.
 
-    Every signal to this process, also one that a terminal sends to its foreground group, reaches the child as one
-    SIGTERM: whichever way a run is stopped, it cleans up, and nothing goes on behind its caller's back.
+    Each SIGINT or SIGTERM, including Ctrl-C from a terminal, is forwarded to the child as one SIGTERM. However a run is
+    stopped, it therefore cleans up and does not outlive its caller.
     """
     interrupted = False
 
-    def pass_on(_number: int, _frame: FrameType | None) -> None:
+    def forward_signal(_number: int, _frame: FrameType | None) -> None:
         nonlocal interrupted
         interrupted = True
         process.terminate()
 
-    with handled_by(pass_on):
+    with handled_by(forward_signal):
         return process.wait(), interrupted

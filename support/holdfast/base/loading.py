@@ -1,4 +1,4 @@
-"""Pauses the garbage collector while a process loads what it keeps to its end: modules, features, profiles."""
+"""Pauses the garbage collector while a process loads long-lived objects: modules, features and profiles."""
 
 from __future__ import annotations
 
@@ -9,12 +9,15 @@ from contextlib import contextmanager
 
 @contextmanager
 def loading() -> Iterator[None]:
-    """What exists after the block is never scanned again: not in a fork, whose pages that would copy, nor at exit."""
-    was_on = gc.isenabled()
+    """Pause the garbage collector during the block, then exclude all existing objects from later collections.
+
+    This saves time at exit, and keeps a forked worker from copying memory pages just to scan them.
+    """
+    was_enabled = gc.isenabled()
     gc.disable()
     try:
         yield
     finally:
         gc.freeze()
-        if was_on:
+        if was_enabled:
             gc.enable()

@@ -13,24 +13,26 @@ UNNAMED = "another holdfast command"
 
 
 @contextmanager
-def alone(path: Path, doing: str = UNNAMED, met: Callable[[str], object] = lambda _: None) -> Iterator[None]:
-    """Holds an exclusive lock on a file during the block, and then deletes the file.
+def alone(path: Path, description: str = UNNAMED, met: Callable[[str], object] = lambda _: None) -> Iterator[None]:
+    """Hold an exclusive lock on a file during the block, and then delete the file.
 
-    A second caller waits. Before that, its `met` is called with the holder's `doing` and PID, and may raise instead.
+    `description` is written into the file with the PID. If another process holds the lock, `met` is called with that
+    process's description, and may raise an error. Otherwise this waits for the lock.
     """
-    with _held(path, met) as file:
+    with _open_locked(path, met) as file:
         file.truncate(0)
-        file.write(f"{doing} (process {os.getpid()})")
+        file.write(f"{description} (process {os.getpid()})")
         file.flush()
         try:
             yield
         finally:
-            if _is_at(path, file):  # `down` may have deleted it, and another process recreated it
+            if _is_same_file(path, file):  # `down` may have deleted it, and another process recreated it
                 path.unlink(missing_ok=True)  # before unlocking, so that a waiter creates a new file
 
 
 @contextmanager
-def _held(path: Path, met: Callable[[str], object]) -> Iterator[IO[str]]:
+def _open_locked(path: Path, on_contention: Callable[[str], object]) -> Iterator[IO[str]]:
+    """Open and lock the file, and yield it. Try again if the previous holder deleted it in the meantime."""
     while True:
         path.parent.mkdir(parents=True, exist_ok=True)
         with path.open("a+") as file:
@@ -38,15 +40,15 @@ def _held(path: Path, met: Callable[[str], object]) -> Iterator[IO[str]]:
                 fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError:
                 file.seek(0)
-                met(file.read().strip() or UNNAMED)
+                on_contention(file.read().strip() or UNNAMED)
                 fcntl.flock(file, fcntl.LOCK_EX)
-            if _is_at(path, file):
+            if _is_same_file(path, file):
                 yield file
                 return
 
 
-def _is_at(path: Path, file: IO[str]) -> bool:
-    """Whether an open file is still the one of that name: the holder before has removed its own."""
+def _is_same_file(path: Path, file: IO[str]) -> bool:
+    """Return whether the path still refers to this open file. A lock's previous holder deletes its file."""
     try:
         return os.path.samestat(path.stat(), os.fstat(file.fileno()))
     except FileNotFoundError:

@@ -1,4 +1,4 @@
-"""own_needs.yaml: the @needs.own.* tags of a system's scenarios, kept beside its features instead of in them."""
+"""Reads own_needs.yaml, which assigns @needs.own.* tags to scenarios so that the feature files stay free of them."""
 
 from __future__ import annotations
 
@@ -11,43 +11,50 @@ from behave.model import Tag
 from holdfast.base import yaml_files
 
 FILE = "own_needs.yaml"
-_EVERY = "every scenario"
+_EVERY_SCENARIO = "every scenario"
 
 
 class Misfit(Exception):
-    """Why the table cannot be applied to a feature, as the end of a sentence."""
+    """own_needs.yaml is invalid or does not match a feature. The message is a clause for use in a longer one."""
 
 
 def add_to(feature: Any, file: Path) -> None:
-    """Tags the feature, its scenarios and their Examples as the table in its folder, or the one above, says.
+    """Add tags to a feature, its scenarios and their Examples, from own_needs.yaml in its folder or the one above.
 
-    Raises Misfit, also for a name that the feature lacks: a renamed scenario must not lose its needs unnoticed.
+    Raises Misfit if that file is invalid or names an unknown scenario, so that a renamed scenario cannot silently lose
+    its tags.
     """
-    folder = next((one for one in file.absolute().parents[:2] if (one / FILE).is_file()), None)
+    folder = next((parent for parent in file.absolute().parents[:2] if (parent / FILE).is_file()), None)
     if folder is None:
         return
-    holders = {_EVERY: feature}
-    for scenario in (one for container in (feature, *feature.rules) for one in container.scenarios):
-        holders[scenario.name] = scenario
-        holders |= {f"{scenario.name} / {one.name}": one for one in getattr(scenario, "examples", ())}
-    for name, keys in table_in(folder).get(file.absolute().relative_to(folder).as_posix(), {}).items():
-        if name not in holders:
+    elements = {_EVERY_SCENARIO: feature}
+    for container in (feature, *feature.rules):
+        for scenario in container.scenarios:
+            elements[scenario.name] = scenario
+            for examples in getattr(scenario, "examples", ()):
+                elements[f"{scenario.name} / {examples.name}"] = examples
+    relative_path = file.absolute().relative_to(folder).as_posix()
+    for name, keys in table_in(folder).get(relative_path, {}).items():
+        if name not in elements:
             raise Misfit(f'it has no scenario "{name}". Rename or remove that in {folder / FILE}, too')
-        holder = holders[name]
-        holder.tags = [*holder.tags, *(Tag(f"needs.own.{key}", holder.line) for key in keys)]
+        element = elements[name]
+        element.tags = [*element.tags, *(Tag(f"needs.own.{key}", element.line) for key in keys)]
 
 
 @cache
 def table_in(folder: Path) -> dict[str, dict[str, list[str]]]:
-    """Feature file -> scenario -> keys of the profile's `own`. Raises Misfit."""
+    """Read a folder's own_needs.yaml as {feature file: {scenario: keys of the profile's `own`}}. Raises Misfit."""
     try:
-        read = yaml_files.read(folder / FILE)
+        document = yaml_files.read(folder / FILE)
     except yaml_files.Unreadable as error:
         raise Misfit(f"in {folder / FILE}, {error}") from error
-    if mistake := next(read.mistakes("it"), ""):
+    if mistake := next(document.mistakes("it"), ""):
         raise Misfit(f"in {folder / FILE}, {mistake.removesuffix('.')}")
-    table: Any = read.body or {}
-    by_file = table.values() if isinstance(table, dict) else [None]
-    if not all(isinstance(one, dict) and all(isinstance(keys, list) for keys in one.values()) for one in by_file):
+    table: Any = document.body or {}
+    if not isinstance(table, dict) or not all(_is_dict_of_lists(scenarios) for scenarios in table.values()):
         raise Misfit(f"{folder / FILE} needs the form `x.feature: {{Name of a scenario: [key, ...]}}`")
     return dict(table)
+
+
+def _is_dict_of_lists(value: object) -> bool:
+    return isinstance(value, dict) and all(isinstance(item, list) for item in value.values())

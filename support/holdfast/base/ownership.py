@@ -34,7 +34,7 @@ def run_of(ledger: str) -> str:
 
 
 def owns_value(value: str | None, ledger: str) -> bool:
-    """Return whether a stored value is one that a writer of this ledger sends."""
+    """Return whether a stored value is test data that holdfast wrote under this ledger id."""
     note = read_note(value or "")
     return note is not None and note.ledger == ledger
 

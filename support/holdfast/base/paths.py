@@ -14,50 +14,44 @@ _project_dir: Path | None = None
 
 
 def cache_dir() -> Path:
-    """Folder of everything that can be built again: $HOLDFAST_CACHE, else `holdfast` in the user's cache folder."""
-    own = os.environ.get("HOLDFAST_CACHE")
-    return (
-        Path(own).expanduser().absolute()
-        if own
-        else Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "holdfast"
-    )
+    """Return the build cache folder: $HOLDFAST_CACHE, or else `holdfast` in the user's cache folder."""
+    if configured := os.environ.get("HOLDFAST_CACHE"):
+        return Path(configured).expanduser().absolute()
+    return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "holdfast"
 
 
 def state_dir() -> Path:
-    """Folder of the embedded cluster (kubeconfig, disks): $HOLDFAST_STATE, else `holdfast` in the user's data."""
-    own = os.environ.get("HOLDFAST_STATE")
-    return (
-        Path(own).expanduser().absolute()
-        if own
-        else Path(os.environ.get("XDG_DATA_HOME") or Path.home() / ".local/share") / "holdfast"
-    )
+    """Return the folder for the embedded cluster's kubeconfig and disks: $HOLDFAST_STATE, or else the XDG default."""
+    if configured := os.environ.get("HOLDFAST_STATE"):
+        return Path(configured).expanduser().absolute()
+    return Path(os.environ.get("XDG_DATA_HOME") or Path.home() / ".local/share") / "holdfast"
 
 
 @cache
 def package_dir() -> Path:
-    """The folder of the package `holdfast`. Nothing is ever written there."""
+    """Return the folder of the `holdfast` package. Nothing is ever written there."""
     return Path(__file__).resolve().parents[1]
 
 
 def examples_dir() -> Path:
-    """The folder of the example systems and set-ups, which is installed beside the library."""
+    """Return the folder of the example systems and fixtures, which is installed next to the library."""
     return package_dir().with_name("holdfast_examples")
 
 
 def default_example() -> str:
-    """The example system that a command uses when nothing names one."""
+    """Return the name of the example system that commands use by default."""
     return (examples_dir() / "default.txt").read_text(encoding="utf-8").strip()
 
 
 @cache
 def is_checkout() -> bool:
-    """Whether holdfast runs from its source tree (an editable install) rather than from a wheel."""
+    """Return whether holdfast runs from its source tree (an editable install) rather than from a wheel."""
     return not (package_dir() / "shipped").is_dir()
 
 
 @cache
 def clone_dir() -> Path | None:
-    """Return the clone of holdfast that is in use: the source of an editable install, or the one we were started in."""
+    """Return holdfast's Git clone: the source of an editable install, or one that contains the cwd, or else None."""
     if is_checkout():
         return package_dir().parents[1]
     here = Path.cwd()
@@ -77,7 +71,7 @@ def shipped_dir() -> Path:
 
 
 def workspace_dir() -> Path:
-    """Where behave runs and reports go: the nearest folder with a holdfast.yaml, else the clone or the cwd."""
+    """Return the folder where behave runs and reports go: the nearest with a holdfast.yaml, the clone, or the cwd."""
     here = _project_dir or Path.cwd()
     marked = (folder for folder in (here, *here.parents) if os.path.isfile(folder / PROFILE_FILE))
     return next(marked, clone_dir() or Path.cwd())
@@ -97,21 +91,22 @@ def use_workspace_of(project: Path | None) -> None:
 
 @cache
 def shipped_features() -> list[Path]:
-    """The folders of features that come with holdfast, and with the packages that add a system."""
+    """Return the feature folders that come with holdfast and with installed system plugins."""
     from importlib.metadata import entry_points  # slow to import
 
-    added = (point.load().features for point in entry_points(group="holdfast.systems"))
-    return [shipped_dir() / "features", *(Path(folder).resolve() for folder in added if folder)]
+    plugin_folders = (point.load().features for point in entry_points(group="holdfast.systems"))
+    return [shipped_dir() / "features", *(Path(folder).resolve() for folder in plugin_folders if folder)]
 
 
 def feature_dirs() -> list[Path]:
-    """The shipped folders of features and the workspace's, if it has one; in the checkout that is a shipped one."""
-    return [one for one in dict.fromkeys([*shipped_features(), workspace_dir() / "features"]) if one.is_dir()]
+    """Return all existing feature folders, without duplicates: the shipped ones, then the workspace's."""
+    return [folder for folder in dict.fromkeys([*shipped_features(), workspace_dir() / "features"]) if folder.is_dir()]
 
 
 def is_own(feature_file: str | Path) -> bool:
-    """Whether a feature is the user's rather than a shipped one."""
-    return not any(map(Path(os.path.abspath(feature_file)).is_relative_to, shipped_features()))
+    """Return whether a feature file is the user's rather than a shipped one."""
+    path = Path(os.path.abspath(feature_file))
+    return not any(path.is_relative_to(folder) for folder in shipped_features())
 
 
 project_dir = shipped_dir  # its name in release 0.1

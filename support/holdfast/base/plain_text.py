@@ -20,7 +20,7 @@ SEEN, TIMELINE = "Seen:      ", "Timeline:  "
 CHANGE, PROVE, LOOK_AT = "Change:    ", "Prove:     ", "Look at:   "
 INDENT = " " * len(CHANGE)
 
-_TODAYS_LABELS = {
+_CURRENT_LABELS = {
     "Known": labels.KNOWN,
     "Cause": labels.CAUSE,
     "Seen": labels.SEEN,
@@ -34,11 +34,11 @@ _TODAYS_LABELS = {
 _LABELLED_LINE = re.compile(r"(?P<label>[A-Z][a-z]+(?: [a-z]+)?): +(?P<text>.*)")
 _ADVICE_BLOCK = re.compile(rf"\n({CHANGE}|{PROVE}|{LOOK_AT})(.*)((?:\n{INDENT}.*)*)")
 _FINDING_CODE = re.compile(r"(?:^|(?<=\] ))\[([a-z0-9-]+)\]")
-_SIGHT_SEPARATOR = re.compile(r"(?<!\| …) \| (?=(?:… \| )?\d+\.\d s )")
-_SIGHT = re.compile(r"(?P<gap>… \| )?(?P<at>\d+\.\d) s (?P<text>.*)")
+_TIMELINE_SEPARATOR = re.compile(r"(?<!\| …) \| (?=(?:… \| )?\d+\.\d s )")
+_TIMELINE_ENTRY = re.compile(r"(?P<gap>… \| )?(?P<at>\d+\.\d) s (?P<text>.*)")
 _LEDGER_ENTRY = re.compile(r"\b\d+ phantom(?![\w-])|\w-0\d{5}\b")  # its counts, or the zero-padded id of a write
 _AROUND_REMEDY = re.compile(r"^\[[a-z-]+\] | To prove it: `[^`]*`\.$")
-_STOPPED = re.compile(r"Not judged: (The run was stopped, because.*)")
+_STOPPED = re.compile(r"(?:Inconclusive|Not judged): (The run was stopped, because.*)")
 
 
 def parse_message(message: str) -> Explanation:
@@ -61,8 +61,8 @@ def parse_message(message: str) -> Explanation:
         fields["context"] = _take_until(entries, labels.SEEN)
         fields["observations"] = clauses(entries.pop(0).text)
     details = _take_until(entries, labels.REMEDY)
-    if details and details[-1].label == labels.TIMELINE and (sights := _parse_timeline(details[-1].text)):
-        fields["timeline"] = sights
+    if details and details[-1].label == labels.TIMELINE and (timeline := _parse_timeline(details[-1].text)):
+        fields["timeline"] = timeline
         details.pop()
     remedies = _take_leading(entries, labels.REMEDY)
     fields["notes"] = [*entries, *fields.get("notes", ())]
@@ -108,9 +108,9 @@ def shorten_message(message: str) -> tuple[str, bool]:
         if line.startswith(SEEN):
             if observations := shorten_observations([line.removeprefix(SEEN)], headline):
                 short_lines.append(SEEN + "; ".join(observations))
-        elif line.startswith(TIMELINE) and (sights := _parse_timeline(line.removeprefix(TIMELINE))):
-            if sights := shorten_timeline(sights, observed[:1]):
-                short_lines.append(TIMELINE + render_timeline(sights))
+        elif line.startswith(TIMELINE) and (timeline := _parse_timeline(line.removeprefix(TIMELINE))):
+            if timeline := shorten_timeline(timeline, observed[:1]):
+                short_lines.append(TIMELINE + render_timeline(timeline))
         else:
             short_lines.append(line)
     short = "\n".join(short_lines)
@@ -118,12 +118,12 @@ def shorten_message(message: str) -> tuple[str, bool]:
 
 
 def as_explanation(message: str | Explanation) -> Explanation:
-    """Return the fields of an argument that a plugin may give as a plain string."""
+    """Return the message as an Explanation, parsing it if a plugin has passed a plain string."""
     return message if isinstance(message, Explanation) else parse_message(message)
 
 
 def finding_codes(change: str) -> list[str]:
-    """Return the codes in brackets with which the text of a change begins."""
+    """Return the finding codes at the start of a suggested change, such as "one-replica" for "[one-replica] ..."."""
     return _FINDING_CODE.findall(change)
 
 
@@ -146,9 +146,10 @@ def _blames_settings(headline: str, observations: Iterable[str]) -> bool:
 
 
 def _parse_line(line: str) -> Detail:
+    """Split a line of a failure's message into label and text. A line without a label gets an empty one."""
     if match := _LABELLED_LINE.fullmatch(line):
-        if match["label"] in _TODAYS_LABELS:
-            return Detail(_TODAYS_LABELS[match["label"]], match["text"])
+        if match["label"] in _CURRENT_LABELS:
+            return Detail(_CURRENT_LABELS[match["label"]], match["text"])
         detail = Detail(match["label"], match["text"])
         if str(detail) == line:  # otherwise it is prose that happens to have a colon
             return detail
@@ -172,17 +173,18 @@ def _take_until(entries: list[Detail], label: str) -> list[Detail]:
 
 
 def _parse_timeline(text: str) -> list[Sight]:
-    """Return the sights of a timeline, or none if the text is in another format."""
-    sights = []
-    for part in _SIGHT_SEPARATOR.split(text):
-        match = _SIGHT.fullmatch(part)
+    """Parse a rendered timeline into its entries. Return an empty list if the text is in another format."""
+    timeline = []
+    for part in _TIMELINE_SEPARATOR.split(text):
+        match = _TIMELINE_ENTRY.fullmatch(part)
         if match is None:
             return []
-        sights.append(Sight(float(match["at"]), match["text"], after_gap=bool(match["gap"])))
-    return sights
+        timeline.append(Sight(float(match["at"]), match["text"], after_gap=bool(match["gap"])))
+    return timeline
 
 
 def _parse_stop(headline: str) -> RunStop | None:
+    """Return the details if the headline says that a stop condition ended the run, and otherwise None."""
     match = _STOPPED.match(headline)
     if match is None:
         return None

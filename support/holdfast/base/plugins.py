@@ -13,14 +13,14 @@ from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.paths import package_dir
 
 T = TypeVar("T")
-_GROUPS = "holdfast."  # how the names of all our entry point groups begin
+_GROUP_PREFIX = "holdfast."  # of all of holdfast's entry point groups
 
 
 class Plugins(Mapping[str, T]):
-    """Name -> plugin. Listing the names imports nothing.
+    """A mapping from names to lazily imported plugins. Listing the names imports nothing.
 
-    `group` is the entry point group of other packages. `pattern` finds the shipped ones, such as
-    "holdfast.stores.*.kind:KIND": the star is the name, with the `separator` for its underscores.
+    `group` is the entry point group for plugins from other packages. `pattern` locates the shipped plugins, as in
+    "holdfast.stores.*.kind:KIND". The star matches a plugin's name, whose underscores are replaced by `separator`.
     """
 
     def __init__(self, group: str, pattern: str, separator: str = "-") -> None:
@@ -28,6 +28,7 @@ class Plugins(Mapping[str, T]):
 
     @cached_property
     def _points(self) -> Mapping[str, EntryPoint]:
+        """The entry points of the shipped and installed plugins by name. An installed one overrides a shipped one."""
         parts = self._pattern.partition(":")[0].split(".")
         root = package_dir().parent
         files = sorted(root.glob(f"{'/'.join(parts)}.py"))
@@ -37,28 +38,30 @@ class Plugins(Mapping[str, T]):
             for name in names
             if name != "__init__"
         ]
-        return {one.name: one for one in (*shipped, *entry_points(group=self._group))}
+        return {point.name: point for point in (*shipped, *entry_points(group=self._group))}
 
     def __getitem__(self, name: str) -> T:
         point = self._points[name]
         try:
             return cast(T, point.load())
         except (ImportError, AttributeError) as error:
-            sentence = f'The plugin "{name}" ({self._group}: {point.value}) cannot be loaded: {error}.'
-            raise Refusal(sentence, "Reinstall or uninstall the package that provides it.", ExitCode.USAGE) from error
+            message = f'The plugin "{name}" ({self._group}: {point.value}) cannot be loaded: {error}.'
+            raise Refusal(message, "Reinstall or uninstall the package that provides it.", ExitCode.USAGE) from error
 
     def package_of(self, name: str) -> str:
-        """The package that holds a plugin's module; empty for a top-level module."""
+        """Return the package that contains a plugin's module, or "" for a top-level module."""
         return self._points[name].module.rpartition(".")[0]
 
     def beside(self, file: str) -> dict[str, Path]:
-        """Module name -> path of each plugin's file of this name, found without loading the plugin."""
-        found = {}
+        """Find the file of this name in each plugin's package without loading the plugin. Return paths by
+        module name.
+        """
+        paths = {}
         for package in map(self.package_of, self):
             spec = find_spec(package) if package else None
             if spec and spec.origin and (path := Path(spec.origin).with_name(file)).exists():
-                found[f"{package}.{path.stem}"] = path
-        return found
+                paths[f"{package}.{path.stem}"] = path
+        return paths
 
     def __contains__(self, name: object) -> bool:
         return name in self._points
@@ -71,8 +74,10 @@ class Plugins(Mapping[str, T]):
 
 
 def installed_points() -> list[EntryPoint]:
-    """The entry points of every installed plugin, in all our groups."""
-    points = entry_points()
-    return [
-        point for group in sorted(points.groups) if group.startswith(_GROUPS) for point in points.select(group=group)
-    ]
+    """Return the entry points of all installed holdfast plugins."""
+    all_points = entry_points()
+    plugin_points: list[EntryPoint] = []
+    for group in sorted(all_points.groups):
+        if group.startswith(_GROUP_PREFIX):
+            plugin_points.extend(all_points.select(group=group))
+    return plugin_points

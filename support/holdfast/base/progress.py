@@ -21,49 +21,50 @@ if TYPE_CHECKING:
 class Steps:
     """Shows which step runs, how long it usually takes and, when it is done, how long it took."""
 
-    console: Console | None = None  # in the place of standard error
+    console: Console | None = None  # replaces stderr
 
     def __post_init__(self) -> None:
-        self._drawing: Console | None = None
+        self._live_console: Console | None = None
 
     @property
     def _stream(self) -> TextIO:
-        """As it is now: a run's console takes standard error over, and lets nothing else draw there."""
-        if console := self._drawing or self.console:
+        """The current output stream. It is looked up each time, because a run's console takes over stderr."""
+        if console := self._live_console or self.console:
             return cast(TextIO, console.file)
         return cast(TextIO, getattr(sys.stderr, "rich_proxied_file", sys.stderr))
 
     def say(self, text: str) -> None:
-        """One line that stays."""
-        if console := self._drawing or self.console:
+        """Print a permanent line, above the progress bar if there is one."""
+        if console := self._live_console or self.console:
             console.print(inert(text), markup=False)
         else:
-            write(sys.stderr, f"{inert(text)}\n")  # which `rich` redirects while another one draws
+            write(sys.stderr, f"{inert(text)}\n")  # `rich` redirects stderr while another bar is shown
 
     @contextmanager
     def step(self, title: str, usually_s: float) -> Iterator[None]:
-        """Run a step; `usually_s` is what it takes on two cores, in seconds."""
+        """Show progress while the block runs, then its duration. `usually_s` is its typical duration on two cores."""
         started = time.monotonic()
         try:
-            # A terminal has one live line: what runs beside the main work is told above it.
+            # A terminal has one live line: background threads print plain lines above it.
             if is_live(self._stream) and threading.current_thread() is threading.main_thread():
-                with self._bar(title, usually_s):
+                with self._show_progress_bar(title, usually_s):
                     yield
             else:
                 self.say(f"... {title} (usually {words(usually_s)})")
                 with HEARTBEAT.during(title):
                     yield
         except BaseException:
-            self.say(f"  x {title}: ended after {words(time.monotonic() - started)}")
+            self.say(f"  x {title}: failed after {words(time.monotonic() - started)}")
             raise
         self.say(f" ok {title} ({words(time.monotonic() - started)})")
 
     @contextmanager
-    def _bar(self, title: str, usually_s: float) -> Iterator[None]:
+    def _show_progress_bar(self, title: str, usually_s: float) -> Iterator[None]:
+        """Show an animated progress bar with the elapsed time during the block."""
         from rich.console import Console
         from rich.progress import BarColumn, Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 
-        outer = self._drawing
+        outer = self._live_console
         console = outer or self.console or Console(file=self._stream, highlight=False, soft_wrap=True)
         columns = (
             SpinnerColumn("dots" if console.encoding.startswith("utf") else "line"),
@@ -72,10 +73,10 @@ class Steps:
             TimeElapsedColumn(),
             TextColumn(f"usually {words(usually_s)}"),
         )
-        self._drawing = console
+        self._live_console = console
         try:
             with Progress(*columns, console=console, transient=True) as progress:
                 progress.add_task(inert(title), total=None)
                 yield
         finally:
-            self._drawing = outer
+            self._live_console = outer

@@ -1,4 +1,4 @@
-"""What earlier releases called things. The tables are data of the example systems, in their upgrade.yaml."""
+"""Maps the names and paths of earlier releases to current ones, using the example systems' upgrade.yaml files."""
 
 from __future__ import annotations
 
@@ -12,27 +12,35 @@ from holdfast.base.paths import examples_dir
 
 
 @cache
-def _documents() -> list[dict[str, Any]]:
+def _load_upgrade_files() -> list[dict[str, Any]]:
     return [yaml_files.read(file).body for file in sorted(examples_dir().glob("*/upgrade.yaml"))]
 
 
 @cache
 def table(name: str) -> dict[str, Any]:
-    """One table, joined over all systems. Callers must not change it."""
-    return {old: new for document in _documents() for old, new in document.get(name, {}).items()}
+    """Return one old-to-new mapping, such as "tags", merged from all upgrade.yaml files. Do not modify the result."""
+    merged: dict[str, Any] = {}
+    for document in _load_upgrade_files():
+        merged.update(document.get(name, {}))
+    return merged
 
 
 def moved_feature(path: str) -> str:
-    """Where the scenarios of a feature file of c1a437c are now; empty for any other path."""
-    found = (new for old, new in table("features").items() if f"/{old}" in f"/{Path(path).as_posix()}")
-    return next((f"Its scenarios have moved to {new}; line numbers have changed too. " for new in found), "")
+    """Return a message that says where a feature file of release c1a437c has moved, or "" for any other path."""
+    for old_path, new_path in table("features").items():
+        if f"/{old_path}" in f"/{Path(path).as_posix()}":
+            return f"Its scenarios have moved to {new_path}; line numbers have changed too. "
+    return ""
 
 
 def moved_profile(path: str) -> Path | None:
-    """Today's file for the path that a shipped profile had in the checkout of 15a9604, unless that path exists."""
-    _, inside, old = f"/{Path(path).as_posix()}".rpartition("/support/")
+    """Return the current location of a shipped profile, given its path in release 15a9604.
+
+    Return None if the given path still exists, or was not that of a shipped profile.
+    """
+    _, in_support, old = f"/{Path(path).as_posix()}".rpartition("/support/")
     folder, _, name = old.rpartition("/")
-    if not inside or os.path.exists(path):
+    if not in_support or os.path.exists(path):
         return None
     if folder == "tests/profiles":
         return next((file for file in examples_dir().glob("*/profiles/*.yaml") if file.name == name), None)

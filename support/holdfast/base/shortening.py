@@ -14,8 +14,8 @@ WHOLE = "Everything that was seen"  # the name of that attachment
 
 _LINE_LENGTH = 360  # three rows of a terminal
 _CLAUSE_LENGTH = 240  # so that a quoted page leaves room for the next observation
-_SIGHT_LENGTH = 100
-_LAST_SIGHTS = 2  # shown after the first one
+_TIMELINE_ENTRY_LENGTH = 100
+_LAST_ENTRIES = 2  # shown after the first one
 _NAMED_MEMBERS = 3  # more are only counted
 _DISTINCTIVE_LENGTH = 15  # a shorter text may occur in another line by chance
 # A pod's or node's name at the beginning. Its hyphen and digit distinguish it from a word or a Service.
@@ -24,7 +24,7 @@ _SEMICOLON_OR_BRACKET = re.compile(r"; |[(){}]")
 
 
 def shorten(explanation: Explanation) -> Explanation:
-    """Return the explanation as people get to read it."""
+    """Return a copy of the explanation with its observations and timeline shortened for display."""
     return replace(
         explanation,
         observations=shorten_observations(explanation.observations, explanation.headline),
@@ -32,13 +32,13 @@ def shorten(explanation: Explanation) -> Explanation:
     )
 
 
-def is_cut(short: str, whole: str) -> bool:
-    """Return whether a shortened message lacks more than repetitions."""
-    return short != whole and "…" in short
+def is_cut(short: str, full: str) -> bool:
+    """Return whether shortening a message removed information, and not just repetitions."""
+    return short != full and "…" in short
 
 
 def shorten_observations(observations: Iterable[str], headline: str) -> list[str]:
-    """Drop the clauses that the headline has, merge those that members share, and keep what fits on a line."""
+    """Shorten a failure's observations: drop what the headline says, merge duplicates, and truncate the rest."""
     new_clauses = []
     for observation in observations:
         for clause in clauses(observation):
@@ -47,27 +47,27 @@ def shorten_observations(observations: Iterable[str], headline: str) -> list[str
     return _fit_on_line(merged(new_clauses))
 
 
-def shorten_timeline(sights: Sequence[Sight], observations: Sequence[str]) -> list[Sight]:
-    """Keep the first sight and the last ones, or none if they would only repeat the observations."""
+def shorten_timeline(entries: Sequence[Sight], observations: Sequence[str]) -> list[Sight]:
+    """Keep the first timeline entry and the last ones, or none if they would only repeat the observations."""
     observed = "; ".join(observations)
 
-    def is_repetition(sight: Sight) -> bool:
-        return len(sight.text) >= _DISTINCTIVE_LENGTH and observed.startswith(sight.text.removesuffix("…"))
+    def is_repetition(entry: Sight) -> bool:
+        return len(entry.text) >= _DISTINCTIVE_LENGTH and observed.startswith(entry.text.removesuffix("…"))
 
-    if all(is_repetition(sight) for sight in sights):
+    if all(is_repetition(entry) for entry in entries):
         return []
     short = []
-    for sight in sights:
-        text = "as above" if is_repetition(sight) else _cut(sight.text, _SIGHT_LENGTH)
-        short.append(replace(sight, text=text))
-    if len(short) > _LAST_SIGHTS + 2:  # a gap in the place of a single sight would save nothing
-        del short[1:-_LAST_SIGHTS]
+    for entry in entries:
+        text = "as above" if is_repetition(entry) else _truncate(entry.text, _TIMELINE_ENTRY_LENGTH)
+        short.append(replace(entry, text=text))
+    if len(short) > _LAST_ENTRIES + 2:  # a gap instead of a single entry would save nothing
+        del short[1:-_LAST_ENTRIES]
         short[1] = replace(short[1], after_gap=True)
     return short
 
 
 def merged(complaints: Sequence[str]) -> list[str]:
-    """Return each complaint once. What several pods or nodes share takes the place of the first, with all names."""
+    """Remove duplicate messages, and combine those that differ only in the pod or node name at their start."""
     names_by_text: dict[str, list[str]] = {}
     for complaint in dict.fromkeys(complaints):
         if member := _MEMBER.fullmatch(complaint):
@@ -77,9 +77,9 @@ def merged(complaints: Sequence[str]) -> list[str]:
     return [_with_names(names, text) for text, names in names_by_text.items()]
 
 
-def says(text: str, words: str) -> bool:
-    """Return whether the words occur in the text, other than as part of a longer name or number."""
-    return bool(re.search(rf"(?<![\w-]){re.escape(words)}(?![\w-]|\.\d)", text))
+def says(text: str, phrase: str) -> bool:
+    """Return whether the phrase occurs in the text, other than as part of a longer name or number."""
+    return bool(re.search(rf"(?<![\w-]){re.escape(phrase)}(?![\w-]|\.\d)", text))
 
 
 def clauses(text: str) -> list[str]:
@@ -98,6 +98,7 @@ def clauses(text: str) -> list[str]:
 
 
 def _with_names(names: Sequence[str], text: str) -> str:
+    """Prefix a message with the pods or nodes that it applies to, as in "each of db-0, db-1 is not ready"."""
     subject = ", ".join(names[:_NAMED_MEMBERS])
     if len(names) > _NAMED_MEMBERS:
         subject += f", … ({len(names)} in all)"
@@ -107,19 +108,20 @@ def _with_names(names: Sequence[str], text: str) -> str:
 
 
 def _fit_on_line(observations: list[str]) -> list[str]:
+    """Truncate and drop observations until they fit the length limit, with a note if any were dropped."""
     if len("; ".join(observations)) <= _LINE_LENGTH:
         return observations
     kept: list[str] = []
     for observation in observations:
-        short = _cut(observation, _CLAUSE_LENGTH)
+        short = _truncate(observation, _CLAUSE_LENGTH)
         if kept and len("; ".join([*kept, short, MORE])) > _LINE_LENGTH:
             return [*kept, MORE]
         kept.append(short)
     return kept
 
 
-def _cut(text: str, length: int) -> str:
-    """Cut between words: redaction comes later, and would not recognise the first half of a secret."""
+def _truncate(text: str, length: int) -> str:
+    """Truncate text at a word boundary. Redaction runs later, and would not recognise half of a secret."""
     if len(text) <= length:
         return text
     last_gap = max(0, text.rfind(" ", 0, length), text.rfind(",", 0, length))

@@ -1,4 +1,4 @@
-"""What has tripped a stop condition or was overloaded, and the notes by which all processes of a run know it."""
+"""Marker files that tell all processes of a run that a stop condition has tripped, or that a target was overloaded."""
 
 from __future__ import annotations
 
@@ -13,43 +13,46 @@ from holdfast.base.files import write_whole
 
 BECAUSE = "The run was stopped, because"
 _OVERLOADED = "run.overloaded-"
-STOPPED = f"Not judged: {BECAUSE}"  # how the message of a stopped scenario begins
+STOPPED = f"Inconclusive: {BECAUSE}"  # how the message of a stopped scenario begins
 # Called before an API call is repeated. While a fault is injected, it raises once a stop condition has tripped.
 BEFORE_REPEAT: ContextVar[Callable[[], None]] = ContextVar("before_repeat", default=lambda: None)
 
 
 @dataclass(frozen=True, slots=True)
 class Trip:
-    """A condition that is true, or could not be read."""
+    """A stop condition that was met, or that could not be evaluated."""
 
-    words: str  # for the owner, such as: "errors" was 0.31, above its limit of 0.05
+    words: str  # for a product owner, such as: "errors" was 0.31, above its limit of 0.05
     detail: str  # for the engineer
     at: float  # when the reading began, on the monotonic clock, which all processes of a machine share
 
 
 class StopNote:
-    """A file beside the results. The workers of a run share that folder, and need no API server to read it."""
+    """A file in the results folder that records a tripped stop condition. Workers can read it without the
+    API server.
+    """
 
     def __init__(self, results: Path) -> None:
         self._file = results / "run.stopped"
 
     def write(self, trip: Trip) -> None:
-        """The first trip stays."""
+        """Record a tripped stop condition, unless one is recorded already."""
         if not self._file.exists():
             write_whole(self._file, json.dumps(asdict(trip)))
 
     def read(self) -> Trip | None:
+        """Return the recorded stop condition, or None if none has tripped."""
         try:
             return Trip(**json.loads(self._file.read_text(encoding="utf-8")))
         except FileNotFoundError:
             return None
 
     def remove(self) -> None:
-        """For a run that continues the results of a stopped one."""
+        """Delete the stop and overload markers, so that a new run can add to the results of a stopped one."""
         for file in (self._file, *self._file.parent.glob(f"{_OVERLOADED}*")):
             file.unlink(missing_ok=True)
 
 
 def overload_note(results: Path, target: str) -> Path:
-    """The file that exists once the run's own traffic has overloaded this target."""
+    """Return the path of the marker file that exists once holdfast's own traffic has overloaded this target."""
     return results / f"{_OVERLOADED}{hashlib.sha256(target.encode()).hexdigest()[:16]}"

@@ -1,4 +1,4 @@
-"""What every writer to a terminal or a CI log shares: inert text, a reader that may be gone, and no long silence."""
+"""Safe output to terminals and CI logs: escapes control sequences, survives closed pipes, and prints a heartbeat."""
 
 from __future__ import annotations
 
@@ -13,55 +13,54 @@ from contextlib import contextmanager
 from typing import TextIO
 
 HEARTBEAT_THREAD = "heartbeat"
-QUIET_S = 20.0  # CI systems and people take half a minute of silence for a hang
+QUIET_S = 20.0  # CI systems and people mistake half a minute without output for a hang
 _LOOK_S = 1.0
-# Control characters but tab and newline, other line breaks, and what reverses the direction of text.
-_CONTROLS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
+# Control characters except tab and newline, Unicode line breaks, and bidirectional overrides.
+_CONTROL_CHARACTERS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
 # GitHub reads `::name::` at the start of a line; it, Azure and TeamCity read `##name[` anywhere.
-# A hook's `::add-mask::` stays: defused, it would show the secret that it is to hide.
-_COMMANDS = re.compile(r"^(?!::add-mask::)([^\S\n]*:)(?=:)|(#)(?=#\w*\[)", re.MULTILINE)
+# A hook's `::add-mask::` is not escaped, because that would print the secret that it should hide.
+_CI_COMMANDS = re.compile(r"^(?!::add-mask::)([^\S\n]*:)(?=:)|(#)(?=#\w*\[)", re.MULTILINE)
 _activities: list[str] = []
 
 
 def words(seconds: float) -> str:
-    """A duration as people say it: `4 s`, `5 min 12 s`."""
-    whole = round(seconds)
-    # A minute has 60 seconds.
-    return f"{whole} s" if whole < 60 else f"{whole // 60} min {whole % 60} s"
+    """Format a duration as `4 s` or `5 min 12 s`."""
+    rounded = round(seconds)
+    return f"{rounded} s" if rounded < 60 else f"{rounded // 60} min {rounded % 60} s"
 
 
 def inert(text: str) -> str:
-    """The text such that neither a terminal nor a CI system takes any of it for a command."""
-    shown = _CONTROLS.sub(lambda found: ascii(found[0])[1:-1], text.replace("\r\n", "\n"))
-    return _COMMANDS.sub(r"\g<0> ", shown)
+    """Escape text so that neither a terminal nor a CI system interprets any of it as a command."""
+    escaped = _CONTROL_CHARACTERS.sub(lambda match: ascii(match[0])[1:-1], text.replace("\r\n", "\n"))
+    return _CI_COMMANDS.sub(r"\g<0> ", escaped)
 
 
 def is_live(stream: TextIO) -> bool:
-    """Whether a person watches it, on a terminal that can redraw a line."""
+    """Return whether the stream is an interactive terminal that can redraw a line, outside of CI."""
     in_ci = os.environ.get("CI", "").lower() not in ("", "0", "false")
     return stream.isatty() and not in_ci and os.environ.get("TERM", "") not in ("", "dumb", "unknown")
 
 
 def write(stream: TextIO, text: str) -> bool:
-    """Writes at once; False when that fails, as after `| head`. The stream then discards all that follows."""
+    """Write and flush text. Return False if that fails, as after `| head`; later output is then discarded."""
     HEARTBEAT.heard()
     with contextlib.suppress(OSError, AttributeError):  # not every stream is a file
         os.set_blocking(stream.fileno(), True)  # another program may have changed that; a slow reader would lose lines
     try:
         stream.write(text)
         stream.flush()
-    except BlockingIOError:  # it has done so again just now
+    except BlockingIOError:  # another program has just made the stream non-blocking again
         pass
     except OSError:
-        with contextlib.suppress(OSError), open(os.devnull, "wb") as nowhere:
-            os.dup2(nowhere.fileno(), stream.fileno())
+        with contextlib.suppress(OSError), open(os.devnull, "wb") as devnull:
+            os.dup2(devnull.fileno(), stream.fileno())
         return False
     return True
 
 
 @contextmanager
 def activity(title: str) -> Iterator[None]:
-    """Names what this process is busy with, for the console and the heartbeat."""
+    """Set the title of the current activity during the block, for the console and the heartbeat to show."""
     _activities.append(title)
     try:
         yield
@@ -70,34 +69,37 @@ def activity(title: str) -> Iterator[None]:
 
 
 def current_activity() -> str:
-    """The one that began last; empty without any."""
+    """Return the title of the most recently started activity, or "" if there is none."""
     return "".join(_activities[-1:])
 
 
 class Heartbeat:
-    """Writes a line to standard error when this process has been quiet for long, unless that is a live terminal."""
+    """Prints a line to stderr after a long time without output, unless stderr is an interactive terminal."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._users = self._muted = 0
-        self._heard = time.monotonic()
+        self._active_blocks = self._muted = 0
+        self._last_output_at = time.monotonic()
         self._thread: tuple[threading.Thread, threading.Event] | None = None
 
     def heard(self) -> None:
-        """Something was written."""
-        self._heard = time.monotonic()
+        """Record that output was just written, which postpones the next heartbeat line."""
+        self._last_output_at = time.monotonic()
 
     @contextmanager
     def during(self, title: str) -> Iterator[None]:
-        """An `activity` with a heartbeat. The thread ends with the last of them, so that a fork may follow."""
+        """Print heartbeat lines with this title during the block.
+
+        The background thread stops when the last such block ends, so that the process can then fork safely.
+        """
         with self._lock:
-            self._users += 1
+            self._active_blocks += 1
             if self._thread is None and not is_live(sys.stderr):
                 self.heard()
-                over = threading.Event()
+                stop = threading.Event()
                 self._thread = (
-                    threading.Thread(target=self._beat, args=(over,), name=HEARTBEAT_THREAD, daemon=True),
-                    over,
+                    threading.Thread(target=self._print_when_quiet, args=(stop,), name=HEARTBEAT_THREAD, daemon=True),
+                    stop,
                 )
                 self._thread[0].start()
         try:
@@ -105,15 +107,15 @@ class Heartbeat:
                 yield
         finally:
             with self._lock:
-                self._users -= 1
-                if self._thread and not self._users:
-                    (thread, over), self._thread = self._thread, None
-                    over.set()
+                self._active_blocks -= 1
+                if self._thread and not self._active_blocks:
+                    (thread, stop), self._thread = self._thread, None
+                    stop.set()
                     thread.join()
 
     @contextmanager
     def muted(self) -> Iterator[None]:
-        """For a time in which something else speaks: a child process, or the console of a run."""
+        """Suppress heartbeat lines during the block, while a child process or a run's console is printing."""
         self._muted += 1
         try:
             yield
@@ -121,10 +123,11 @@ class Heartbeat:
             self.heard()
             self._muted -= 1
 
-    def _beat(self, over: threading.Event) -> None:
-        while not over.wait(_LOOK_S):
-            if not self._muted and time.monotonic() - self._heard >= QUIET_S:
-                write(sys.stderr, inert(f"... still {current_activity() or 'at work'}\n"))
+    def _print_when_quiet(self, stop: threading.Event) -> None:
+        """Print "... still <activity>" after each long period without output, until `stop` is set."""
+        while not stop.wait(_LOOK_S):
+            if not self._muted and time.monotonic() - self._last_output_at >= QUIET_S:
+                write(sys.stderr, inert(f"... still {current_activity() or 'working'}\n"))
 
 
 HEARTBEAT = Heartbeat()

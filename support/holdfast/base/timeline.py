@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-_KEPT_SIGHTS = 40  # more would hide the story
-_SIGHT_LENGTH = 300  # characters; a whole object belongs in an attachment
+_MAX_ENTRIES = 40  # more would be hard to read
+_MAX_ENTRY_LENGTH = 300  # characters; a whole object belongs in an attachment
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,23 +26,23 @@ class Timeline:
 
     def add(self, at: float, text: str) -> None:
         """Record an observation, unless it equals the previous one."""
-        if len(text) > _SIGHT_LENGTH:
-            text = text[:_SIGHT_LENGTH] + "…"
+        if len(text) > _MAX_ENTRY_LENGTH:
+            text = text[:_MAX_ENTRY_LENGTH] + "…"
         if self.sights and self.sights[-1].text == text:
             return
         self.sights.append(Sight(at, text))
-        if len(self.sights) > _KEPT_SIGHTS:
-            del self.sights[_KEPT_SIGHTS // 2]  # the beginning and the end matter most
+        if len(self.sights) > _MAX_ENTRIES:
+            del self.sights[_MAX_ENTRIES // 2]  # the beginning and the end matter most
 
     def __str__(self) -> str:
         return render_timeline(self.sights)
 
 
-def render_timeline(sights: Iterable[Sight]) -> str:
+def render_timeline(entries: Iterable[Sight]) -> str:
     """Return the observations on one line, each with its time."""
     parts = []
-    for sight in sights:
-        if sight.after_gap:
+    for entry in entries:
+        if entry.after_gap:
             parts.append("…")
-        parts.append(f"{sight.at:.1f} s {sight.text}")
+        parts.append(f"{entry.at:.1f} s {entry.text}")
     return " | ".join(parts)

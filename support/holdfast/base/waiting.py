@@ -20,24 +20,25 @@ from holdfast.base.timeline import Timeline
 
 T = TypeVar("T")
 
-_FIRST_PAUSE = 0.25  # first poll interval, so that a quick recovery is seen quickly
-_LONGEST_PAUSE = 2.0  # longest poll interval, to spare the system during a long wait
-_SHORT_PAUSE, _REST = 0.5, 3  # seconds; multiple of a poll's duration, so that polling takes a quarter of the time
-_GROWTH = 1.5  # backoff factor: 2 s are reached after six polls
-_LAST_LOOK = 1.0  # timeout of the last poll, after the deadline
-_LATEST_LOOK = 5.0  # a poll that the API server delays by more than this beyond the deadline says nothing about it
-_SLOW_CALL = 1.0  # seconds; a quicker API call has delayed nothing
-_SLOW_SHARE = 0.8  # of the limit; a slower success gets a remark in the report
+_FIRST_PAUSE = 0.25  # short, so that a quick recovery is noticed quickly
+_MAX_INTERVAL_S = 2.0  # spares the system during a long wait
+_CHEAP_POLL_INTERVAL_S = 0.5  # the longest interval between polls that take almost no time
+_IDLE_FACTOR = 3  # times a poll's duration, so that polling takes a quarter of the time
+_BACKOFF_FACTOR = 1.5  # reaches 2 s after six polls
+_FINAL_POLL_TIMEOUT_S = 1.0  # for the last poll, which runs after the deadline
+_MAX_POLL_OFFSET_S = 5.0  # a poll further than this from the deadline does not show the state at the deadline
+_SLOW_CALL_S = 1.0  # a quicker API call does not count as a delay
+_SLOW_SHARE = 0.8  # a success after this share of the limit gets a remark in the report
 
 
 class Clock(Protocol):
-    """Where time comes from; the unit tests put a clock here that does not wait."""
+    """A source of time. Unit tests substitute a fake that does not wait."""
 
     def now(self) -> float:
-        """Seconds that never go backwards."""
+        """Return monotonic time in seconds."""
 
     def sleep(self, seconds: float) -> None:
-        """Lets the time pass."""
+        """Wait for this many seconds."""
 
 
 class _SystemClock:
@@ -56,7 +57,7 @@ _NOT_COUNTED: list[float] = []  # seconds of each block under `not_counted`
 
 @contextmanager
 def not_counted(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
-    """The block is the suite's own preparation: its time is not charged to an `eventually` that is under way."""
+    """Exclude the block's duration from the timeout of any running `eventually`. Use it for holdfast's own setup."""
     began = clock.now()
     try:
         yield
@@ -69,53 +70,54 @@ _SLOW_CALLS: list[float] = []  # seconds of each slow block under `api_call`
 
 @contextmanager
 def api_call(clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
-    """The block waits for the API server. A poll that this holds up beyond its deadline keeps no promise.
+    """Time a call to the API server, so that a poll which it delays past the deadline counts as inconclusive.
 
-    A poll that is long by its own work, such as reading back thousands of records, is not late.
+    A poll that is slow because of its own work, such as reading back thousands of records, does not count as late.
     """
     began = clock.now()
     try:
         yield
     finally:
-        if (took := clock.now() - began) > _SLOW_CALL:
-            _SLOW_CALLS.append(took)
+        if (duration := clock.now() - began) > _SLOW_CALL_S:
+            _SLOW_CALLS.append(duration)
 
 
 class _WaitClock:
-    """The clock of one wait. It leaves out the blocks under `not_counted` that have ended since."""
+    """A clock for one wait, which excludes the `not_counted` blocks that have ended since the wait began."""
 
     def __init__(self, clock: Clock) -> None:
-        self._clock, self._earlier = clock, len(_NOT_COUNTED)
+        self._clock, self._earlier_blocks = clock, len(_NOT_COUNTED)
 
     def now(self) -> float:
-        return self._clock.now() - sum(_NOT_COUNTED[self._earlier :])
+        return self._clock.now() - sum(_NOT_COUNTED[self._earlier_blocks :])
 
     def sleep(self, seconds: float) -> None:
         self._clock.sleep(seconds)
 
 
 class Deadline:
-    """A moment after which nothing may block any more."""
+    """A point in time, `within` seconds from now, after which no call may block."""
 
     def __init__(self, within: float, clock: Clock = SYSTEM_CLOCK) -> None:
         self._clock = clock
         self.end = clock.now() + within
 
     def left(self, at_most: float = float("inf")) -> float:
-        """Seconds until the deadline, never below zero and never above `at_most`."""
+        """Return the seconds until the deadline, at least zero and no more than `at_most`."""
         return max(0.0, min(at_most, self.end - self._clock.now()))
 
     @property
     def over(self) -> bool:
+        """Whether the deadline has passed."""
         return self._clock.now() >= self.end
 
 
 class OwnTrouble(Exception):
-    """The suite's own way to the cluster is slow, busy or broken. That says nothing about the platform."""
+    """holdfast's own connection to the cluster is slow, throttled or broken. The platform under test may be fine."""
 
 
 def is_own_trouble(error: BaseException | None) -> bool:
-    """Whether an error is an OwnTrouble, or was raised from one."""
+    """Return whether the error, or one of its causes, is a failure of holdfast's own connection to the cluster."""
     return error is not None and (isinstance(error, OwnTrouble) or is_own_trouble(error.__cause__))
 
 
@@ -134,39 +136,40 @@ def eventually(
     remark: Callable[[str], object] = lambda _: None,
     clock: Clock = SYSTEM_CLOCK,
 ) -> T:
-    """Polls until `matcher` holds, for at most `within` seconds, and returns the matching value.
+    """Poll `observe` until its result matches, for at most `within` seconds, and return the matching value.
 
-    With `lasting`, it must hold at every poll for that many seconds, to catch flapping. Exceptions in `retrying` cause
-    another poll; others propagate. `pause` waits between polls; by default the interval grows from 0.25 s to 0.5 s, and
-    to 2 s if polls are slow.
+    `reason` is the headline of the failure. With `lasting`, every poll must match for that many seconds, to catch
+    flapping. Exceptions in `retrying` cause another poll; others propagate. `pause` waits between polls; by default the
+    interval grows from 0.25 s to 0.5 s, or to 2 s if polls are slow. `remark` receives a note if the value only matched
+    close to the deadline.
 
-    A Final complaint ends the wait at once. After the deadline one last poll decides. Raises Broken with the timeline,
-    or Unknown if every poll failed, or if the last came too late or too early to say anything about the deadline.
+    A Final complaint ends the wait at once. After the deadline, one last poll decides. Raises Broken with the timeline,
+    or Unknown if every poll failed or none was close enough to the deadline to show the state at that time.
     """
     clock = _WaitClock(clock)
     poller: _Poller[T] = _Poller(observe, matcher, retrying, clock)
     deadline = Deadline(within, clock)
-    wait = pause or _growing_pause(clock)
+    wait = pause or _backoff_pause(clock)
     while not deadline.over:
-        poller.once(deadline)
-        if poller.right_for >= lasting:
-            poller.refuse_late(reason, within)
+        poller.poll(deadline)
+        if poller.matching_for >= lasting:
+            poller.raise_if_delayed(reason, within)
             if poller.elapsed > _SLOW_SHARE * within:
                 remark(f"{reason}: took {poller.elapsed:.1f} s of {within:g} s")
             return poller.last
-        if poller.hopeless:
+        if poller.has_final_complaint:
             raise poller.failure(reason)
-        wait(Deadline(deadline.left(at_most=lasting - poller.right_for), clock))  # not beyond the end of `lasting`
-    poller.once(Deadline(_LAST_LOOK, clock))
-    if poller.right_for >= lasting:
-        poller.refuse_late(reason, within)
-        remark(f"{reason}: was only right at the last look, after {poller.elapsed:.1f} s of {within:g} s")
+        wait(Deadline(deadline.left(at_most=lasting - poller.matching_for), clock))  # not beyond the end of `lasting`
+    poller.poll(Deadline(_FINAL_POLL_TIMEOUT_S, clock))
+    if poller.matching_for >= lasting:
+        poller.raise_if_delayed(reason, within)
+        remark(f"{reason}: the check only passed at the last poll, after {poller.elapsed:.1f} s of {within:g} s")
         return poller.last
-    if is_own_trouble(poller.error) and poller.seen_at < within - _LATEST_LOOK:
-        raise _inconclusive(f"{reason}: nothing could be observed after {poller.seen_at:.1f} s.", poller.error)
-    if poller.right_for >= 0 and poller.interruption:
-        why = f"it was right for the last {poller.right_for:.1f} s, and could not be observed before that"
-        raise _inconclusive(f"{reason}: {why}.", poller.interruption)
+    if is_own_trouble(poller.error) and poller.observed_at < within - _MAX_POLL_OFFSET_S:
+        raise _inconclusive(f"{reason}: nothing could be observed after {poller.observed_at:.1f} s.", poller.error)
+    if poller.matching_for >= 0 and poller.connection_error:
+        detail = f"the check passed for the last {poller.matching_for:.1f} s, but nothing could be observed before that"
+        raise _inconclusive(f"{reason}: {detail}.", poller.connection_error)
     raise poller.failure(reason, f"waited {poller.elapsed:.1f} s")
 
 
@@ -179,49 +182,53 @@ def throughout(
     every: float = _FIRST_PAUSE,
     clock: Clock = SYSTEM_CLOCK,
 ) -> T:
-    """Polls every `every` seconds for `during` seconds; `matcher` must hold each time. Returns the last value.
+    """Check that `observe` keeps matching for `during` seconds, polling at the interval `every`. Return the last value.
 
-    Raises Broken at the first sight that does not match. An observation that fails ends the wait with its own
-    exception: what could not be seen was not seen to hold.
+    Raises Broken, with `reason` as the headline, at the first poll that does not match. If `observe` raises an
+    exception, it propagates, because a failed poll does not show that the condition held.
     """
     poller: _Poller[T] = _Poller(observe, matcher, (), clock)
     deadline = Deadline(during, clock)
     while True:
-        last = deadline.over
-        poller.once(Deadline(max(_LAST_LOOK, deadline.left()), clock))
-        if poller.right_for < 0:
+        is_final_poll = deadline.over
+        poller.poll(Deadline(max(_FINAL_POLL_TIMEOUT_S, deadline.left()), clock))
+        if poller.matching_for < 0:
             raise poller.failure(reason, f"held for {poller.elapsed:.1f} s of {during:g} s")
-        if last:
+        if is_final_poll:
             return poller.last
         clock.sleep(deadline.left(at_most=every))
 
 
 def steadily(seconds: float, clock: Clock = SYSTEM_CLOCK) -> Callable[[Deadline], None]:
-    """A fixed poll interval, for short waits where the moment matters."""
+    """Return a `pause` function for `eventually` with a fixed poll interval, for short waits where timing matters."""
     return lambda deadline: clock.sleep(deadline.left(at_most=seconds))
 
 
 def briskly(seconds: float) -> Callable[[Deadline], None]:
-    """A short poll interval, but as long as the poll itself has taken, up to the longest one."""
-    begun = SYSTEM_CLOCK.now()
+    """Return a `pause` function for `eventually` that waits `seconds`, or as long as a slower poll took (up
+    to 2 s).
+    """
+    poll_started = SYSTEM_CLOCK.now()
 
     def wait(deadline: Deadline) -> None:
-        nonlocal begun
-        SYSTEM_CLOCK.sleep(deadline.left(at_most=max(seconds, min(_LONGEST_PAUSE, SYSTEM_CLOCK.now() - begun))))
-        begun = SYSTEM_CLOCK.now()
+        nonlocal poll_started
+        poll_duration = SYSTEM_CLOCK.now() - poll_started
+        interval = max(seconds, min(_MAX_INTERVAL_S, poll_duration))
+        SYSTEM_CLOCK.sleep(deadline.left(at_most=interval))
+        poll_started = SYSTEM_CLOCK.now()
 
     return wait
 
 
-def _growing_pause(clock: Clock) -> Callable[[Deadline], None]:
-    """A backoff that grows long only between expensive polls."""
-    pause, begun = _FIRST_PAUSE, clock.now()
+def _backoff_pause(clock: Clock) -> Callable[[Deadline], None]:
+    """Return a `pause` function with exponential backoff, which only reaches long intervals if polls are slow."""
+    pause, poll_started = _FIRST_PAUSE, clock.now()
 
     def wait(deadline: Deadline) -> None:
-        nonlocal pause, begun
-        affordable = max(_SHORT_PAUSE, _REST * (clock.now() - begun))
-        clock.sleep(deadline.left(at_most=min(pause, affordable)))
-        pause, begun = min(_LONGEST_PAUSE, pause * _GROWTH), clock.now()
+        nonlocal pause, poll_started
+        longest_interval = max(_CHEAP_POLL_INTERVAL_S, _IDLE_FACTOR * (clock.now() - poll_started))
+        clock.sleep(deadline.left(at_most=min(pause, longest_interval)))
+        pause, poll_started = min(_MAX_INTERVAL_S, pause * _BACKOFF_FACTOR), clock.now()
 
     return wait
 
@@ -244,20 +251,20 @@ def _describe_value(value: object) -> str:
 
 
 class _Poller(Generic[T]):
-    """Observations of one wait: the last good one, the last error, and the timeline of both."""
+    """Runs the polls of one wait, and keeps the last value, the last error and a timeline of both."""
 
     def __init__(
         self, observe: Observe[T], matcher: Matcher[T], retrying: tuple[type[Exception], ...], clock: Clock
     ) -> None:
         self._observe, self._matcher, self._retrying, self._clock = observe, matcher, retrying, clock
         self._start = clock.now()
-        self._right_since = float("inf")  # on that clock
-        self._good: list[T] = []  # the last good observation, or nothing
+        self._matching_since = float("inf")  # infinite unless the last poll matched
+        self._last_value: list[T] = []  # empty until a poll returns a value, which may be None
         self.error: Exception | None = None
-        self.interruption: Exception | None = None  # own trouble since the last poll that did not match
-        self.seen_at = float("inf")  # seconds from the start to the end of the last good observation
-        self.hopeless = False  # whether a complaint was Final
-        self._slow_calls_before = 0  # how many there were when the last poll began
+        self.connection_error: Exception | None = None  # holdfast's own connection error since the last mismatch
+        self.observed_at = float("inf")  # seconds from the start until a poll last returned a value
+        self.has_final_complaint = False
+        self._slow_calls_before = 0  # the number of slow API calls when the last poll began
         self.timeline = Timeline()
 
     @property
@@ -265,42 +272,44 @@ class _Poller(Generic[T]):
         return self._clock.now() - self._start
 
     @property
-    def right_for(self) -> float:
+    def matching_for(self) -> float:
         """Seconds since the current streak of matching polls began; negative if the last poll did not match."""
-        return self._clock.now() - self._right_since
+        return self._clock.now() - self._matching_since
 
     @property
     def last(self) -> T:
-        return self._good[0]
+        """The most recent value that a poll returned."""
+        return self._last_value[0]
 
-    def once(self, deadline: Deadline) -> None:
-        """One observation, or an exception that allows another one."""
+    def poll(self, deadline: Deadline) -> None:
+        """Poll once, and record the value or a retryable exception."""
         self._slow_calls_before = len(_SLOW_CALLS)
         try:
-            self._good = [self._observe(deadline)]
+            self._last_value = [self._observe(deadline)]
         except self._retrying as error:
             if isinstance(error, AccessDenied) and error.certain:
                 raise
-            self.error, self._right_since = error, float("inf")
-            self.interruption = error if is_own_trouble(error) else None
+            self.error, self._matching_since = error, float("inf")
+            self.connection_error = error if is_own_trouble(error) else None
             self.timeline.add(self.elapsed, f"({error})")
             return
-        self.error, self.seen_at = None, self.elapsed
+        self.error, self.observed_at = None, self.elapsed
         complaints: Sequence[str] = ()
         if isinstance(self._matcher, ComplaintMatcher):
             complaints = self._matcher.complaints(self.last)
             matches = not complaints
-            self.hopeless = any(isinstance(complaint, Final) for complaint in complaints)
+            self.has_final_complaint = any(isinstance(complaint, Final) for complaint in complaints)
         else:
             matches = self._matcher.matches(self.last)
         self.timeline.add(self.elapsed, self._describe_poll(complaints, matches=matches))
         if matches:
-            self._right_since = min(self._right_since, self._clock.now())
+            self._matching_since = min(self._matching_since, self._clock.now())
         else:
-            self._right_since = float("inf")
-            self.interruption = None
+            self._matching_since = float("inf")
+            self.connection_error = None
 
     def _describe_poll(self, complaints: Sequence[str], *, matches: bool) -> str:
+        """Return the timeline text for the last poll: its value if that is readable, or else the matcher's result."""
         if description := _describe_value(self.last):
             return description
         if matches:
@@ -308,22 +317,25 @@ class _Poller(Generic[T]):
         texts = dict.fromkeys(complaint_text(complaint) for complaint in complaints)
         return "; ".join(texts) or mismatch(self._matcher, self.last)
 
-    def refuse_late(self, reason: str, within: float) -> None:
-        """Raises Unknown if the API server has delayed the matching poll too long to say anything of the deadline."""
-        if min(self.elapsed - within, sum(_SLOW_CALLS[self._slow_calls_before :])) > _LATEST_LOOK:
-            why = f"it was right after {self.elapsed:.1f} s, but the API server let no poll end in time ({within:g} s)"
-            raise Unknown(f"{reason}: {why}")
+    def raise_if_delayed(self, reason: str, within: float) -> None:
+        """Raise Unknown if a slow API server delayed the matching poll until well after the deadline."""
+        api_delay = sum(_SLOW_CALLS[self._slow_calls_before :])
+        if min(self.elapsed - within, api_delay) > _MAX_POLL_OFFSET_S:
+            raise Unknown(
+                f"{reason}: the check passed after {self.elapsed:.1f} s, "
+                f"but the API server was too slow to show whether the limit of {within:g} s was met"
+            )
 
     def failure(self, reason: str, duration: str = "") -> Exception:
         """Return the error that ends a wait which has not succeeded."""
         suffix = f" ({duration})" if duration else ""
         if isinstance(self.error, AccessDenied):
             return self.error
-        if not self._good:
+        if not self._last_value:
             return _inconclusive(f"{reason}: nothing could be observed{suffix}.", self.error)
         headline = f"{reason}{suffix}."
-        if self.right_for >= 0:
-            too_briefly = f"as promised, but only for the last {self.right_for:.1f} s"
+        if self.matching_for >= 0:
+            too_briefly = f"as promised, but only for the last {self.matching_for:.1f} s"
             explanation = Explanation(headline, observations=[too_briefly], details=[promised_by(self._matcher)])
         else:
             explanation = explain_mismatch(headline, self._matcher, self.last)

@@ -1,7 +1,7 @@
-"""Reads the YAML files that users write: any Unicode encoding, within limits, and values as they were typed.
+"""Reads the YAML files that users write, in any Unicode encoding, with size limits and helpful error messages.
 
-YAML 1.1, which PyYAML speaks, reads `NO` as false, `01234` as 668 and `12:30` as 750. Here these are text, like dates;
-what needs a number, a day or a switch converts the text itself.
+PyYAML implements YAML 1.1, which reads `NO` as false, `01234` as 668 and `12:30` as 750. This module keeps such values,
+and dates, as text. A caller that needs a number, a date or a boolean converts the text itself.
 """
 
 from __future__ import annotations
@@ -18,20 +18,20 @@ from typing import Any
 import yaml
 
 MEGABYTE = 1_000_000
-MOST_VALUES = 100_000  # keys and values, an alias as all that it stands for: more cannot be refused within a second
+MOST_VALUES = 100_000  # keys and values, with aliases expanded; more would take over a second to reject
 MOST_LEVELS = 50  # a profile has six; libyaml's composer recurses without a bound
 
-Place = tuple[str, ...]  # keys from the top of the file
+Place = tuple[str, ...]  # the path of keys from the root of the document
 
 _TAG = "tag:yaml.org,2002:"
-_PLAIN = {
+_IMPLICIT_TYPES = {
     "null": r"~|null|Null|NULL|",
     "bool": r"true|True|TRUE|false|False|FALSE",
     "int": r"-?(0|[1-9][0-9]{0,99})|0x[0-9a-fA-F]{1,16}",
     "float": r"-?(0|[1-9][0-9]{0,99})?\.[0-9]+([eE][-+][0-9]{1,2})?",
     "merge": r"<<",
 }
-_SCALARS: dict[str, Callable[[str], Any]] = {
+_SCALAR_PARSERS: dict[str, Callable[[str], Any]] = {
     "null": lambda _: None,
     "bool": lambda text: yaml.SafeLoader.bool_values[text.lower()],
     "int": lambda text: int(text, 16 if text.startswith("0x") else 10),
@@ -40,89 +40,95 @@ _SCALARS: dict[str, Callable[[str], Any]] = {
     **dict.fromkeys(("str", "timestamp", "merge"), str),
 }
 _PAIR = re.compile(r"\\\\|(\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2})")  # or an escaped backslash
-# What a line may have that cannot be seen, or that looks right, when the parser stops at it.
+# Hints for mistakes that are hard to see, by a pattern for the line at which the parser fails.
 _HINTS = {
     r"^ *\t": "is indented with a tab: use spaces",
     r"[\u00a0\u202f]": "has a no-break space: use an ordinary one",
     r"^(<{7}|={7}|>{7})": "is left over from a merge conflict",
-    r"[\[{,].*[^\"']\$\{": 'has a variable inside of brackets: put it in quotes, as "${NAME}"',
-    r"[\[{,].*[^\"' ]\{id\}": 'has {id} inside of brackets: put the value in quotes, as "/notes/{id}"',
-    r"^```": "is a code fence of Markdown: remove it",
-    r"^[ -]*[\w-]+: +[^\"'\[{#]*:( |$)": "has a colon inside of a value: put the value in quotes",
+    r"[\[{,].*[^\"']\$\{": 'has a variable inside brackets: put it in quotes, as "${NAME}"',
+    r"[\[{,].*[^\"' ]\{id\}": 'has {id} inside brackets: put the value in quotes, as "/notes/{id}"',
+    r"^```": "is a Markdown code fence: remove it",
+    r"^[ -]*[\w-]+: +[^\"'\[{#]*:( |$)": "has a colon inside a value: put the value in quotes",
 }
 
 
 class Unreadable(Exception):
-    """Why a file cannot be read, as the end of a sentence. It quotes no value: a kubeconfig holds credentials."""
+    """A YAML file cannot be read. The message is a clause, and quotes no value, since the file may hold
+    credentials.
+    """
 
 
 class TooManyValues(Unreadable):
     """The file has more keys and values than `MOST_VALUES`."""
 
 
-# The C loader: the other one takes half a second for a catalogue, and refuses tabs that kubectl takes.
+# Prefer the C loader: the Python one needs half a second per catalogue, and rejects tabs that kubectl accepts.
 class _Loader(getattr(yaml, "CSafeLoader", yaml.SafeLoader)):  # type: ignore[misc]
     yaml_implicit_resolvers = {  # noqa: RUF012 (PyYAML's own attribute)
-        None: [(_TAG + tag, re.compile(rf"(?:{form})\Z")) for tag, form in _PLAIN.items()]
+        None: [(_TAG + tag, re.compile(rf"(?:{pattern})\Z")) for tag, pattern in _IMPLICIT_TYPES.items()]
     }
 
 
 def as_it_is(value: Any, _text: str, _place: Place) -> Any:
-    """Leaves a value without quotes as YAML reads it."""
+    """Return an unquoted YAML value unchanged. This is the default conversion."""
     return value
 
 
 @dataclass(slots=True)
 class Document:
-    """What stands in a file."""
+    """The parsed content of a YAML file, with its duplicate keys and the position of any second document."""
 
     body: Any = None
-    # Keys that stand twice, of which YAML takes the last without a word: (earlier line, line, key) -> its place.
+    # Duplicate keys, of which YAML silently keeps the last: (earlier line, line, key) -> the path of the mapping.
     doubled: dict[tuple[int, int, str], Place] = field(default_factory=dict)
-    second: int = 0  # the line at which another document begins that is not empty; 0: there is none
+    second: int = 0  # the line where a second non-empty document begins, or 0
 
-    def mistakes(self, whole: str) -> Iterator[str]:
-        """One sentence for everything that is in the file but not in `body`; `whole`: what its top is called."""
-        for (earlier, line, key), place in self.doubled.items():
-            yield f"{'.'.join(place) or whole} has the key {key!r} twice, in lines {earlier} and {line}."
+    def mistakes(self, root_name: str) -> Iterator[str]:
+        """Yield a message for each duplicate key and for a second document. `root_name` names the top level
+        in them.
+        """
+        for (earlier, line, key), key_path in self.doubled.items():
+            yield f"{'.'.join(key_path) or root_name} has the key {key!r} twice, in lines {earlier} and {line}."
         if self.second:
             yield f"a second document begins in line {self.second}: remove the `---` before it, or make two files."
 
 
-def read(file: Path, most_bytes: int = MEGABYTE, unquoted: Callable[[Any, str, Place], Any] = as_it_is) -> Document:
-    """The first document of a file. Raises Unreadable.
+def read(file: Path, max_bytes: int = MEGABYTE, unquoted: Callable[[Any, str, Place], Any] = as_it_is) -> Document:
+    """Parse the first YAML document in a file. Raises Unreadable.
 
-    `unquoted` gets each value without quotes, its text and its place; it returns the value, or raises ValueError.
+    `unquoted` converts each unquoted scalar. It receives the parsed value, the original text and the key path, and
+    returns the value to use or raises ValueError.
     """
-    data = head_of(file, most_bytes + 1)
-    if len(data) > most_bytes:
-        raise Unreadable(f"it is larger than the limit of {most_bytes / MEGABYTE:g} MB")
-    text = _decoded(data)
+    data = head_of(file, max_bytes + 1)
+    if len(data) > max_bytes:
+        raise Unreadable(f"it is larger than the limit of {max_bytes / MEGABYTE:g} MB")
+    text = _decode(data)
     try:
-        _demand_bounds(text, most_bytes)
-        tops = [node for node in yaml.compose_all(text, _Loader) if node.value != ""]
+        _check_size_limits(text, max_bytes)
+        roots = [node for node in yaml.compose_all(text, _Loader) if node.value != ""]
     except yaml.MarkedYAMLError as error:
-        raise Unreadable(_explained(error, text)) from error
+        raise Unreadable(_describe_syntax_error(error, text)) from error
     except yaml.reader.ReaderError as error:
         line = text.count("\n", 0, max(0, text.find(chr(error.character)))) + 1
         raise Unreadable(f"line {line} has the control character U+{error.character:04X}: remove it") from error
-    document = Document(second=_line(tops[1]) if tops[1:] else 0)
-    document.body = _Builder(document, unquoted).value(tops[0], ()) if tops else None
+    document = Document(second=_line_of(roots[1]) if roots[1:] else 0)
+    document.body = _Builder(document, unquoted).value(roots[0], ()) if roots else None
     return document
 
 
-def head_of(file: Path, most_bytes: int) -> bytes:
-    """The first bytes of a file. Raises Unreadable, also for a pipe, which would be empty for its second reader."""
+def head_of(file: Path, max_bytes: int) -> bytes:
+    """Read up to `max_bytes` from a file. Raises Unreadable, also for a pipe, because it could be read only once."""
     try:
         if stat.S_ISFIFO(file.stat().st_mode):
             raise Unreadable("it is a pipe, which can be read only once: save it as a file")
         with file.open("rb") as stream:
-            return stream.read(most_bytes)
+            return stream.read(max_bytes)
     except OSError as error:
         raise Unreadable(f"it cannot be read: {error.strerror}") from error
 
 
-def _decoded(data: bytes) -> str:
+def _decode(data: bytes) -> str:
+    """Decode a YAML or JSON file from UTF-8, UTF-16 or UTF-32. Raises Unreadable for any other encoding."""
     encoding = json.detect_encoding(data)  # YAML and JSON tell UTF-8, -16 and -32 apart in the same way
     try:
         text = data.decode(encoding)
@@ -130,114 +136,141 @@ def _decoded(data: bytes) -> str:
         line = data.count(b"\n", 0, error.start) + 1
         raise Unreadable(f"line {line} is in an unknown encoding: save the file as UTF-8") from error
     if text.lstrip().startswith("{"):  # JSON escapes an emoji as a surrogate pair, which libyaml refuses
-        return _PAIR.sub(lambda found: json.loads(f'"{found[1]}"') if found[1] else found[0], text)
+        return _PAIR.sub(lambda match: json.loads(f'"{match[1]}"') if match[1] else match[0], text)
     return text
 
 
-def _demand_bounds(text: str, most_letters: int) -> None:
-    """Measures the file as if every alias were written out, before anything is built of it."""
-    values = letters = 0
-    anchors: dict[str, tuple[int, int, int] | None] = {}  # values, letters, levels; None while it is open
-    opened: list[list[Any]] = []  # anchor, values and letters before it, deepest level in it
+@dataclass(slots=True)
+class _OpenCollection:
+    """A YAML mapping or sequence whose end the parser has not reached yet."""
+
+    anchor: str
+    values_before: int
+    characters_before: int
+    deepest_level: int
+
+
+def _check_size_limits(text: str, max_characters: int) -> None:
+    """Raise Unreadable if the YAML would be too large or too deep with its aliases expanded, without building it."""
+    values = characters = 0
+    anchors: dict[str, tuple[int, int, int] | None] = {}  # values, characters and levels; None until the node ends
+    stack: list[_OpenCollection] = []
     for event in yaml.parse(text, _Loader):
-        level = len(opened)
+        level = len(stack)
         if isinstance(event, yaml.ScalarEvent):
-            values, letters = values + 1, letters + len(event.value)
+            values += 1
+            characters += len(event.value)
             if event.anchor:
                 anchors[event.anchor] = (1, len(event.value), 0)
         elif isinstance(event, yaml.AliasEvent):
             if not (size := anchors.get(event.anchor or "")):
-                why = "stands inside of its own anchor" if event.anchor in anchors else "has no anchor before it"
-                raise Unreadable(f"the alias in line {_line(event)} {why}; text that begins with * needs quotes")
-            values, letters, level = values + size[0], letters + size[1], level + size[2]
+                problem = "is inside its own anchor" if event.anchor in anchors else "has no anchor before it"
+                raise Unreadable(f"the alias in line {_line_of(event)} {problem}; text that begins with * needs quotes")
+            alias_values, alias_characters, alias_levels = size
+            values += alias_values
+            characters += alias_characters
+            level += alias_levels
         elif isinstance(event, yaml.CollectionStartEvent):
-            opened.append([event.anchor, values, letters, level])
+            stack.append(_OpenCollection(event.anchor or "", values, characters, level))
             anchors[event.anchor or ""] = None
-            values, level = values + 1, level + 1
+            values += 1
+            level += 1
         elif isinstance(event, yaml.CollectionEndEvent):
-            anchor, values_before, letters_before, level = opened.pop()
-            anchors[anchor or ""] = (values - values_before, letters - letters_before, level - len(opened))
+            closed = stack.pop()
+            level = closed.deepest_level
+            depth = level - len(stack)
+            anchors[closed.anchor] = (values - closed.values_before, characters - closed.characters_before, depth)
         elif isinstance(event, yaml.DocumentStartEvent):
             values += 1
-        if opened and level > opened[-1][3]:
-            opened[-1][3] = level
+        if stack and level > stack[-1].deepest_level:
+            stack[-1].deepest_level = level
         if level > MOST_LEVELS:
-            raise Unreadable(f"line {_line(event)} is nested deeper than the limit of {MOST_LEVELS} levels")
-        if values > MOST_VALUES or letters > most_letters:
-            limit = f"{MOST_VALUES:,} keys and values" if values > MOST_VALUES else f"{most_letters / MEGABYTE:g} MB"
-            refusal = TooManyValues if values > MOST_VALUES else Unreadable
-            raise refusal(f"at line {_line(event)} it passes the limit of {limit}, with aliases written out")
+            raise Unreadable(f"line {_line_of(event)} is nested deeper than the limit of {MOST_LEVELS} levels")
+        if values > MOST_VALUES or characters > max_characters:
+            limit = f"{MOST_VALUES:,} keys and values" if values > MOST_VALUES else f"{max_characters / MEGABYTE:g} MB"
+            error_class = TooManyValues if values > MOST_VALUES else Unreadable
+            raise error_class(f"at line {_line_of(event)} it exceeds the limit of {limit}, with aliases expanded")
 
 
-def _explained(error: yaml.MarkedYAMLError, text: str) -> str:
+def _describe_syntax_error(error: yaml.MarkedYAMLError, text: str) -> str:
+    """Return a message for a YAML syntax error, with a specific hint if it is a common mistake."""
     lines, mark = text.splitlines(), error.problem_mark
     if mark is None:
         return f"it is not YAML: {error.problem}"
     for number in (mark.line, (error.context_mark or mark).line):
         line = "".join(lines[number : number + 1])[:500]  # enough for a hint, and the patterns stay quick
-        if hint := next((hint for form, hint in _HINTS.items() if re.search(form, line)), ""):
-            return f"line {number + 1} {hint}"
-    # Without its space a key is text that goes on in the next lines, where the parser stops.
+        for pattern, hint in _HINTS.items():
+            if re.search(pattern, line):
+                return f"line {number + 1} {hint}"
+    # YAML reads "key:value" as text that continues on the next line, so the parser only fails there.
     before = [(number, line) for number, line in enumerate(lines[: mark.line], 1) if line.strip()[:1] not in ("", "#")]
-    for number, line in before[-1:] if re.search("mapping values|expected ':'", error.problem or "") else ():
-        if glued := re.match(r"[ -]*[\w-]+:([^ \t/])", line[:500]):
-            instead = ", not a no-break space" if glued[1].isspace() else ""
-            return f"line {number} needs an ordinary space after its colon{instead}"
-    begun = f"{error.context} from line {error.context_mark.line + 1}, " if error.context_mark else ""
-    return f"it is not YAML in line {mark.line + 1}, column {mark.column + 1}: {begun}{error.problem}"
+    if before and re.search("mapping values|expected ':'", error.problem or ""):
+        number, line = before[-1]
+        if match := re.match(r"[ -]*[\w-]+:([^ \t/])", line[:500]):
+            suffix = ", not a no-break space" if match[1].isspace() else ""
+            return f"line {number} needs an ordinary space after its colon{suffix}"
+    context = f"{error.context} from line {error.context_mark.line + 1}, " if error.context_mark else ""
+    return f"it is not YAML in line {mark.line + 1}, column {mark.column + 1}: {context}{error.problem}"
 
 
-def _line(part: Any) -> int:
-    return int(part.start_mark.line) + 1
+def _line_of(node: Any) -> int:
+    """Return the line number, counted from 1, at which a YAML node or event starts."""
+    return int(node.start_mark.line) + 1
 
 
 @dataclass(frozen=True, slots=True)
 class _Builder:
-    """Makes what JSON could hold of the parser's nodes; every key is text."""
+    """Converts YAML nodes to JSON-compatible Python values, with all keys as strings."""
 
     document: Document
     unquoted: Callable[[Any, str, Place], Any]
 
-    def value(self, node: yaml.Node, place: Place) -> Any:
+    def value(self, node: yaml.Node, key_path: Place) -> Any:
+        """Convert a YAML node and its children to Python values. Raises Unreadable for an unsupported tag."""
         tag = node.tag.removeprefix(_TAG)
         if isinstance(node, yaml.MappingNode) and tag == "map":
-            return self._mapping(node, place)
+            return self._build_mapping(node, key_path)
         if isinstance(node, yaml.SequenceNode) and tag == "seq":
-            return [self.value(item, place) for item in node.value]
+            return [self.value(item, key_path) for item in node.value]
         try:
-            value = _SCALARS[tag](node.value + "")
+            value = _SCALAR_PARSERS[tag](node.value + "")
         except (KeyError, ValueError, TypeError) as error:
-            why = "has a tag that cannot be read; text that begins with ! needs quotes"
-            raise Unreadable(f"line {_line(node)} {why}") from error
-        return value if tag == "binary" else self._typed(value, node, place)
+            problem = "has a tag that cannot be read; text that begins with ! needs quotes"
+            raise Unreadable(f"line {_line_of(node)} {problem}") from error
+        return value if tag == "binary" else self._convert_unquoted(value, node, key_path)
 
-    def _typed(self, value: Any, node: Any, place: Place) -> Any:
+    def _convert_unquoted(self, value: Any, node: Any, key_path: Place) -> Any:
+        """Apply the caller's `unquoted` conversion to a scalar, unless it is quoted."""
         try:
-            return value if node.style else self.unquoted(value, node.value, place)
+            return value if node.style else self.unquoted(value, node.value, key_path)
         except ValueError as error:
-            raise Unreadable(f"line {_line(node)} {error}") from error
+            raise Unreadable(f"line {_line_of(node)} {error}") from error
 
-    def _mapping(self, node: yaml.MappingNode, place: Place) -> dict[str, Any]:
+    def _build_mapping(self, node: yaml.MappingNode, key_path: Place) -> dict[str, Any]:
+        """Convert a mapping node to a dict, applying `<<` merges and recording duplicate keys."""
         merged: dict[str, Any] = {}
-        own: dict[str, Any] = {}
+        explicit: dict[str, Any] = {}
         lines: dict[str, int] = {}
         for key, value in node.value:
             if not isinstance(key, yaml.ScalarNode):
-                raise Unreadable(f"line {_line(key)} has brackets where a key belongs; such text needs quotes")
+                raise Unreadable(f"line {_line_of(key)} has brackets where a key belongs; such text needs quotes")
             if key.tag == f"{_TAG}merge":
-                merged |= self._merged(value, place)
+                merged |= self._resolve_merge(value, key_path)
                 continue
             name = key.value
-            self._typed(name, key, place)  # for its refusal alone
+            self._convert_unquoted(name, key, key_path)  # only to raise an error for an invalid key
             if name in lines:
-                self.document.doubled.setdefault((lines[name], _line(key), name), place)
-            own[name], lines[name] = self.value(value, (*place, name)), _line(key)
-        return merged | own
+                self.document.doubled.setdefault((lines[name], _line_of(key), name), key_path)
+            explicit[name], lines[name] = self.value(value, (*key_path, name)), _line_of(key)
+        return merged | explicit
 
-    def _merged(self, node: yaml.Node, place: Place) -> dict[str, Any]:
-        """What `<<` brings; of several, the first that has a key counts."""
-        brought = self.value(node, place)
-        several = brought if isinstance(brought, list) else [brought]
-        if not all(isinstance(one, dict) for one in several):
-            raise Unreadable(f"line {_line(node)} has no keys that << could merge")
-        return {key: value for one in reversed(several) for key, value in one.items()}
+    def _resolve_merge(self, node: yaml.Node, key_path: Place) -> dict[str, Any]:
+        """Return the entries that a `<<` merge key adds. If several mappings have a key, the first one wins."""
+        value = self.value(node, key_path)
+        mappings = value if isinstance(value, list) else [value]
+        if not all(isinstance(mapping, dict) for mapping in mappings):
+            raise Unreadable(f"line {_line_of(node)} has no keys that << could merge")
+        merged: dict[str, Any] = {}
+        for mapping in reversed(mappings):
+            merged.update(mapping)
+        return merged

@@ -5,6 +5,6 @@ from __future__ import annotations
 from holdfast.clients.http import HttpResponse
 
 
-def cause_of(answer: HttpResponse) -> str:
+def cause_of(response: HttpResponse) -> str:
     """Return why a request failed, as far as its response says."""
-    return answer.describe_error()
+    return response.describe_error()

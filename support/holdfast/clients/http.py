@@ -15,8 +15,9 @@ import httpx
 
 from holdfast.clients.unreadable import unreadable
 
-_SHOWN = 300  # characters of a body quoted in a message
-_CODINGS = ("br", "zstd", "compress", "x-compress", "x-gzip", "dcb", "dcz")  # browsers ignore words such as UTF-8
+_QUOTED_LENGTH = 300  # characters of a body that a message quotes
+# The Content-Encoding values that mean compression. Browsers ignore unknown ones, such as UTF-8.
+_COMPRESSIONS = ("br", "zstd", "compress", "x-compress", "x-gzip", "dcb", "dcz")
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +26,7 @@ class HttpRequest:
 
     method: str
     path: str
-    body: Any = None  # sent as JSON; from inside the cluster a text goes as it is where a header names its type
+    body: Any = None  # sent as JSON; inside the cluster, a string with a Content-Type header is sent unchanged
     headers: Mapping[str, str] = field(default_factory=dict, repr=False)  # a token may be in here
 
     def with_ids(self, run: str) -> HttpRequest:
@@ -50,7 +51,7 @@ class HttpResponse:
     method: str
     path: str
     status: int
-    text: str = ""  # using one that could not be read raises Unknown
+    text: str = ""  # if the body could not be decoded, using this raises Unknown
     headers: Mapping[str, str] = field(default_factory=dict)
     seconds: float = 0.0
     error: str = ""
@@ -74,25 +75,25 @@ class HttpResponse:
 
     @property
     def request_id(self) -> str:
-        """The id under which the exchange can be found in the logs."""
+        """The ID under which the request can be found in the logs."""
         return self.headers.get("x-request-id", self.sent_id)
 
     def describe_error(self) -> str:
         """Return why the request failed: the network error, the error fields of the JSON, or the body's beginning."""
         if self.error:
-            return f"no answer came ({self.error}, after {self.seconds:.1f} s)"
+            return f"no response ({self.error}, after {self.seconds:.1f} s)"
         if self.json_field("error.code"):
-            return f'{self.json_field("error.code")} (customers read "{self.json_field("error.message")}")'
+            return f'{self.json_field("error.code")} (with the message "{self.json_field("error.message")}")'
         code = str(self.json_field("error") or "")
         if not code:
-            return f"the answer says {self.text[:200]!r}"
+            return f"the response says {self.text[:200]!r}"
         reason = self.json_field("reason")
-        return f'{code} (the answer says "{reason}")' if reason else code
+        return f'{code} (the response says "{reason}")' if reason else code
 
     def __str__(self) -> str:
         if self.error:
-            return f"{self.method} {self.path}: {self.status or 'no answer'} ({self.error})"
-        return f"{self.method} {self.path}: {self.status} after {self.seconds:.2f} s: {self.text[:_SHOWN]}"
+            return f"{self.method} {self.path}: {self.status or 'no response'} ({self.error})"
+        return f"{self.method} {self.path}: {self.status} after {self.seconds:.2f} s: {self.text[:_QUOTED_LENGTH]}"
 
 
 class HttpRoute(Protocol):
@@ -101,7 +102,7 @@ class HttpRoute(Protocol):
     def send(
         self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
     ) -> HttpResponse:
-        """One request; a network error is an answer with status 0."""
+        """Send one request with a timeout of `within` seconds. A network error gives a response with status 0."""
 
 
 class IngressClient:
@@ -112,80 +113,91 @@ class IngressClient:
         self.host = host
         self._base = f"{scheme}://{address}"
         self._run = run
-        # No keep-alive: an exchange must not depend on what became of an earlier one.
+        # No keep-alive: a request must not be affected by the connection of an earlier one.
         limits = httpx.Limits(max_keepalive_connections=0)
         self._client = httpx.Client(limits=limits, follow_redirects=False, verify=False, trust_env=False)  # noqa: S501
 
     def send(
         self, method: str, path: str, body: Any = None, headers: Mapping[str, str] | None = None, within: float = 12.0
     ) -> HttpResponse:
-        """One exchange, `within` seconds at most; no answer is an answer with status 0. Thread-safe."""
+        """Send one request with a timeout of `within` seconds. A network error gives status 0. Thread-safe."""
         return self._exchange(method, path, headers, within, json=body)
 
     def send_form(
         self, path: str, fields: Mapping[str, str], headers: Mapping[str, str] | None = None, within: float = 12.0
     ) -> HttpResponse:
-        """POSTs a URL-encoded form."""
+        """POST a URL-encoded form."""
         return self._exchange("POST", path, headers, within, data=dict(fields))
 
     def _exchange(
         self, method: str, path: str, headers: Mapping[str, str] | None, within: float, **content: Any
     ) -> HttpResponse:
-        sent = {"Host": self.host, "X-Request-ID": request_id(self._run), **(headers or {})}
+        """Send one request with the public host name and a request ID, and time it. `content` is passed to httpx."""
+        request_headers = {"Host": self.host, "X-Request-ID": request_id(self._run), **(headers or {})}
+        sent_id = request_headers["X-Request-ID"]
         # An Ingress controller chooses the certificate, and often the site, by SNI.
-        content["extensions"] = {"sni_hostname": urlsplit(f"//{sent['Host']}").hostname}
+        content["extensions"] = {"sni_hostname": urlsplit(f"//{request_headers['Host']}").hostname}
+        url = self._base + path
         started = time.monotonic()
         try:
-            with self._client.stream(method, self._base + path, headers=sent, timeout=within, **content) as came:
-                text = _text_of(came, started + within)
+            with self._client.stream(method, url, headers=request_headers, timeout=within, **content) as response:
+                text = _read_body(response, started + within)
         except (httpx.HTTPError, OSError) as error:
-            return HttpResponse(method, path, 0, "", {}, time.monotonic() - started, _why(error), sent["X-Request-ID"])
-        taken, headers = time.monotonic() - started, dict(came.headers)
-        why = self._undecoded(came) if text else ""
-        text = unreadable(why) if why else text
-        return HttpResponse(method, path, came.status_code, text, headers, taken, why, sent["X-Request-ID"])
+            return HttpResponse(
+                method, path, 0, "", {}, time.monotonic() - started, _describe_exception(error), sent_id
+            )
+        elapsed = time.monotonic() - started
+        problem = self._compression_error(response) if text else ""
+        if problem:
+            text = unreadable(problem)
+        return HttpResponse(method, path, response.status_code, text, dict(response.headers), elapsed, problem, sent_id)
 
-    def _undecoded(self, came: httpx.Response) -> str:
-        """httpx passes on a body for which it has no decoder. It offers those that it has."""
-        codings = {one.lower() for one in came.headers.get_list("content-encoding", split_commas=True)}
-        left = codings.intersection(_CODINGS).difference(self._client.headers.get_list("accept-encoding", True))
-        return f"holdfast cannot read the answer: it is compressed with {min(left)}; ask for gzip" if left else ""
+    def _compression_error(self, response: httpx.Response) -> str:
+        """Return an error message if the body is compressed in a format that httpx cannot decode, or else ""."""
+        # httpx returns such a body unchanged. Its Accept-Encoding header lists the formats that it can decode.
+        encodings = {name.lower() for name in response.headers.get_list("content-encoding", split_commas=True)}
+        supported = self._client.headers.get_list("accept-encoding", True)
+        unsupported = encodings.intersection(_COMPRESSIONS).difference(supported)
+        if not unsupported:
+            return ""
+        return f"holdfast cannot read the response: it is compressed with {min(unsupported)}; ask for gzip"
 
     def close(self) -> None:
         self._client.close()
 
 
 def request_id(run: str) -> str:
-    """A new request ID that identifies the run in the system's logs."""
+    """Return a new request ID, which includes the run's id so that it can be found in the system's logs."""
     return f"hf-{run}-{secrets.token_hex(6)}"
 
 
 def trace_id(request: str) -> str:
+    """Derive a W3C trace ID from a request ID."""
     return hashlib.sha256(request.encode()).hexdigest()[:32]
 
 
 def traceparent(request: str) -> str:
-    """A W3C Trace Context header that forces sampling."""
+    """Return a W3C `traceparent` header for a request ID, with sampling forced on."""
     return f"00-{trace_id(request)}-{secrets.token_hex(8)}-01"
 
 
-def numbered(call: HttpRequest, run: str, **headers: str) -> HttpRequest:
-    """The call with request ID, correlation ID and traceparent headers. Empty headers are dropped."""
-    told = {**headers, "X-Request-ID": request_id(run), **call.headers}
-    asked = told["X-Request-ID"]  # the request serves no purpose but its own
-    told = {"traceparent": traceparent(asked), "X-Correlation-ID": asked, **told}
-    return replace(call, headers={name: value for name, value in told.items() if value})
+def numbered(request: HttpRequest, run: str, **headers: str) -> HttpRequest:
+    """Return a copy of the request with request ID, correlation ID and traceparent headers. Drop empty headers."""
+    merged = {**headers, "X-Request-ID": request_id(run), **request.headers}
+    correlation_id = merged["X-Request-ID"]  # the request is not part of a larger operation
+    merged = {"traceparent": traceparent(correlation_id), "X-Correlation-ID": correlation_id, **merged}
+    return replace(request, headers={name: value for name, value in merged.items() if value})
 
 
-def _text_of(answer: httpx.Response, end: float) -> str:
-    """Reads the body within the deadline; the library's timeout applies to each read only."""
-    pieces = []
-    for piece in answer.iter_bytes():
-        pieces.append(piece)
-        if time.monotonic() > end:
-            raise httpx.ReadTimeout("the answer had not ended when the time was over")
-    return b"".join(pieces).decode(answer.encoding or "utf-8", errors="replace")
+def _read_body(response: httpx.Response, deadline: float) -> str:
+    """Read the body before the monotonic `deadline`. httpx's own timeout only applies to each single read."""
+    chunks = []
+    for chunk in response.iter_bytes():
+        chunks.append(chunk)
+        if time.monotonic() > deadline:
+            raise httpx.ReadTimeout("the response body was still incomplete at the timeout")
+    return b"".join(chunks).decode(response.encoding or "utf-8", errors="replace")
 
 
-def _why(error: Exception) -> str:
+def _describe_exception(error: Exception) -> str:
     return f"{type(error).__name__}: {error}" if str(error) else type(error).__name__

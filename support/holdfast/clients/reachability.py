@@ -1,4 +1,4 @@
-"""Tests new connections from inside a container, with bash or curl: answered, timed out or refused."""
+"""Tests whether a container can open connections to other pods and Services, using its bash or curl."""
 
 from __future__ import annotations
 
@@ -13,52 +13,52 @@ from holdfast.base.hosts import with_port
 from holdfast.kube import Cluster
 
 How = Literal["sql", "resp", "tcp", "http", "https", "name"]
-_TRAVEL_S = 10.0  # seconds beside the attempts' own time: the API server, and some shells on a busy host
-_AT_ONCE = 4  # attempts side by side: each costs some megabytes, and the smallest container has 48
+_EXEC_OVERHEAD_S = 10.0  # added to the attempts' timeouts, for the API server and for starting shells on a busy host
+_CONCURRENCY = 4  # each attempt needs a few megabytes, and the smallest container has 48
 _REFUSED = re.compile(r"refused|no route to host|unreachable", re.IGNORECASE)
-_NAMELESS = re.compile(
+_DNS_FAILURE = re.compile(
     r"not known|name resolution|resolving|no address|could not resolve|invalid hostname", re.IGNORECASE
 )
-_LATE = (124, 28)  # exit codes of timeout(1) and of curl for "too late"
+_TIMEOUT_CODES = (124, 28)  # exit codes of timeout(1) and of curl for a timeout
 
-_NO_ENTRY = 2  # getent's exit code for an unknown name
+_UNKNOWN_HOST_CODE = 2  # getent's exit code for an unknown name
 
-# Arguments: seconds, attempts at once, then four words for each attempt: how, host, port, path. One line per attempt,
-# in any order: number, microseconds, exit code, what was said. `sql` asks whether encryption is offered, the first
-# question of every client; `resp` says PING; `tcp` only connects.
+# Arguments: the timeout in seconds, the concurrency, then protocol, host, port and path for each attempt.
+# Prints one line per attempt, in any order: its number, microseconds, exit code, and first line of output.
+# `sql` sends PostgreSQL's SSLRequest, as every client does first; `resp` sends a Redis PING; `tcp` only connects.
 # The script shares the CPU request of the server in its container, so it starts as few processes as it can: on a
 # busy node they would slow that server down, and their start would count as the target's delay.
 _SCRIPT = r"""
 export LC_ALL=C no_proxy='*'
 within=$1 at_once=$2; shift 2
-talk() {
+handshake() {
     exec 3<>"/dev/tcp/$2/$3" || exit 1
     case $1 in
-        sql) printf '\0\0\0\010\004\322\026\057' >&3; IFS= read -r -N 1 said <&3 ;;
-        resp) printf 'PING\r\n' >&3; IFS= read -r said <&3 ;;
-        tcp) said=open ;;
+        sql) printf '\0\0\0\010\004\322\026\057' >&3; IFS= read -r -N 1 output <&3 ;;
+        resp) printf 'PING\r\n' >&3; IFS= read -r output <&3 ;;
+        tcp) output=open ;;
     esac
-    echo "=$said"
+    echo "=$output"
 }
-one() {
-    local begin=${EPOCHREALTIME/./} said= spent= code
+attempt() {
+    local begin=${EPOCHREALTIME/./} output= spent= code
     case $1 in
-        name) said=$(exec timeout "$within" getent ahostsv4 "$2" 2>&1); code=$? ;;
+        name) output=$(exec timeout "$within" getent ahostsv4 "$2" 2>&1); code=$? ;;
         http|https)
-            said=$(exec curl -sSk -o /dev/null -w '%{http_code}\n%{time_total}' -m "$within" "$1://$2:$3$4" 2>&1)
+            output=$(exec curl -sSk -o /dev/null -w '%{http_code}\n%{time_total}' -m "$within" "$1://$2:$3$4" 2>&1)
             code=$?
-            [[ $said =~ ([0-9]+)\.([0-9]{6})$ ]] && spent=${BASH_REMATCH[1]}${BASH_REMATCH[2]} ;;
+            [[ $output =~ ([0-9]+)\.([0-9]{6})$ ]] && spent=${BASH_REMATCH[1]}${BASH_REMATCH[2]} ;;
         *)
-            exec 4< <(talk "$@" 2>&1)
-            IFS= read -r -d '' -t "$within" -u 4 said
-            if [ $? -gt 128 ]; then kill -9 $!; code=124; elif [[ $said == =* ]]; then code=0; else code=1; fi
-            said=${said#=}
-            wait $! ;; # leaves process 1 no orphan; the status that bash tells here is not reliable
+            exec 4< <(handshake "$@" 2>&1)
+            IFS= read -r -d '' -t "$within" -u 4 output
+            if [ $? -gt 128 ]; then kill -9 $!; code=124; elif [[ $output == =* ]]; then code=0; else code=1; fi
+            output=${output#=}
+            wait $! ;; # avoids leaving an orphan to PID 1; the status that bash returns here is unreliable
     esac
-    echo "$number ${spent:-$((${EPOCHREALTIME/./} - begin))} $code ${said%%[$'\r\n']*}"
+    echo "$number ${spent:-$((${EPOCHREALTIME/./} - begin))} $code ${output%%[$'\r\n']*}"
 }
 for ((lane = 0; lane < at_once; lane++)); do
-    for ((number = lane; number * 4 < $#; number += at_once)); do one "${@:number * 4 + 1:4}"; done &
+    for ((number = lane; number * 4 < $#; number += at_once)); do attempt "${@:number * 4 + 1:4}"; done &
 done
 wait
 """
@@ -68,7 +68,7 @@ wait
 class ConnectionTarget:
     """One target to connect to."""
 
-    name: str  # of the target, for the reader
+    name: str  # for messages
     host: str
     port: int
     how: How = "http"
@@ -76,16 +76,16 @@ class ConnectionTarget:
 
 
 class Outcome(StrEnum):
-    """What came of an attempt."""
+    """The outcome of a connection attempt."""
 
     ANSWERED = "answered"
-    BLOCKED = "blocked"  # silence or a refusal
-    INVALID = "invalid"  # the attempt itself was not possible, so nothing is known
+    BLOCKED = "blocked"  # timed out or refused
+    INVALID = "invalid"  # the attempt itself was not possible, so the result is inconclusive
 
 
 @dataclass(frozen=True, slots=True)
 class Tried:
-    """One attempt. `said` is the answer, or why there was none."""
+    """The result of one connection attempt. `said` is the response, or the reason why there was none."""
 
     way: ConnectionTarget
     outcome: Outcome
@@ -97,63 +97,77 @@ class Tried:
 
 
 def try_targets(
-    cluster: Cluster, namespace: str, pod: str, container: str | None, ways: Sequence[ConnectionTarget], within: float
+    cluster: Cluster,
+    namespace: str,
+    pod: str,
+    container: str | None,
+    targets: Sequence[ConnectionTarget],
+    within: float,
 ) -> list[Tried]:
-    """Connects to each target from one container, in the target's protocol, `within` seconds each.
+    """Connect to each target from one container in the target's protocol, with a timeout of `within` seconds each.
 
-    Raises ApiError when the container cannot be reached.
+    Raises ApiError if the command cannot be run in the container.
     """
-    words = [word for way in ways for word in (way.how, way.host, str(way.port), way.path)]
-    command = ["bash", "-c", _SCRIPT, "ways", f"{within:g}", str(_AT_ONCE), *words]
-    longest = within * math.ceil(len(ways) / _AT_ONCE) + _TRAVEL_S
-    done = cluster.exec(namespace, pod, command, container=container, within=longest)
-    lines = {int(line.split(" ", 1)[0]): line for line in done.stdout.splitlines() if line[:1].isdigit()}
-    return [_tried(way, lines.get(number, ""), done.stderr) for number, way in enumerate(ways)]
+    command = ["bash", "-c", _SCRIPT, "ways", f"{within:g}", str(_CONCURRENCY)]
+    for target in targets:
+        command += [target.how, target.host, str(target.port), target.path]
+    timeout = within * math.ceil(len(targets) / _CONCURRENCY) + _EXEC_OVERHEAD_S
+    result = cluster.exec(namespace, pod, command, container=container, within=timeout)
+    lines = {int(line.split(" ", 1)[0]): line for line in result.stdout.splitlines() if line[:1].isdigit()}
+    return [_parse_script_line(target, lines.get(number, ""), result.stderr) for number, target in enumerate(targets)]
 
 
-def _tried(way: ConnectionTarget, line: str, errors: str) -> Tried:
+def _parse_script_line(target: ConnectionTarget, line: str, stderr: str) -> Tried:
+    """Parse the bash script's output line for one target. A missing line means that the attempt did not run."""
     if not line:
-        return Tried(way, Outcome.INVALID, f"not tried: {errors.strip()[:200]}", 0.0)  # characters: its first sentence
-    _, spent, code, *rest = line.split(" ", 3)
-    said, seconds = (rest[0] if rest else "").strip(), int(spent) / 1e6  # told in microseconds
-    if way.how == "name" and int(code) == _NO_ENTRY:
-        return Tried(way, Outcome.BLOCKED, "the name is not known", seconds)
-    return Tried(way, *judge(int(code), said), seconds)
+        return Tried(target, Outcome.INVALID, f"not tried: {stderr.strip()[:200]}", 0.0)
+    _, elapsed, code, *rest = line.split(" ", 3)
+    output, seconds = (rest[0] if rest else "").strip(), int(elapsed) / 1e6  # from microseconds
+    if target.how == "name" and int(code) == _UNKNOWN_HOST_CODE:
+        return Tried(target, Outcome.BLOCKED, "the host name cannot be resolved", seconds)
+    return Tried(target, *judge(int(code), output), seconds)
 
 
 def knock(
-    cluster: Cluster, namespace: str, pod: str, container: str | None, ways: Sequence[ConnectionTarget], within: float
+    cluster: Cluster,
+    namespace: str,
+    pod: str,
+    container: str | None,
+    targets: Sequence[ConnectionTarget],
+    within: float,
 ) -> list[Tried]:
-    """Tests TCP connects only, in parallel, with one curl process.
+    """Test only whether TCP connections to the targets open, in parallel, with one curl process in a container.
 
-    Raises ApiError when the container cannot be reached.
+    Raises ApiError if the command cannot be run in the container.
     """
-    told = "%{urlnum} %{time_connect} %{time_total} %{exitcode} %{errormsg}\\n"
-    limits = ["--max-time", f"{within:g}", "--parallel", "--parallel-immediate", "--parallel-max", str(len(ways))]
-    targets = [word for way in ways for word in ("-o", "/dev/null", f"http://{with_port(way.host, way.port)}/")]
-    command = ["curl", "-s", "-w", told, "--noproxy", "*", *limits, *targets]
-    done = cluster.exec(namespace, pod, command, container=container, within=within + _TRAVEL_S)
-    lines = {int(line.split(" ", 1)[0]): line for line in done.stdout.splitlines() if line[:1].isdigit()}
-    return [_knocked(way, lines.get(number, ""), done.stderr) for number, way in enumerate(ways)]
+    output_format = "%{urlnum} %{time_connect} %{time_total} %{exitcode} %{errormsg}\\n"
+    limits = ["--max-time", f"{within:g}", "--parallel", "--parallel-immediate", "--parallel-max", str(len(targets))]
+    command = ["curl", "-s", "-w", output_format, "--noproxy", "*", *limits]
+    for target in targets:
+        command += ["-o", "/dev/null", f"http://{with_port(target.host, target.port)}/"]
+    result = cluster.exec(namespace, pod, command, container=container, within=within + _EXEC_OVERHEAD_S)
+    lines = {int(line.split(" ", 1)[0]): line for line in result.stdout.splitlines() if line[:1].isdigit()}
+    return [_parse_curl_line(target, lines.get(number, ""), result.stderr) for number, target in enumerate(targets)]
 
 
-def _knocked(way: ConnectionTarget, line: str, errors: str) -> Tried:
+def _parse_curl_line(target: ConnectionTarget, line: str, stderr: str) -> Tried:
+    """Parse curl's output line for one target. A missing line means that the attempt did not run."""
     if not line:
-        return Tried(way, Outcome.INVALID, f"not tried: {errors.strip()[:200]}", 0.0)  # characters: its first sentence
-    _, connected, spent, code, *rest = line.split(" ", 4)
+        return Tried(target, Outcome.INVALID, f"not tried: {stderr.strip()[:200]}", 0.0)
+    _, connected, elapsed, code, *rest = line.split(" ", 4)
     if float(connected) > 0:
-        return Tried(way, Outcome.ANSWERED, "open", float(connected))
-    return Tried(way, *judge(int(code), rest[0] if rest else ""), float(spent))
+        return Tried(target, Outcome.ANSWERED, "open", float(connected))
+    return Tried(target, *judge(int(code), rest[0] if rest else ""), float(elapsed))
 
 
-def judge(code: int, said: str) -> tuple[Outcome, str]:
-    """What an exit code and a last word mean."""
+def judge(code: int, output: str) -> tuple[Outcome, str]:
+    """Return the outcome of a connection attempt and a short description, given its exit code and output."""
     if code == 0:
-        return (Outcome.ANSWERED, said) if said else (Outcome.BLOCKED, "connected, and silence then")
-    if _NAMELESS.search(said):
-        return Outcome.INVALID, f"the name is not known: {said}"
-    if code in _LATE:
-        return Outcome.BLOCKED, "no answer in time"
-    if _REFUSED.search(said) or code == 7:  # curl's word for "could not connect"
+        return (Outcome.ANSWERED, output) if output else (Outcome.BLOCKED, "connected, but got no response")
+    if _DNS_FAILURE.search(output):
+        return Outcome.INVALID, f"the host name cannot be resolved: {output}"
+    if code in _TIMEOUT_CODES:
+        return Outcome.BLOCKED, "timed out"
+    if _REFUSED.search(output) or code == 7:  # curl's exit code for "could not connect"
         return Outcome.BLOCKED, "refused"
-    return Outcome.INVALID, said or f"ended with {code}"
+    return Outcome.INVALID, output or f"exit code {code}"

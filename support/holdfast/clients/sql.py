@@ -27,7 +27,7 @@ class Account:
     user: str
     password: str
     database: str
-    tls: Mapping[str, str] | None = None  # see observer/agent/tls.py; None: where the server offers it
+    tls: Mapping[str, str] | None = None  # see observer/agent/tls.py; None uses TLS if the server offers it
 
     def __repr__(self) -> str:
         return f"Account({self.user}@{self.database})"  # never the password
@@ -40,14 +40,16 @@ def host_list_timeout(host: str) -> float:
 
 
 def place_of(host: str, port: int) -> tuple[str, int]:
-    """Splits `host[:port]`; a Service may publish another port than its pods, and then names it."""
-    name, _, own = host.partition(":") if host.count(":") == 1 else (host, "", "")  # more are an address of IPv6
-    return name, int(own or port)
+    """Split `host[:port]`, with `port` as the default. A Service may use a different port than its pods."""
+    if host.count(":") != 1:  # several colons mean an IPv6 address
+        return host, int(port)
+    name, _, explicit_port = host.partition(":")
+    return name, int(explicit_port or port)
 
 
 @dataclass(frozen=True, slots=True)
 class SqlAnswer:
-    """Rows, or why there are none. Numbers with fractions, moments and ids come as text."""
+    """The rows or the error of a SQL statement. Decimals, timestamps and UUIDs are returned as text."""
 
     rows: Sequence[Sequence[Any]] = ()
     columns: Sequence[str] = ()
@@ -57,7 +59,7 @@ class SqlAnswer:
 
 
 class SqlObserver(Protocol):
-    """What runs a statement inside the cluster."""
+    """The part of the observer's client that runs SQL inside the cluster."""
 
     def ask_sql(
         self,
@@ -71,7 +73,8 @@ class SqlObserver(Protocol):
         *,
         tls: Mapping[str, str] | None = None,
         within: float = 5.0,
-    ) -> SqlAnswer: ...
+    ) -> SqlAnswer:
+        """Run one statement on a new connection, with a timeout of `within` seconds, and return its rows or error."""
 
 
 class SqlClient:
@@ -86,7 +89,7 @@ class SqlClient:
         A host list may take longer, so that a host that hangs leaves time for the others.
         """
         within = max(within, 2 * host_list_timeout(host))  # the observer allows half of it for connecting
-        answer = self._observer.ask_sql(
+        result = self._observer.ask_sql(
             *place_of(host, self._port),
             self._account.user,
             self._account.password,
@@ -96,9 +99,9 @@ class SqlClient:
             tls=self._account.tls,
             within=within,
         )
-        if answer.error:
-            raise SqlError(host, answer.error, answer.sqlstate or "")
-        return [dict(zip(answer.columns, row, strict=True)) for row in answer.rows]
+        if result.error:
+            raise SqlError(host, result.error, result.sqlstate or "")
+        return [dict(zip(result.columns, row, strict=True)) for row in result.rows]
 
     def code(self, host: str, statement: str, params: Sequence[Any] = (), within: float = 5.0) -> str:
         """Return the SQLSTATE of a rejected statement, or "" on success. Raises SqlError for an error without one."""
@@ -114,5 +117,5 @@ class SqlClient:
         """Return the first value of the first row. Raises SqlError if the query fails or finds no row."""
         rows = self.ask(host, statement, params, within)
         if not rows:
-            raise SqlError(host, "no row came back", "")
+            raise SqlError(host, "the query returned no rows", "")
         return next(iter(rows[0].values()))

@@ -1,4 +1,4 @@
-"""Stands for the text of an answer that came, but could not be decoded or was too long."""
+"""A placeholder for a response body that could not be decoded or was too long."""
 
 from __future__ import annotations
 
@@ -8,25 +8,25 @@ from holdfast.base.errors import Unknown
 
 
 class UnreadableText:
-    """Every use raises Unknown. It is no `str`, in which `re` would search without asking it."""
+    """A placeholder that raises Unknown on every use. It is not a `str`, because `re` would search that silently."""
 
-    def __init__(self, why: str) -> None:
-        self._why = why
+    def __init__(self, reason: str) -> None:
+        self._reason = reason
 
     def __repr__(self) -> str:
-        return f"<{self._why}>"
+        return f"<{self._reason}>"
 
-    def _unknown(self, *_: object) -> NoReturn:
-        raise Unknown(self._why)
+    def _raise_unknown(self, *_: object) -> NoReturn:
+        raise Unknown(self._reason)
 
     def __getattr__(self, name: str) -> NoReturn:
         if name.startswith("_"):  # `copy` and pytest look for their hooks
             raise AttributeError(name)
-        self._unknown()
+        self._raise_unknown()
 
-    __str__ = __len__ = __contains__ = __getitem__ = __eq__ = __hash__ = __add__ = __radd__ = _unknown
+    __str__ = __len__ = __contains__ = __getitem__ = __eq__ = __hash__ = __add__ = __radd__ = _raise_unknown
 
 
-def unreadable(why: str) -> str:
-    """For an answer's `text`: a step that needs only its status and headers goes on."""
-    return cast("str", UnreadableText(why))
+def unreadable(reason: str) -> str:
+    """Return a stand-in for a response's `text` that raises Unknown when used. Status and headers stay usable."""
+    return cast("str", UnreadableText(reason))

@@ -1,1 +1,1 @@
-"""The cluster that a command works with: which one is meant, and what its provider can do."""
+"""Chooses the cluster that a command uses, and defines what a cluster's provider can do."""

@@ -1,4 +1,4 @@
-"""Recognises an example that holdfast has scaled to zero, which is not a broken one."""
+"""Detects an example system that holdfast has scaled to zero, so that it is not mistaken for a broken one."""
 
 from __future__ import annotations
 
@@ -12,6 +12,6 @@ AWAKE_SIZE = "holdfast.dev/awake-size"
 
 
 def is_asleep(cluster: Cluster, namespace: str) -> bool:
-    """Whether holdfast has scaled a workload of the namespace to zero."""
-    bodies = [body for kind in ("deployments", "statefulsets") for body in cluster.list(kind, namespace)]
-    return any(AWAKE_SIZE in (body["metadata"].get("annotations") or {}) for body in bodies)
+    """Return whether holdfast has scaled any workload in the namespace to zero."""
+    workloads = [*cluster.list("deployments", namespace), *cluster.list("statefulsets", namespace)]
+    return any(AWAKE_SIZE in (workload["metadata"].get("annotations") or {}) for workload in workloads)

@@ -12,7 +12,7 @@ from holdfast.base.errors import ExitCode
 
 @dataclass(frozen=True)
 class NodeState:
-    """One node of the cluster as the platform sees it from outside."""
+    """The state of one node, as reported by the cluster's provider rather than by Kubernetes."""
 
     name: str
     powered: bool
@@ -22,7 +22,7 @@ class NodeState:
 
 @dataclass(frozen=True)
 class ClusterStatus:
-    """What a platform can say of itself without asking the cluster."""
+    """The state of a cluster and its nodes, as reported by its provider."""
 
     name: str
     running: bool
@@ -32,7 +32,7 @@ class ClusterStatus:
 
 @dataclass(frozen=True)
 class Need:
-    """One requirement that `doctor` checks, with its remedy."""
+    """A prerequisite that `holdfast doctor` checks, with the result and the remedy."""
 
     what: str
     present: bool
@@ -43,7 +43,7 @@ class Need:
 
 @dataclass(frozen=True)
 class ImageArchive:
-    """A docker-archive with the images named; the digest tells whether a node has it already."""
+    """A docker-archive file and the names of its images. The digest shows whether a node has loaded it already."""
 
     path: Path
     digest: str
@@ -55,61 +55,62 @@ class ImageArchive:
         return self.path.stem.rpartition("-")[0]
 
 
-# Builds archives when it is called: building needs tools that only `up` makes sure of.
+# Builds the archives on demand, because that needs tools which only `holdfast up` installs.
 Archives = Callable[[], Sequence[ImageArchive]]
 
 
 class NodeFaults(Protocol):
-    """Node faults. Each sets a timer for its own end first, so that it ends even if the caller is killed.
+    """Injects and reverts node faults.
 
-    `back_after` is in seconds. The ending calls are idempotent: ending what has ended already is no error.
+    Each fault first sets a timer that reverts it after `back_after` seconds, even if the caller is killed. The methods
+    that revert a fault are idempotent.
     """
 
     def power_off(self, node: str, *, back_after: float) -> None:
         """Cut the power of a node; every process on it is gone when this returns."""
 
     def power_on(self, node: str) -> None:
-        """Give the node its power back; returns when it has booted, not when Kubernetes calls it ready."""
+        """Power a node on, and wait until it has booted. Kubernetes may not report it as Ready yet."""
 
     def is_powered(self, node: str) -> bool:
-        """Whether processes of the node run."""
+        """Return whether the node is powered on."""
 
     def cut_off(self, node: str, *, back_after: float) -> None:
-        """Drop every packet between the node and the others, both ways; what is on it goes on running."""
+        """Drop all packets between this node and the others, in both directions. Its processes keep running."""
 
     def reconnect(self, node: str) -> None:
-        """End a cut."""
+        """End the node's network partition."""
 
     def is_connected(self, node: str) -> bool:
-        """Whether packets pass."""
+        """Return whether the node can exchange packets with the others."""
 
     def freeze(self, node: str, *, back_after: float) -> None:
-        """Stop every process of the node without ending it."""
+        """Suspend every process on the node."""
 
     def unfreeze(self, node: str) -> None:
-        """Let a frozen node go on."""
+        """Resume the processes of a frozen node."""
 
     def is_frozen(self, node: str) -> bool:
-        """Whether the node is frozen."""
+        """Return whether the node's processes are suspended."""
 
     def power_off_all(self, *, back_after: float) -> None:
         """Cut the power of all nodes at once."""
 
     def power_on_all(self) -> None:
-        """Give all nodes their power back."""
+        """Power all nodes on."""
 
 
 class ClusterProvider(Protocol):
-    """Knows a Kubernetes cluster from outside its API."""
+    """Provides access to a cluster's infrastructure, outside the Kubernetes API."""
 
     name: str
 
     @property
     def node_faults(self) -> NodeFaults | None:
-        """Faults of nodes, or None where the platform cannot give them."""
+        """The injector of node faults, or None if this provider does not support them."""
 
     def status(self) -> ClusterStatus:
-        """How it stands, without changing anything."""
+        """Return the cluster's current state, without changing anything."""
 
     def doctor(self) -> list[Need]:
-        """Checks the requirements on the host."""
+        """Check the prerequisites on this host, and return one result for each."""

@@ -16,30 +16,30 @@ from holdfast.kube import ApiError, Cluster
 from holdfast.kube.kubeconfig import read
 from holdfast.profiles import USUAL, Profile, known_profiles, load_profile, profile_names
 
-_USUAL = "~/.kube/config"
-# Most pods have an account, CI's among them: that is no wish to test the cluster around it, so it must be asked for.
+_DEFAULT_KUBECONFIG = "~/.kube/config"
+# Most pods, including CI jobs, have a service account. That is no reason to test their cluster, so it is opt-in.
 _POD_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount/token")
-WHY = "HOLDFAST_CHOSEN_BECAUSE"  # set for children: the choice has been made and said
+WHY = "HOLDFAST_CHOSEN_BECAUSE"  # tells child processes that the cluster has been chosen and announced
 
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """A cluster, and the platforms under test in it."""
+    """The selected cluster, and the profiles of the platforms to test in it."""
 
-    profiles: Mapping[str, Profile]  # by name, or by the path of a file; none: those of the systems delivered there
-    files: Sequence[Path]  # kubeconfig files, the first that names a thing counts; none: the account of this pod
-    context: str  # empty: the cluster is still to be made, or it is that of this pod
+    profiles: Mapping[str, Profile]  # by name or file path; empty means those of the examples deployed in the cluster
+    files: Sequence[Path]  # kubeconfig files, in order of priority; empty means this pod's service account
+    context: str  # empty if the cluster does not exist yet, or with this pod's service account
     server: str
     platform: ClusterProvider
-    why: str  # follows "because"
+    why: str  # the reason for the choice, as a clause that follows "because"
 
     def connect(self, within: float | None = None) -> Cluster:
-        """A client whose server has answered once, `within` seconds at most (default: the limit). Raises Refusal."""
+        """Return a client for the cluster. Raises Refusal if the API server does not respond in `within` seconds."""
         return Cluster.connect(self.files, self.context or None, within)
 
     @property
     def variables(self) -> Mapping[str, str]:
-        """What makes a child process choose the same, in whatever folder it runs."""
+        """The environment variables that make a child process choose the same cluster and profiles, in any folder."""
         return {
             "HOLDFAST_PROFILE": ",".join(self.profiles),
             "HOLDFAST_KUBECONFIG": os.pathsep.join(map(str, self.files)),
@@ -51,39 +51,39 @@ class Choice:
         }
 
     def __str__(self) -> str:
-        return self.summary() if self.profiles else f"{self.summary()}; the systems that are delivered there"
+        return self.summary() if self.profiles else f"{self.summary()}; the example systems deployed there"
 
     def summary(self) -> str:
         """Name the cluster, the reason for choosing it, and the profiles if there are any."""
         if self.server:
             cluster = f"context {self.context or 'in-cluster'} at {self.server}"
         else:
-            cluster = f"{self.platform.name}, still to be made"
+            cluster = f"{self.platform.name}, not created yet"
         parts = [f"Cluster: {cluster}, because {self.why}"]
         for name, profile in self.profiles.items():
             parts.append(f"profile {name}, namespace {profile.cluster.namespace}")
         return "; ".join(parts)
 
 
-def settle(say: Callable[[str], object]) -> Choice:
-    """The choice of this process and, from now on, of its children. It is said, unless a parent has done so."""
+def settle(announce: Callable[[str], object]) -> Choice:
+    """Choose the cluster, announce it, and export the choice for child processes, unless a parent has done so."""
     choice = chosen()
     if WHY not in os.environ:
-        say(str(choice))
+        announce(str(choice))
         os.environ.update(choice.variables)
     return choice
 
 
-def settle_profiles(where: Choice) -> Mapping[str, Profile]:
-    """The platforms under test of this process and, from now on, of its children, by the names of their profiles.
+def settle_profiles(choice: Choice) -> Mapping[str, Profile]:
+    """Return the profiles to test by name, and make child processes use the same ones.
 
-    If none is named: those of the reference systems in the cluster, else the usual one. Raises Refusal when
-    the cluster has to be asked and does not answer.
+    If the user has named none, use those of the example systems in the cluster, or else the default profile. Raises
+    Refusal if the cluster must be queried and does not respond.
     """
-    if where.profiles:
-        return where.profiles
+    if choice.profiles:
+        return choice.profiles
     try:
-        names = sorted(lab.installed().delivered(where.connect()).keys() & set(known_profiles()))
+        names = sorted(lab.installed().delivered(choice.connect()).keys() & set(known_profiles()))
     except ApiError:  # an existing cluster may forbid listing namespaces
         names = []
     names = names or [USUAL]
@@ -92,40 +92,48 @@ def settle_profiles(where: Choice) -> Mapping[str, Profile]:
 
 
 def chosen(*, made: bool = False) -> Choice:
-    """What the variables say, else the profile, else the user's kubeconfig, else the project's own cluster.
+    """Choose the cluster from environment variables, the profile, the user's kubeconfig or holdfast's test cluster.
 
-    The last may still have to be made; `made`: as if it were there already. Raises Refusal when what is named does not
-    exist, or when it is unclear which of several contexts is meant.
+    The sources are tried in that order. With `made`, treat the test cluster as existing even if it has not been created
+    yet. Raises Refusal if a named file or context does not exist, or if the choice is ambiguous.
     """
-    profiles, wanted = {name: load_profile(name) for name in profile_names()}, wanted_platform()
-    contexts = sorted({one.cluster.context for one in profiles.values() if one.cluster.context})
+    profiles = {name: load_profile(name) for name in profile_names()}
+    requested = wanted_platform()
+    contexts = sorted({profile.cluster.context for profile in profiles.values() if profile.cluster.context})
     if len(contexts) > 1 and not os.environ.get("HOLDFAST_CONTEXT"):
-        sentence = f"The profiles are about several clusters (contexts {', '.join(contexts)})."
-        raise Refusal(sentence, "Test one cluster after the other.", ExitCode.USAGE)
-    files, context, why = _looked_up(wanted, contexts[0] if contexts else "", made=made)
+        message = f"The profiles refer to several clusters (contexts {', '.join(contexts)})."
+        raise Refusal(message, "Test one cluster after the other.", ExitCode.USAGE)
+    files, context, reason = _choose_kubeconfig(requested, contexts[0] if contexts else "", made=made)
     if not files:
         server = f"https://{os.environ['KUBERNETES_SERVICE_HOST']}"
-    elif _owner(files) and not files[0].exists():
+    elif _find_lab_provider(files) and not files[0].exists():
         server = ""
     else:
         access = read(files).access(context)
         context, server = access.context, str(access.cluster["server"])
-    owner = "" if wanted == EXISTING else _owner(files, server)  # if asked for, its nodes must be left alone
+    owner = "" if requested == EXISTING else _find_lab_provider(files, server)  # with "existing", never touch the nodes
     platform = lab.installed().provider(owner) if owner else ExistingProvider(files, context)
-    if wanted not in ("", platform.name):
-        sentence = f"HOLDFAST_PLATFORM is {wanted}, but HOLDFAST_KUBECONFIG leads to another cluster ({server})."
-        raise Refusal(sentence, "Unset one of them.", ExitCode.USAGE)
-    return Choice(profiles, files, context, server, platform, os.environ.get(WHY) or why)
+    if requested not in ("", platform.name):
+        message = f"HOLDFAST_PLATFORM is {requested}, but HOLDFAST_KUBECONFIG points to another cluster ({server})."
+        raise Refusal(message, "Unset one of them.", ExitCode.USAGE)
+    return Choice(profiles, files, context, server, platform, os.environ.get(WHY) or reason)
 
 
 def wanted_platform() -> str:
-    """HOLDFAST_PLATFORM. `auto` means what it did in c1a437c, so it never leads to the user's current context."""
+    """Return the cluster provider that HOLDFAST_PLATFORM names, or "" if it is not set.
+
+    `auto` keeps its meaning from release c1a437c, so it never selects the user's current context.
+    """
     name = os.environ.get("HOLDFAST_PLATFORM", "")
-    return name if name != "auto" else EXISTING if os.environ.get("HOLDFAST_KUBECONFIG") else "embedded"
+    if name != "auto":
+        return name
+    return EXISTING if os.environ.get("HOLDFAST_KUBECONFIG") else "embedded"
 
 
 def kubeconfig_of(platform: str) -> Path:
-    """Returns the kubeconfig of a platform on which holdfast makes clusters. Raises Refusal for any other name."""
+    """Return the kubeconfig path of a test cluster provider, such as "embedded". Raises Refusal for an
+    unknown name.
+    """
     known = lab.installed().kubeconfigs()
     if platform not in known:
         remedy = f"Choose one of: {', '.join((*known, EXISTING))}."
@@ -133,39 +141,56 @@ def kubeconfig_of(platform: str) -> Path:
     return known[platform]
 
 
-def _looked_up(wanted: str, of_profile: str, *, made: bool) -> tuple[Sequence[Path], str, str]:
-    """Files (none: the account of this pod), context (empty: the current one) and why; `wanted` is a platform."""
-    context, by = os.environ.get("HOLDFAST_CONTEXT", ""), "--context or HOLDFAST_CONTEXT"
-    if not context and wanted in ("", EXISTING):
-        context, by = of_profile, "the profile"
-    files, where = _first_place(wanted)
-    said, own = read(files), list[Path]()
-    settled = wanted or where == "HOLDFAST_KUBECONFIG" or (context in said.contexts if context else said.current)
-    if not settled and (platform := lab.installed().default_platform()):
-        own = [kubeconfig_of(platform)]
-    if context:  # if neither has it, the refusal lists the contexts of both
-        return own if own and context in read(own).contexts else [*files, *own], context, f"{by} says so"
-    if (wanted, where) == (EXISTING, "HOLDFAST_PLATFORM") and not said.contexts and _POD_ACCOUNT.exists():
-        return [], "", f"{where} says so"
-    if own and (not said.contexts or made or own[0].exists()):
-        return own, "", f"{where} chooses no other"
-    if (wanted, where) == (EXISTING, "HOLDFAST_PLATFORM"):  # which names no context
-        return files, "", f"it is the current one of {'KUBECONFIG' if os.environ.get('KUBECONFIG') else _USUAL}"
-    return files, "", f"{where} says so"
+def _choose_kubeconfig(platform: str, profile_context: str, *, made: bool) -> tuple[Sequence[Path], str, str]:
+    """Return the kubeconfig files, the context, and the reason for choosing them.
+
+    No files means this pod's service account, and an empty context means the current one.
+    With `made`, holdfast's test cluster counts as existing.
+    """
+    context, context_source = os.environ.get("HOLDFAST_CONTEXT", ""), "--context or HOLDFAST_CONTEXT"
+    if not context and platform in ("", EXISTING):
+        context, context_source = profile_context, "the profile"
+    files, source = _preferred_kubeconfig(platform)
+    kubeconfig = read(files)
+    has_context = context in kubeconfig.contexts if context else bool(kubeconfig.current)
+    is_decided = platform or source == "HOLDFAST_KUBECONFIG" or has_context
+    lab_files: list[Path] = []
+    if not is_decided and (default_platform := lab.installed().default_platform()):
+        lab_files = [kubeconfig_of(default_platform)]
+    if context:
+        reason = f"{context_source} says so"
+        if lab_files and context in read(lab_files).contexts:
+            return lab_files, context, reason
+        return [*files, *lab_files], context, reason  # if neither has the context, the error lists those of both
+    wants_existing = platform == EXISTING and source == "HOLDFAST_PLATFORM"
+    if wants_existing and not kubeconfig.contexts and _POD_ACCOUNT.exists():
+        return [], "", f"{source} says so"
+    if lab_files and (not kubeconfig.contexts or made or lab_files[0].exists()):
+        return lab_files, "", f"{source} has no current context"
+    if wants_existing:
+        return files, "", f"it is the current context of {_user_kubeconfig_source()}"
+    return files, "", f"{source} says so"
 
 
-def _first_place(wanted: str) -> tuple[Sequence[Path], str]:
-    """Returns the kubeconfig files in which to look first, and the name of the setting that gives them."""
-    if named := os.environ.get("HOLDFAST_KUBECONFIG"):
-        return _paths(named), "HOLDFAST_KUBECONFIG"
-    users = _paths(os.environ.get("KUBECONFIG") or _USUAL)
-    if wanted:
-        return users if wanted == EXISTING else [kubeconfig_of(wanted)], "HOLDFAST_PLATFORM"
-    return users, "KUBECONFIG" if os.environ.get("KUBECONFIG") else _USUAL
+def _preferred_kubeconfig(platform: str) -> tuple[Sequence[Path], str]:
+    """Return the kubeconfig files to try first, and the name of the setting that selects them."""
+    if configured := os.environ.get("HOLDFAST_KUBECONFIG"):
+        return _split_paths(configured), "HOLDFAST_KUBECONFIG"
+    user_files = _split_paths(os.environ.get("KUBECONFIG") or _DEFAULT_KUBECONFIG)
+    if platform == EXISTING:
+        return user_files, "HOLDFAST_PLATFORM"
+    if platform:
+        return [kubeconfig_of(platform)], "HOLDFAST_PLATFORM"
+    return user_files, _user_kubeconfig_source()
 
 
-def _owner(files: Sequence[Path], server: str = "") -> str:
-    """Names the platform on which holdfast has made this cluster, known by its file or its server; else empty."""
+def _user_kubeconfig_source() -> str:
+    """Return "KUBECONFIG" if that variable is set, or else the default kubeconfig path, for use in messages."""
+    return "KUBECONFIG" if os.environ.get("KUBECONFIG") else _DEFAULT_KUBECONFIG
+
+
+def _find_lab_provider(files: Sequence[Path], server: str = "") -> str:
+    """Return the provider of the holdfast test cluster with this kubeconfig or server URL, or "" for any other."""
     for platform, kubeconfig in lab.installed().kubeconfigs().items():
         if [file.resolve() for file in files] == [kubeconfig.resolve()]:
             return platform
@@ -174,6 +199,6 @@ def _owner(files: Sequence[Path], server: str = "") -> str:
     return ""
 
 
-def _paths(text: str) -> Sequence[Path]:
-    """Files as KUBECONFIG lists them, also with a `~` that no shell has replaced."""
+def _split_paths(text: str) -> Sequence[Path]:
+    """Split a list of files in the format of KUBECONFIG into absolute paths, expanding `~`."""
     return [Path(name).expanduser().absolute() for name in text.split(os.pathsep) if name]

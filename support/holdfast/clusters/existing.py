@@ -15,7 +15,7 @@ EXISTING = "existing"
 
 @dataclass
 class ExistingProvider:
-    """One context of kubeconfig files."""
+    """The provider for a cluster that holdfast only knows from a kubeconfig context."""
 
     files: Sequence[Path]
     context: str
@@ -23,16 +23,19 @@ class ExistingProvider:
 
     @property
     def node_faults(self) -> NodeFaults | None:
+        """Always None, because holdfast has no access to the infrastructure of an existing cluster."""
         return None
 
     def _connect(self) -> Cluster:
         return Cluster.connect(self.files, self.context)
 
     def status(self) -> ClusterStatus:
+        """Return the cluster's status after connecting to it. Raises Refusal if that fails."""
         cluster = self._connect()
-        return ClusterStatus(self.name, running=True, summary=f"context {cluster.context} at {cluster.server} answers")
+        return ClusterStatus(self.name, running=True, summary=f"context {cluster.context} at {cluster.server} responds")
 
     def doctor(self) -> list[Need]:
+        """Check the only prerequisite: that the API server responds and accepts the credentials."""
         try:
             cluster = self._connect()
         except Refusal as refusal:

@@ -12,32 +12,35 @@ from holdfast.kube.errors import Conflict
 from holdfast.observer.install import NAMESPACE
 
 CONFIG_MAP = "faults-of-late"
-_KEPT_S = 86_400.0  # seconds that a note is kept: a day of runs
+_RETENTION_S = 86_400.0  # one day
 
 
 def remember(
     cluster: Cluster, target: str, seconds: float | None, run: str = "", clock: Callable[[], float] | None = None
 ) -> None:
-    """Records an imminent fault, and drops entries older than a day.
+    """Add a fault that is about to start to the cluster's fault log, and drop entries older than a day.
 
-    Uses the cluster's clock unless `clock` is given, to record a past fault. With `seconds` None the entry only names
-    the run, for cleanup if it dies.
+    Pass `clock` to record a past fault; the default is the cluster's clock. If `seconds`, the fault's duration, is
+    None, the entry only records the run, so that its data can be cleaned up if it dies.
     """
     now = clock() if clock else cluster.now().timestamp()
-    old = entries(cluster)
-    notes: dict[str, str | None] = {key: None for key in old or {} if now - float(key) > _KEPT_S}
-    notes[f"{now:.3f}"] = json.dumps({"target": target, "seconds": seconds, "run": run})
-    if old is None:
+    existing = entries(cluster)
+    changes: dict[str, str | None] = {key: None for key in existing or {} if now - float(key) > _RETENTION_S}
+    changes[f"{now:.3f}"] = json.dumps({"target": target, "seconds": seconds, "run": run})
+    if existing is None:
         metadata = {"name": CONFIG_MAP, "namespace": NAMESPACE, "labels": MANAGED}
-        body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": notes}
-        with contextlib.suppress(Conflict):  # another worker has just made it
+        body = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": changes}
+        with contextlib.suppress(Conflict):  # another worker has just created it
             cluster.create("configmaps", body, NAMESPACE)
             return
-    cluster.patch("configmaps", CONFIG_MAP, {"data": notes}, NAMESPACE)
+    cluster.patch("configmaps", CONFIG_MAP, {"data": changes}, NAMESPACE)
 
 
 def entries(cluster: Cluster) -> dict[str, str] | None:
-    """Return the entries by their time, or None if there is no log. Raises NotOwned if its name is taken."""
+    """Return the fault log's JSON entries by Unix time, or None if its ConfigMap does not exist.
+
+    Raises NotOwned if somebody else's ConfigMap has that name.
+    """
     try:
         log = cluster.get("configmaps", CONFIG_MAP, NAMESPACE)
     except NotFound:

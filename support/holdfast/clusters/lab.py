@@ -1,7 +1,7 @@
-"""The seam for `holdfast_lab`, the package that makes clusters and delivers the examples to them.
+"""The interface to `holdfast_lab`, the optional package that creates test clusters and deploys the examples.
 
-Every command loads the lab's plugin, so that module must be quick to import. Without the package every cluster is an
-existing one.
+Every command loads the lab's plugin, so that module must be quick to import. Without the package, holdfast treats every
+cluster as an existing one.
 """
 
 # ruff: noqa: ARG002 - the arguments are for the subclass
@@ -30,47 +30,49 @@ class AddCommand(Protocol):
     def __call__(
         self, name: str, text: str, run: Callable[[Namespace], int], *, verbatim: bool = False
     ) -> ArgumentParser:
-        """With `verbatim` no argument is read as an option, not even --help."""
+        """Add a subcommand with this help text. With `verbatim`, no argument is parsed as an option, not
+        even --help.
+        """
 
 
 class Lab:
-    """What the library asks the lab. This class gives the answers that hold when there is none."""
+    """The interface that `holdfast_lab` implements. These defaults apply when it is not installed."""
 
     run_hooks = ""  # "module:name" of the subclass of RunHooks for its clusters
 
     def add_commands(self, after: str, add: AddCommand) -> None:
-        """Adds the subcommands that follow the library's command `after` in the help."""
+        """Add the lab's subcommands that should follow the command `after` in the help."""
 
     def kubeconfigs(self) -> Mapping[str, Path]:
-        """Maps each platform on which the lab makes clusters to its kubeconfig, which need not exist yet."""
+        """Return the kubeconfig path of each kind of test cluster, such as "embedded". The files may not exist yet."""
         return {}
 
     def provider(self, platform: str) -> ClusterProvider:
-        """Returns the provider of a platform that `kubeconfigs` names."""
+        """Return the provider for a kind of test cluster that `kubeconfigs` lists."""
         raise KeyError(platform)
 
     def default_platform(self) -> str:
-        """Names the platform that `holdfast up` uses on this host; empty if there is none."""
+        """Return the kind of test cluster that `holdfast up` creates on this host, or "" if there is none."""
         return ""
 
     def delivered(self, cluster: Cluster) -> Mapping[str, str]:
-        """Maps each example in a cluster to its namespace. Raises ApiError."""
+        """Return the namespace of each example system that is deployed in the cluster. Raises ApiError."""
         return {}
 
     def up_command(self, namespace: str) -> str:
-        """Returns the command that delivers or wakes the example of a namespace; empty for any other namespace."""
+        """Return the command that deploys or scales up the example in a namespace, or "" for any other namespace."""
         return ""
 
     def lacking(self, cluster: Cluster, namespace: str, tag: str) -> str:
-        """Says why the example in a namespace does not meet a `needs.*` tag although its profile does; else empty."""
+        """Return why a deployed example does not satisfy a `needs.*` tag although its profile does, or else ""."""
         return ""
 
     def sabotages(self) -> Mapping[str, Sequence[tuple[str, str]]]:
-        """Maps the id of a promise to the name and the description of each sabotage that must break it."""
+        """Return, by promise id, the name and description of each deliberate defect that must break that promise."""
         return {}
 
 
 @cache
 def installed() -> Lab:
-    """Returns the lab that is installed beside the library, or an empty one."""
+    """Return the plugin of `holdfast_lab`, or a default that does nothing if that package is not installed."""
     return cast(Lab, resolve_name(f"{PACKAGE}.plugin:LAB")) if find_spec(PACKAGE) else Lab()

@@ -1,4 +1,4 @@
-"""Tells a denial by admission control from other API errors, and turns it into a skip."""
+"""Recognises API errors that are denials by admission control, and turns them into skipped scenarios."""
 
 from __future__ import annotations
 
@@ -10,33 +10,41 @@ from holdfast.base.errors import Skipped
 from holdfast.kube.errors import ApiError
 from holdfast.kube.kinds import Json
 
-# A policy chooses its own status code, and a controller's event has none: only the API server's wording tells.
-_POLICY = re.compile(
+# A policy chooses its own status code, and a controller's event has none: only the message identifies a denial.
+_POLICY_DENIAL = re.compile(
     r"admission webhook .* denied the request|ValidatingAdmissionPolicy .* denied request|violates PodSecurity"
     r"|unable to validate against any security context constraint|image policy webhook backend denied"
     r"|conflicts? with its namespace (whitelist|node label selector)"
 )
-_SIZES = re.compile(r"failed quota: |(usage|ratio) per (Container|Pod) is ")  # not a quota that is used up
-_LATER = 429  # from a webhook that delays an eviction, as a disruption budget does
+_RESOURCE_DENIAL = re.compile(r"failed quota: |(usage|ratio) per (Container|Pod) is ")  # not a quota that is used up
+_RETRY_LATER = 429  # from a webhook that delays an eviction, as a disruption budget does
 _DRAIN_CLEANER = "will be rolled by the Strimzi Cluster Operator"  # it responds with 500
-_LONGEST = 1200  # characters
+_MAX_MESSAGE_LENGTH = 1200  # characters
 
 
 class NotAdmitted(Skipped):
-    """The cluster's admission control denies an object or a change. The text has its words and the remedy."""
+    """Admission control denied an object or a change. The message quotes the denial and gives the remedy."""
 
 
-def denial(told: ApiError | str, *, sizes: bool = True) -> str:
-    """The message in one line if it is a denial, else empty. `sizes`: also one by a ResourceQuota or LimitRange."""
-    if isinstance(told, ApiError) and told.status == _LATER:
+def denial(error: ApiError | str, *, sizes: bool = True) -> str:
+    """Return the error's message on one line if it is a denial by admission control, or else "".
+
+    With `sizes`, a ResourceQuota or LimitRange that rejects a pod's resource settings also counts.
+    """
+    if isinstance(error, ApiError) and error.status == _RETRY_LATER:
         return ""
-    words = " ".join((told.message if isinstance(told, ApiError) else told).split())
-    return words[:_LONGEST] if _POLICY.search(words) or (sizes and _SIZES.search(words)) else ""
+    message = error.message if isinstance(error, ApiError) else error
+    message = " ".join(message.split())
+    if _POLICY_DENIAL.search(message) or (sizes and _RESOURCE_DENIAL.search(message)):
+        return message[:_MAX_MESSAGE_LENGTH]
+    return ""
 
 
 def is_deferred_eviction(error: ApiError) -> bool:
-    """Whether a webhook has denied an eviction only for now, or so that an operator can move the pod itself."""
-    return bool(_POLICY.search(error.message)) and (error.status == _LATER or _DRAIN_CLEANER in error.message)
+    """Return whether a webhook denied an eviction only temporarily, or so that an operator can move the pod itself."""
+    return bool(_POLICY_DENIAL.search(error.message)) and (
+        error.status == _RETRY_LATER or _DRAIN_CLEANER in error.message
+    )
 
 
 @contextlib.contextmanager
@@ -49,32 +57,41 @@ def ignoring_deferral() -> Iterator[None]:
             raise
 
 
-def is_unanswered(words: str) -> bool:
-    """Whether a webhook was down, so that nothing is known of what it would say."""
-    return "failed calling webhook" in words
+def is_unanswered(message: str) -> bool:
+    """Return whether an API error message says that an admission webhook could not be reached."""
+    return "failed calling webhook" in message
 
 
-def not_admitted(what: str, words: str, namespace: str = "", instead: str = "", whom: str = "") -> NotAdmitted:
-    """`namespace`: one that holds only holdfast's objects, and can be exempted; else `whom`. `instead`: a remedy."""
-    whom = f"the namespace {namespace}" if namespace else whom or "this account"
-    remedy = f"have {whom} exempted from that policy{f', or {instead}' if instead else ''}"
-    return NotAdmitted(f"the cluster does not admit {what} ({words}): {remedy}")
+def not_admitted(description: str, message: str, namespace: str = "", instead: str = "", whom: str = "") -> NotAdmitted:
+    """Return the error for an object that admission control denied with this message, advising a policy exemption.
+
+    The exemption is for `namespace`, which must hold only holdfast's objects, or else for `whom`, or else for the
+    current account. `instead` is an alternative remedy.
+    """
+    exempted = f"the namespace {namespace}" if namespace else whom or "this account"
+    remedy = f"have {exempted} exempted from that policy"
+    if instead:
+        remedy += f", or {instead}"
+    return NotAdmitted(f"the cluster does not admit {description} ({message}): {remedy}")
 
 
 @contextlib.contextmanager
-def admitting(what: str, namespace: str = "", instead: str = "", whom: str = "") -> Iterator[None]:
-    """Raises NotAdmitted for a denial in the block."""
+def admitting(description: str, namespace: str = "", instead: str = "", whom: str = "") -> Iterator[None]:
+    """Turn a denial by admission control in the block into NotAdmitted, which skips the scenario.
+
+    `description` names the object or change. The other arguments shape the remedy, as in `not_admitted`.
+    """
     try:
         yield
     except ApiError as error:
-        if words := denial(error):
-            raise not_admitted(what, words, namespace, instead, whom) from error
+        if message := denial(error):
+            raise not_admitted(description, message, namespace, instead, whom) from error
         raise
 
 
 @contextlib.contextmanager
 def only_denials() -> Iterator[None]:
-    """For dry runs: any other error says nothing of admission, and is left to the real call."""
+    """Suppress all API errors except admission denials. Use it for dry runs; the real call reports the others."""
     try:
         yield
     except ApiError as error:
@@ -83,9 +100,12 @@ def only_denials() -> Iterator[None]:
 
 
 def pod_of(workload: Json) -> Json:
-    """The pod that the controller of a Job, DaemonSet or Deployment would ask for."""
+    """Return the Pod manifest that the controller of a Job, DaemonSet or Deployment would create."""
     template, name = workload["spec"]["template"], workload["metadata"]["name"]
-    api, kind = ("apps/v1", "ReplicaSet") if workload["kind"] == "Deployment" else ("", workload["kind"])
-    owner = {"apiVersion": api or workload["apiVersion"], "kind": kind, "name": name, "uid": name, "controller": True}
+    if workload["kind"] == "Deployment":
+        api, kind = "apps/v1", "ReplicaSet"
+    else:
+        api, kind = workload["apiVersion"], workload["kind"]
+    owner = {"apiVersion": api, "kind": kind, "name": name, "uid": name, "controller": True}
     metadata = template["metadata"] | {"name": name, "ownerReferences": [owner]}
     return {"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": dict(template["spec"])}

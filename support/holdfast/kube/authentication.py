@@ -1,8 +1,8 @@
-"""Finds the current token or certificate of a context, for the `kubernetes` package to load.
+"""Gets the current token or client certificate of a kubeconfig context, for the `kubernetes` package to use.
 
-The package cannot be left to find them. It reads a token file once. It runs an exec plugin without a timeout, before
-every call in a token's last five minutes, and goes on anonymously if that fails. To renew an OIDC token, it asks the
-provider without verifying its certificate, unless the kubeconfig names an authority.
+The package's own handling is not good enough. It reads a token file only once. It runs an exec plugin without a
+timeout, before every call in a token's last five minutes, and continues anonymously if that fails. It renews an OIDC
+token without verifying the provider's certificate, unless the kubeconfig names a CA.
 """
 
 from __future__ import annotations
@@ -29,12 +29,12 @@ from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import Access
 
 RENEWAL = "credential renewal"  # the name of its thread
-_TOLD_AFTER_S = 5.0  # a slower plugin is named on stderr, to explain the wait
-_WITHIN_S = 60.0  # longest wait for a program: a person may have to confirm in a browser
-_GLANCE_S = 1.0  # how often a slow plugin's stderr is forwarded: it may prompt the user
-_AGAIN_S = 10.0  # backoff after a useless answer, so that the plugin does not run for every request
-_EARLY_S = 60.0  # before a credential expires, its renewal begins in the background
-_TOKEN = re.compile("[!-~]+")  # visible ASCII: anything else cannot stand in a header
+_ANNOUNCE_AFTER_S = 5.0  # a slower plugin is named on stderr, to explain the wait
+_PLUGIN_TIMEOUT_S = 60.0  # long, because a person may have to confirm in a browser
+_STDERR_POLL_S = 1.0  # how often a slow plugin's stderr is forwarded: it may prompt the user
+_RETRY_DELAY_S = 10.0  # after a failure or an unchanged result, so that the plugin does not run for every request
+_RENEWAL_MARGIN_S = 60.0  # background renewal begins this long before a credential expires
+_TOKEN = re.compile("[!-~]+")  # visible ASCII: anything else is invalid in a header
 _SUCCESSORS = {  # of the auth providers that kubectl has removed
     "gcp": ("gke-gcloud-auth-plugin", "Install it, then run `gcloud container clusters get-credentials` again."),
     "azure": ("kubelogin", "Install it, then run `kubelogin convert-kubeconfig`."),
@@ -46,9 +46,9 @@ class Credential:
     """The credential of one request; empty if the context uses its kubeconfig's certificate or password, or nothing."""
 
     token: str = field(default="", repr=False)
-    certificate: str = ""  # PEM, with its key: from a program
+    certificate: str = ""  # PEM, from an exec plugin
     key: str = field(default="", repr=False)
-    ends: float = math.inf  # seconds since 1970
+    ends: float = math.inf  # Unix time
 
 
 class SignIn:
@@ -58,147 +58,167 @@ class SignIn:
     the credential has expired or was rejected. No timer runs, so an idle process starts no plugin and can be forked.
     """
 
-    def __init__(self, access: Access, *, told_after: float = _TOLD_AFTER_S, within: float = _WITHIN_S) -> None:
-        self._access, self._told_after, self._within = access, told_after, within
+    def __init__(
+        self, access: Access, *, announce_after: float = _ANNOUNCE_AFTER_S, within: float = _PLUGIN_TIMEOUT_S
+    ) -> None:
+        self._access, self._announce_after, self._timeout = access, announce_after, within
         self._lock = threading.Lock()
         self._token = str(access.user.get("token") or "")  # the last good one
-        self._answer: Credential | Refusal | None = None  # of the program
-        self._renew_at = math.inf  # seconds since 1970: the next call of the program in the background
-        self._not_before = 0.0  # on the monotonic clock: the next call of the program
+        self._plugin_result: Credential | Refusal | None = None
+        self._renew_at = math.inf  # Unix time of the next background renewal
+        self._not_before = 0.0  # monotonic time before which the plugin is not run again
 
     @property
     def remedy(self) -> str:
-        if "auth-provider" in self._access.user:  # its token is renewed by kubectl, which writes it down
+        """The advice to show when the API server rejects this context's credentials."""
+        if "auth-provider" in self._access.user:  # kubectl renews this token and saves it in the kubeconfig
             return f"Let kubectl renew them: kubectl --context {self._access.context} version"
         return "Sign in again or choose another context."
 
     def credential(self, refused: Credential | None = None) -> Credential:
-        """The credential for the next request; `refused` was just rejected. Raises Refusal if there is none."""
+        """Return the credential for the next request, or raise Refusal. `refused` is one that was just rejected."""
         user = self._access.user
         if user.get("tokenFile") or user.get("token"):
-            return self._bearer(self._newest_token(user.get("tokenFile")))
+            return self._bearer_credential(self._newest_token(user.get("tokenFile")))
         if user.get("username"):
             return Credential()
         if user.get("exec"):
-            return self._from_program(refused)
+            return self._plugin_credential(refused)
         if user.get("auth-provider"):
-            return self._bearer(_token_of(user["auth-provider"], self._access.context))
+            return self._bearer_credential(_auth_provider_token(user["auth-provider"], self._access.context))
         return Credential()
 
-    def _bearer(self, token: str) -> Credential:
+    def _bearer_credential(self, token: str) -> Credential:
+        """Return a credential for a bearer token. Raises Refusal if the token is empty or has invalid characters."""
         if _TOKEN.fullmatch(token):
             return Credential(token)
-        sentence = f'The token of the context "{self._access.context}" is cut off or no token at all.'
-        raise Refusal(sentence, "Copy it again, on one line.", ExitCode.MISSING_RIGHT)
+        message = f'The token of the context "{self._access.context}" is empty or has invalid characters.'
+        raise Refusal(message, "Copy it again, on one line.", ExitCode.MISSING_RIGHT)
 
     def _newest_token(self, file: str | None) -> str:
-        """Reads the file for every request: it is rotated without notice, and reading is as cheap as stat."""
+        """Return the token from the file, or else the last good one.
+
+        The file is read for every request, because it is rotated without notice and reading is as cheap as stat.
+        """
         try:
             self._token = (Path(file).read_text(encoding="utf-8") if file else "") or self._token
         except (OSError, UnicodeDecodeError) as error:
             if not self._token:
-                sentence = f'The token of the context "{self._access.context}" cannot be read ({error}).'
-                raise Refusal(sentence, "Sign in again or choose another context.", ExitCode.MISSING_RIGHT) from error
+                message = f'The token of the context "{self._access.context}" cannot be read ({error}).'
+                raise Refusal(message, "Sign in again or choose another context.", ExitCode.MISSING_RIGHT) from error
         return self._token.strip()
 
-    def _from_program(self, refused: Credential | None) -> Credential:
-        if current := self._usable(refused):
+    def _plugin_credential(self, refused: Credential | None) -> Credential:
+        """Return the exec plugin's credential, running the plugin if the cached one has expired or was rejected."""
+        if current := self._cached_credential(refused):
             if time.time() >= self._renew_at and self._lock.acquire(blocking=False):
                 threading.Thread(target=self._renew, name=RENEWAL, daemon=True).start()
             return current
-        with self._lock:  # concurrent callers share one answer, also that of a renewal
-            if not self._usable(refused) and time.monotonic() >= self._not_before:
-                before = self._answer
-                self._keep(self._ask())
-                new = isinstance(self._answer, Credential) and self._answer != before
-                self._not_before = 0.0 if new else time.monotonic() + _AGAIN_S
-            if isinstance(self._answer, Credential):
-                return self._answer
-            assert self._answer is not None
-            raise self._answer
+        with self._lock:  # concurrent callers share one plugin run, including a background renewal
+            if not self._cached_credential(refused) and time.monotonic() >= self._not_before:
+                previous = self._plugin_result
+                self._cache_result(self._try_plugin())
+                renewed = isinstance(self._plugin_result, Credential) and self._plugin_result != previous
+                self._not_before = 0.0 if renewed else time.monotonic() + _RETRY_DELAY_S
+            if isinstance(self._plugin_result, Credential):
+                return self._plugin_result
+            assert self._plugin_result is not None
+            raise self._plugin_result
 
-    def _usable(self, refused: Credential | None) -> Credential | None:
-        answer = self._answer
-        return answer if isinstance(answer, Credential) and answer != refused and time.time() < answer.ends else None
+    def _cached_credential(self, refused: Credential | None) -> Credential | None:
+        """Return the cached credential, or None if there is none, it has expired, or it is the rejected one."""
+        result = self._plugin_result
+        return result if isinstance(result, Credential) and result != refused and time.time() < result.ends else None
 
     def _renew(self) -> None:
-        """Asks the plugin and releases the lock. If the plugin fails, the credential serves until it expires."""
+        """Run the exec plugin, then release the lock. If it fails, the old credential is used until it expires."""
         try:
-            answer = self._ask()
-            self._keep(answer if isinstance(answer, Credential) else self._answer)
+            result = self._try_plugin()
+            self._cache_result(result if isinstance(result, Credential) else self._plugin_result)
         finally:
             self._lock.release()
 
-    def _keep(self, answer: Credential | Refusal | None) -> None:
-        if isinstance(answer, Credential):  # a plugin with a cache repeats itself: ask again after half of what is left
-            self._renew_at = max(answer.ends - _EARLY_S, (time.time() + answer.ends) / 2)
-        self._answer = answer
+    def _cache_result(self, result: Credential | Refusal | None) -> None:
+        """Store the exec plugin's credential or error, and schedule the credential's renewal."""
+        if isinstance(result, Credential):  # a plugin may return its cached token: retry after half the remaining time
+            self._renew_at = max(result.ends - _RENEWAL_MARGIN_S, (time.time() + result.ends) / 2)
+        self._plugin_result = result
 
-    def _ask(self) -> Credential | Refusal:
+    def _try_plugin(self) -> Credential | Refusal:
+        """Run the exec plugin, and return its credential or the error."""
         try:
-            return ask(self._access, self._told_after, self._within)
+            return ask(self._access, self._announce_after, self._timeout)
         except Refusal as refusal:
             return refusal
 
 
-def ask(access: Access, told_after: float, within: float) -> Credential:
-    """Runs a context's exec credential plugin. Raises Refusal with its last output line if it fails."""
-    program = access.user["exec"]
-    words = [str(program.get("command")), *map(str, program.get("args") or [])]
-    name, context = _called(words), f'the context "{access.context}"'
+def ask(access: Access, announce_after: float, within: float) -> Credential:
+    """Run a context's exec credential plugin, with a timeout of `within` seconds. Raises Refusal if it fails.
+
+    After `announce_after` seconds, a line on stderr tells the user what holdfast is waiting for.
+    """
+    plugin = access.user["exec"]
+    argv = [str(plugin.get("command")), *map(str, plugin.get("args") or [])]
+    name, context = _command_without_options(argv), f'the context "{access.context}"'
+    waiting_message = f"waiting for `{name}` to sign in to {context}"
     try:
-        done = _run(words, _environment(access), f"waiting for `{name}` to sign in to {context}", told_after, within)
+        process = _run_plugin_process(argv, _plugin_environment(access), waiting_message, announce_after, within)
     except OSError as error:
-        why = "is not installed" if isinstance(error, FileNotFoundError) else f"cannot be started ({error.strerror})"
-        remedy = " ".join(str(program.get("installHint") or "Install it, or choose another context.").split())
-        sentence = f"The program {words[0]}, which signs in to {context}, {why}."
-        raise Refusal(sentence, remedy, ExitCode.MISSING_RIGHT) from error
-    except subprocess.TimeoutExpired as late:
-        sentence = f"`{name}` did not sign in to {context} within {within:g} s."
-        raise Refusal(sentence, "Run it by hand to see what it waits for.", ExitCode.MISSING_RIGHT) from late
-    if done.returncode:
-        lines = (done.stdout + b"\n" + done.stderr).decode(errors="replace").split("\n")
-        last = next((line.strip() for line in reversed(lines) if line.strip()), f"exit code {done.returncode}")
-        sentence = f"`{name}` could not sign in to {context}: {last.rstrip('.')}."
-        raise Refusal(sentence, "Sign in again or choose another context.", ExitCode.MISSING_RIGHT)
+        problem = (
+            "is not installed" if isinstance(error, FileNotFoundError) else f"cannot be started ({error.strerror})"
+        )
+        remedy = " ".join(str(plugin.get("installHint") or "Install it, or choose another context.").split())
+        message = f"The program {argv[0]}, which signs in to {context}, {problem}."
+        raise Refusal(message, remedy, ExitCode.MISSING_RIGHT) from error
+    except subprocess.TimeoutExpired as timeout_error:
+        message = f"`{name}` did not sign in to {context} within {within:g} s."
+        raise Refusal(message, "Run it by hand to see what it waits for.", ExitCode.MISSING_RIGHT) from timeout_error
+    if process.returncode:
+        lines = (process.stdout + b"\n" + process.stderr).decode(errors="replace").split("\n")
+        last = next((line.strip() for line in reversed(lines) if line.strip()), f"exit code {process.returncode}")
+        message = f"`{name}` could not sign in to {context}: {last.rstrip('.')}."
+        raise Refusal(message, "Sign in again or choose another context.", ExitCode.MISSING_RIGHT)
     try:
-        return _credential_in(json.loads(done.stdout)["status"])
+        return _parse_exec_credential(json.loads(process.stdout)["status"])
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        sentence = f"`{name}` answered with something else than credentials for {context}."
-        raise Refusal(sentence, "Run it by hand to see its answer.", ExitCode.MISSING_RIGHT) from error
+        message = f"`{name}` did not return valid credentials for {context}."
+        raise Refusal(message, "Run it by hand to see its output.", ExitCode.MISSING_RIGHT) from error
 
 
-def _run(
-    words: Sequence[str], environment: dict[str, str], waiting: str, told_after: float, within: float
+def _run_plugin_process(
+    argv: Sequence[str], environment: dict[str, str], waiting_message: str, announce_after: float, within: float
 ) -> subprocess.CompletedProcess[bytes]:
-    """Runs the plugin, forwarding its stderr while it is slow: it may prompt the user."""
-    stdin = None if _at_terminal() else subprocess.DEVNULL
-    pipe, shown, told = subprocess.PIPE, 0, False
-    deadline, patience = Deadline(within), Deadline(told_after)
-    with subprocess.Popen(words, stdin=stdin, stdout=pipe, stderr=pipe, env=environment) as process:
+    """Run an exec plugin's process. While it is running, forward its stderr, because it may prompt the user."""
+    stdin = None if _is_interactive() else subprocess.DEVNULL
+    pipe = subprocess.PIPE
+    forwarded_bytes = 0
+    announced = False
+    deadline, announce_at = Deadline(within), Deadline(announce_after)
+    with subprocess.Popen(argv, stdin=stdin, stdout=pipe, stderr=pipe, env=environment) as process:
         while True:
             try:
-                out, err = process.communicate(timeout=deadline.left(at_most=_GLANCE_S))
-                return subprocess.CompletedProcess(words, process.returncode, out, err)
-            except subprocess.TimeoutExpired as late:
-                said = late.stderr or b""
-                show(said[shown:].decode(errors="replace"))
-                shown = len(said)
+                out, err = process.communicate(timeout=deadline.left(at_most=_STDERR_POLL_S))
+                return subprocess.CompletedProcess(argv, process.returncode, out, err)
+            except subprocess.TimeoutExpired as timeout_error:
+                stderr_so_far = timeout_error.stderr or b""
+                show(stderr_so_far[forwarded_bytes:].decode(errors="replace"))
+                forwarded_bytes = len(stderr_so_far)
                 if deadline.over:
                     process.kill()
                     raise
-                if patience.over and not told:
-                    show(f"{waiting}\n")
-                    told = True
+                if announce_at.over and not announced:
+                    show(f"{waiting_message}\n")
+                    announced = True
             except BaseException:  # Ctrl-C: leaving the block waits for the program's end
                 process.kill()
                 raise
 
 
-def _environment(access: Access) -> dict[str, str]:
-    program = access.user["exec"]
-    spec: Json = {"interactive": _at_terminal()}
-    if program.get("provideClusterInfo"):
+def _plugin_environment(access: Access) -> dict[str, str]:
+    """Return the environment variables for a context's exec plugin, including KUBERNETES_EXEC_INFO."""
+    plugin = access.user["exec"]
+    spec: Json = {"interactive": _is_interactive()}
+    if plugin.get("provideClusterInfo"):
         cluster = {key: value for key, value in access.cluster.items() if key != "extensions"}
         if authority := cluster.pop("certificate-authority", None):
             cluster.setdefault("certificate-authority-data", base64.b64encode(Path(authority).read_bytes()).decode())
@@ -206,13 +226,15 @@ def _environment(access: Access) -> dict[str, str]:
             if extension["name"] == "client.authentication.k8s.io/exec":  # the part that is meant for the program
                 cluster["config"] = extension["extension"]
         spec["cluster"] = cluster
-    told = {"apiVersion": program.get("apiVersion"), "kind": "ExecCredential", "spec": spec}
-    own = {str(one["name"]): str(one["value"]) for one in program.get("env") or []}
-    return {**os.environ, **own, "KUBERNETES_EXEC_INFO": json.dumps(told)}
+    exec_info = {"apiVersion": plugin.get("apiVersion"), "kind": "ExecCredential", "spec": spec}
+    plugin_variables = {str(variable["name"]): str(variable["value"]) for variable in plugin.get("env") or []}
+    return {**os.environ, **plugin_variables, "KUBERNETES_EXEC_INFO": json.dumps(exec_info)}
 
 
-def _at_terminal() -> bool:
-    """Whether a plugin may prompt: in a background job the terminal would stop it."""
+def _is_interactive() -> bool:
+    """Return whether this is a terminal's foreground process. In the background, a prompting plugin would
+    be stopped.
+    """
     try:
         return os.tcgetpgrp(0) == os.getpgrp()
     except OSError:  # standard input is no terminal
@@ -220,34 +242,38 @@ def _at_terminal() -> bool:
 
 
 def show(text: str) -> None:
-    """Writes to the real stderr."""
+    """Write to the real stderr, bypassing behave's output capture."""
     if text and sys.__stderr__:  # not sys.stderr, which behave keeps for the report
         sys.__stderr__.write(text)
         sys.__stderr__.flush()
 
 
-def _called(words: Sequence[str]) -> str:
-    """A command without its options, which may hold secrets: "aws eks get-token"."""
-    values = [before.startswith("-") and "=" not in before for before, _ in pairwise(words)]
-    plain = [word for word, value in zip(words[1:], values, strict=True) if not (value or word.startswith("-"))]
-    return " ".join([Path(words[0]).name, *plain])
+def _command_without_options(argv: Sequence[str]) -> str:
+    """Return a command for messages, such as "aws eks get-token". Its options are left out: they may hold secrets."""
+    parts = [Path(argv[0]).name]
+    for previous, argument in pairwise(argv):
+        is_option_value = previous.startswith("-") and "=" not in previous
+        if not is_option_value and not argument.startswith("-"):
+            parts.append(argument)
+    return " ".join(parts)
 
 
-def _credential_in(status: Any) -> Credential:
+def _parse_exec_credential(status: Any) -> Credential:
+    """Return the credential in an ExecCredential's `status`. Raises ValueError if it has none."""
     token = status.get("token")
     certificate, key = status.get("clientCertificateData") or "", status.get("clientKeyData") or ""
     if not (token and _TOKEN.fullmatch(token)) and not (certificate and key):
         raise ValueError("neither a token nor a certificate with its key")
-    end = status.get("expirationTimestamp")
-    ends = datetime.fromisoformat(end).timestamp() if end else math.inf
-    return Credential(token or "", certificate, key, ends)
+    expiry = status.get("expirationTimestamp")
+    expires_at = datetime.fromisoformat(expiry).timestamp() if expiry else math.inf
+    return Credential(token or "", certificate, key, expires_at)
 
 
-def _token_of(provider: Json, context: str) -> str:
-    """The OIDC token; raises Refusal for the auth providers that kubectl has removed."""
+def _auth_provider_token(provider: Json, context: str) -> str:
+    """Return the token of an OIDC auth provider. Raises Refusal for the providers that kubectl has removed."""
     name = str(provider.get("name"))
     if name == "oidc":
         return str((provider.get("config") or {}).get("id-token") or "")
-    successor, remedy = _SUCCESSORS.get(name, ("a program (exec)", "Take the kubeconfig from your provider again."))
-    sentence = f'The context "{context}" signs in by "{name}", which Kubernetes has replaced by {successor}.'
-    raise Refusal(sentence, remedy, ExitCode.MISSING_RIGHT)
+    successor, remedy = _SUCCESSORS.get(name, ("an exec plugin", "Get a new kubeconfig from your provider."))
+    message = f'The context "{context}" uses the auth provider "{name}", which Kubernetes has replaced by {successor}.'
+    raise Refusal(message, remedy, ExitCode.MISSING_RIGHT)

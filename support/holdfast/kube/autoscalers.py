@@ -1,3 +1,3 @@
-"""The annotations by which node autoscalers leave a pod, and with it its node, alone."""
+"""The annotations that stop node autoscalers from evicting a pod and removing its node."""
 
 KEEP_POD = {"cluster-autoscaler.kubernetes.io/safe-to-evict": "false", "karpenter.sh/do-not-disrupt": "true"}

@@ -1,7 +1,7 @@
-"""Whether requests from inside the cluster skip the load balancer through which customers come.
+"""Detects when requests from inside the cluster bypass the load balancer that customers use.
 
-kube-proxy delivers a request for the `ip` of a LoadBalancer Service straight to its pods, unless the cloud has set
-`ipMode: Proxy` (KEP-1860). A balancer with a host name, or one that belongs to no Service, is passed.
+kube-proxy sends a request for the `ip` of a LoadBalancer Service straight to its pods, unless the cloud has set
+`ipMode: Proxy` (KEP-1860). A load balancer that has a host name, or belongs to no Service, is not bypassed.
 """
 
 from __future__ import annotations
@@ -13,26 +13,29 @@ from holdfast.kube.routes import Route, balancer_of
 
 
 def short_cut(services: Iterable[Json], addresses: Collection[str]) -> str:
-    """The balancer that requests for these IP addresses skip, in words; empty if there is none."""
+    """Describe the load balancer that in-cluster requests to these IP addresses bypass, or return "" if none."""
     for service in services:
-        for one in service.get("status", {}).get("loadBalancer", {}).get("ingress") or []:
-            if one.get("ip") in addresses and one.get("ipMode") != "Proxy":
-                return _of_service(service, one["ip"])
+        for ingress in service.get("status", {}).get("loadBalancer", {}).get("ingress") or []:
+            if ingress.get("ip") in addresses and ingress.get("ipMode") != "Proxy":
+                return _describe_service_balancer(service, ingress["ip"])
     return ""
 
 
 def in_front(services: Iterable[Json], routes: Iterable[Route]) -> str:
-    """The balancer of one of these Services or routes, in words; empty if they have none."""
-    found = [_of_service(one, balancer_of(one)) for one in services if balancer_of(one)]
-    return next(
-        iter([*found, *(f"the load balancer {one.address} of {one.source}" for one in routes if one.address)]), ""
-    )
+    """Describe the first load balancer of these Services or routes, or return "" if they have none."""
+    for service in services:
+        if address := balancer_of(service):
+            return _describe_service_balancer(service, address)
+    for route in routes:
+        if route.address:
+            return f"the load balancer {route.address} of {route.source}"
+    return ""
 
 
 def skip(balancer: str) -> str:
-    """Completes "requests from inside the cluster ..."; empty without a balancer."""
-    return balancer and f"skip {balancer}"
+    """Return "skip <balancer>" to complete "requests from inside the cluster ...", or "" without a balancer."""
+    return f"skip {balancer}" if balancer else ""
 
 
-def _of_service(service: Json, address: str) -> str:
+def _describe_service_balancer(service: Json, address: str) -> str:
     return f"the load balancer {address} of the Service {service['metadata']['name']}"

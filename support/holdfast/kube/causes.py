@@ -16,69 +16,80 @@ from holdfast.kube.errors import ApiError
 
 E = TypeVar("E", bound=BaseException)
 
-START_ONE = "Run `holdfast up` to start a cluster here, or point HOLDFAST_KUBECONFIG at one that runs."
-_OTHER_NAME = {62, 64}  # OpenSSL's verify codes: the certificate is valid, but not for this host name or address
-_BAD_TIME = {9, 10}  # not yet valid, expired
-_NO_ROUTE = "Check the way there (network, VPN, firewall), or choose another context."
+START_ONE = "Run `holdfast up` to start a cluster here, or point HOLDFAST_KUBECONFIG at a running one."
+_NAME_MISMATCH_CODES = {
+    62,
+    64,
+}  # OpenSSL's verify codes: the certificate is valid, but not for this host name or address
+_VALIDITY_PERIOD_CODES = {9, 10}  # not yet valid, expired
+_CHECK_NETWORK = "Check the connection (network, VPN, firewall), or choose another context."
 
 
 def refusal_for(error: Exception, server: str, context: str, remedy: str) -> Refusal:
-    """`remedy` is used if the credentials were rejected."""
+    """Return a user-facing error that explains why connecting to the API server failed, and what to do.
+
+    `remedy` is the advice to give if the credentials were rejected.
+    """
     if isinstance(error, ApiError) and error.status:
-        return _answered(error, server, context, remedy)
+        return _explain_error_status(error, server, context, remedy)
     chain = list(chain_of(error))
 
-    def one(*kinds: type[E]) -> E | None:
-        return next((each for each in chain if isinstance(each, kinds)), None)
+    def find_cause(*kinds: type[E]) -> E | None:
+        """Return the first exception of one of these types in the chain of causes, or None."""
+        return next((cause for cause in chain if isinstance(cause, kinds)), None)
 
     reason = str(chain[-1]).strip() or type(chain[-1]).__name__
-    host, way = urlsplit(server).hostname, f'(context "{context}")'
-    if one(urllib3.exceptions.ProxyError, SocksError):
-        sentence = f"The proxy does not lead to the cluster at {server} {way}: {reason}."
+    host, context_note = urlsplit(server).hostname, f'(context "{context}")'
+    if find_cause(urllib3.exceptions.ProxyError, SocksError):
+        message = f"The cluster at {server} cannot be reached through the proxy {context_note}: {reason}."
         advice = "Start the proxy, or correct proxy-url in the kubeconfig or HTTPS_PROXY."
-    elif distrust := one(ssl.SSLCertVerificationError):
-        sentence, advice = _distrusted(distrust, server, way)
-    elif one(socket.gaierror):
-        sentence = f"The host name {host} cannot be resolved {way}."
+    elif certificate_error := find_cause(ssl.SSLCertVerificationError):
+        message, advice = _explain_certificate_error(certificate_error, server, context_note)
+    elif find_cause(socket.gaierror):
+        message = f"The host name {host} cannot be resolved {context_note}."
         advice = "Check the network (VPN, DNS), or correct the server in the kubeconfig."
-    elif one(ConnectionRefusedError):
-        sentence, advice = f"No cluster answers at {server} {way}.", START_ONE
-    elif one(TimeoutError):
-        sentence, advice = f"The cluster at {server} did not answer in time {way}.", _NO_ROUTE
+    elif find_cause(ConnectionRefusedError):
+        message, advice = f"No cluster responds at {server} {context_note}.", START_ONE
+    elif find_cause(TimeoutError):
+        message, advice = f"The cluster at {server} did not respond in time {context_note}.", _CHECK_NETWORK
     else:
-        sentence, advice = f"The cluster at {server} cannot be reached {way}: {reason}.", _NO_ROUTE
-    return Refusal(sentence, advice, ExitCode.NO_PLATFORM)
+        message, advice = f"The cluster at {server} cannot be reached {context_note}: {reason}.", _CHECK_NETWORK
+    return Refusal(message, advice, ExitCode.NO_PLATFORM)
 
 
-def _answered(error: ApiError, server: str, context: str, remedy: str) -> Refusal:
+def _explain_error_status(error: ApiError, server: str, context: str, remedy: str) -> Refusal:
+    """Return a user-facing error for an HTTP error from the first API call. `remedy` is the advice for 401 and 403."""
     if error.status == 401:
-        sentence = f'The cluster at {server} does not accept the credentials of the context "{context}".'
-        return Refusal(sentence, remedy, ExitCode.MISSING_RIGHT)
+        message = f'The cluster at {server} does not accept the credentials of the context "{context}".'
+        return Refusal(message, remedy, ExitCode.MISSING_RIGHT)
     if error.status == 403:
-        sentence = f'The context "{context}" has no credentials for the cluster at {server}.'
-        return Refusal(sentence, remedy, ExitCode.MISSING_RIGHT)
+        message = f'The context "{context}" has no credentials for the cluster at {server}.'
+        return Refusal(message, remedy, ExitCode.MISSING_RIGHT)
     if error.status == 429:
-        sentence = f'The cluster at {server} (context "{context}") is too busy: it throttles every call (429).'
-        return Refusal(sentence, "Try again later, or wait longer with HOLDFAST_PATIENCE=2.", ExitCode.NO_PLATFORM)
-    sentence = f'What answers at {server} (context "{context}") is no healthy cluster: {error}.'
+        message = f'The cluster at {server} (context "{context}") is too busy: it throttles every call (429).'
+        return Refusal(message, "Try again later, or wait longer with HOLDFAST_PATIENCE=2.", ExitCode.NO_PLATFORM)
+    message = f'The server at {server} (context "{context}") is not a healthy Kubernetes API server: {error}.'
     advice = "Correct the server in the kubeconfig, or look at its control plane."
-    return Refusal(sentence, advice, ExitCode.NO_PLATFORM)
+    return Refusal(message, advice, ExitCode.NO_PLATFORM)
 
 
-def _distrusted(error: ssl.SSLCertVerificationError, server: str, way: str) -> tuple[str, str]:
-    why = error.verify_message
-    if error.verify_code in _OTHER_NAME:
-        sentence = f"The certificate of the cluster at {server} is made out to another name {way}: {why}"
-        return sentence, "Correct the server in the kubeconfig, or give the right name there as tls-server-name."
-    if error.verify_code in _BAD_TIME:
-        sentence = f"The certificate of the cluster at {server} is not valid now {way}: {why}."
-        return sentence, "Renew it, or set the clock of this host."
-    sentence = f"The certificate of the cluster at {server} is not from the authority that is expected {way}: {why}."
-    return sentence, "Take the kubeconfig from the cluster again: one that was made anew has a new authority."
+def _explain_certificate_error(error: ssl.SSLCertVerificationError, server: str, context_note: str) -> tuple[str, str]:
+    """Return the message and the remedy for an API server certificate that failed verification."""
+    reason = error.verify_message
+    if error.verify_code in _NAME_MISMATCH_CODES:
+        message = f"The certificate of the cluster at {server} was issued for another name {context_note}: {reason}"
+        return message, "Correct the server in the kubeconfig, or give the right name there as tls-server-name."
+    if error.verify_code in _VALIDITY_PERIOD_CODES:
+        message = (
+            f"The certificate of the cluster at {server} has expired or is not valid yet {context_note}: {reason}."
+        )
+        return message, "Renew it, or set the clock of this host."
+    message = f"The certificate of the cluster at {server} is not signed by the expected CA {context_note}: {reason}."
+    return message, "Get the cluster's current kubeconfig: a recreated cluster has a new CA."
 
 
 def chain_of(error: BaseException | None) -> Iterator[BaseException]:
-    """An error and what led to it, the outermost first."""
+    """Yield an exception and then each of its causes, ending with the root cause."""
     while error is not None:
         yield error
         error = error.__cause__ or error.__context__

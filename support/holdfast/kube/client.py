@@ -29,31 +29,39 @@ _PATCHES = {
 
 
 class Transport(Protocol):
-    """What the cluster client needs below it; the unit tests put a recording fake here."""
+    """The HTTP layer below the cluster client. Unit tests substitute a recording fake."""
 
     def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
-        """The body of a good answer; ApiError for any other."""
+        """Send an API request and return the response body. Raises ApiError for an error status.
+
+        `content` is the Content-Type, and `within` the timeout in seconds.
+        """
 
     def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
-        """Status and body, whatever the status; ApiError only when the API server itself refuses."""
+        """Send a request through the API server's proxy, and return the target's status and body.
+
+        Raises ApiError only if the error comes from the API server itself.
+        """
 
     def now(self) -> datetime:
-        """The time by the API server's clock."""
+        """Return the current time by the API server's clock."""
 
 
 class DryRun:
-    """A transport that changes nothing."""
+    """A transport that turns every write into a server-side dry run."""
 
     def __init__(self, real: Transport) -> None:
         self._real = real
 
     def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
+        """Send an API request, with `dryRun=All` unless it is a GET."""
         if method == "DELETE":  # the API server disregards the query of a deletion that has a body
             body = {**body, "dryRun": ["All"]}
         dry = {} if method == "GET" else {"dryRun": "All"}
         return self._real.send(method, path, {**query, **dry}, body, content, within)
 
     def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
+        """Raise TypeError, because a request that is proxied to a pod cannot be a dry run."""
         del body, within, headers
         raise TypeError(f"there is no dry run of {method} {path}")
 
@@ -62,7 +70,10 @@ class DryRun:
 
 
 class Cluster:
-    """One cluster under one context. Thread-safe. Raises ApiError and its narrower kinds, never the package's own."""
+    """A thread-safe Kubernetes API client for one context. Objects are plain dicts, and a `kind` is a plural: "pods".
+
+    Its methods raise ApiError or a subclass, never the exceptions of the `kubernetes` package.
+    """
 
     def __init__(self, transport: Transport, context: str, server: str) -> None:
         self.context = context
@@ -72,9 +83,10 @@ class Cluster:
 
     @classmethod
     def connect(cls, kubeconfig: Path | Sequence[Path], context: str | None, within: float | None = None) -> Cluster:
-        """A client whose server has answered once, `within` seconds at most; `holdfast.clusters.choice` chooses it.
+        """Return a client, after checking that the API server responds in `within` seconds.
 
-        Raises Refusal when there is no configuration, no such context, or no answer.
+        Raises Refusal if the kubeconfig or context is missing, or the server does not respond. Commands get the
+        arguments from `holdfast.clusters.choice`.
         """
         from holdfast.kube.connecting import open_transport
 
@@ -83,40 +95,40 @@ class Cluster:
 
     @property
     def travel_s(self) -> float:
-        """The seconds that the first call took, which every call gets on top of its timeout."""
+        """The latency of the first API call in seconds, which is added to the timeout of every later call."""
         return float(getattr(self._transport, "travel_s", 0.0))
 
     def unrecorded(self) -> Cluster:
-        """The same connection for bookkeeping, which is no part of `mutations`."""
+        """Return a client on the same connection whose writes are not logged in this client's `mutations`."""
         return Cluster(self._transport, self.context, self.server)
 
     def dry(self) -> Cluster:
-        """The same connection for server-side dry runs: changes pass RBAC and admission, and are not stored."""
+        """Return a client whose writes are server-side dry runs: checked by RBAC and admission, but not stored."""
         return Cluster(DryRun(self._transport), self.context, self.server)
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Json:
-        """One object; NotFound when it does not exist."""
+        """Return one object. Raises NotFound if it does not exist."""
         return self._json("GET", kind_of(kind).path(namespace, name))
 
     def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> Objects:
-        """Objects of one namespace, or of all (None), narrowed by label and field selectors."""
+        """Return the objects in a namespace, or in all if it is None, filtered by label and field selectors."""
         query = {"labelSelector": labels, "fieldSelector": fields}
         return self._json("GET", kind_of(kind).path(namespace), query).get("items") or []
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
-        """Raises Conflict if the object exists."""
+        """Create an object and return it. Raises Conflict if it already exists."""
         name = str(body.get("metadata", {}).get("name", ""))
         self._record("create", kind, name, namespace)
         query = {"fieldManager": _FIELD_MANAGER}
         return self._json("POST", kind_of(kind).path(namespace), query, body)
 
     def apply(self, body: Json, namespace: str | None = None) -> Json:
-        """Server-side apply, forcing conflicts."""
+        """Create or update an object with server-side apply, overriding conflicts, and return it."""
         kind, metadata = kind_of_object(body), body["metadata"]
-        home = metadata.get("namespace") or namespace
-        self._record("apply", kind.plural, metadata["name"], home)
+        target_namespace = metadata.get("namespace") or namespace
+        self._record("apply", kind.plural, metadata["name"], target_namespace)
         query = {"fieldManager": _FIELD_MANAGER, "force": "true"}
-        path = kind.path(home, metadata["name"])
+        path = kind.path(target_namespace, metadata["name"])
         return self._json("PATCH", path, query, body, "application/apply-patch+yaml")
 
     def patch(
@@ -129,14 +141,14 @@ class Cluster:
         how: Literal["merge", "json", "strategic"] = "merge",
         subresource: str = "",
     ) -> Json:
-        """Changes parts of an object; `body` is a list for `json`, an object otherwise."""
+        """Patch an object and return it. `how` is the patch type; for "json", `body` is a list of operations."""
         self._record("patch", kind, name, namespace, subresource)
         path = kind_of(kind).path(namespace, name, subresource)
         body = [*body] if how == "json" else body  # the package would send anything else as a strategic patch
         return self._json("PATCH", path, {"fieldManager": _FIELD_MANAGER}, body, _PATCHES[how])
 
     def delete(self, kind: str, name: str, namespace: str | None = None, *, grace: int | None = None) -> None:
-        """Deletes an object, with a grace period of `grace` seconds if given. A missing object is no error."""
+        """Delete an object if it exists, with a grace period of `grace` seconds if given."""
         self._record("delete", kind, name, namespace)
         body: Json = {"propagationPolicy": "Background"}
         if grace is not None:
@@ -144,19 +156,23 @@ class Cluster:
         try:
             self._json("DELETE", kind_of(kind).path(namespace, name), {}, body)
         except ApiError as error:
-            if error.status != 404:  # gone already is what was asked for
+            if error.status != 404:
                 raise
 
     def evict(self, pod: str, namespace: str, uid: str = "") -> None:
-        """Evicts a pod; with a `uid`, not its successor. Raises ApiError with status 429 if that is not allowed now."""
+        """Evict a pod. Pass its `uid` to spare a replacement with the same name.
+
+        Raises ApiError with status 429 if the eviction is not allowed at the moment.
+        """
         self._record("evict", "pods", pod, namespace)
         metadata = {"name": pod, "namespace": namespace}
         body: Json = {"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metadata}
-        body |= {"deleteOptions": {"preconditions": {"uid": uid}}} if uid else {}
+        if uid:
+            body["deleteOptions"] = {"preconditions": {"uid": uid}}
         self._json("POST", kind_of("pods").path(namespace, pod, "eviction"), {}, body)
 
     def token(self, account: str, namespace: str, seconds: int) -> str:
-        """A service account token that expires after `seconds` (at least 600)."""
+        """Create a service account token that expires after `seconds` (at least 600)."""
         self._record("create", "serviceaccounts", account, namespace, "token")
         body = {
             "apiVersion": "authentication.k8s.io/v1",
@@ -176,14 +192,15 @@ class Cluster:
         stdin: bytes | None = None,
         within: float = 10.0,
     ) -> ExecResult:
-        """Runs a command in a container and waits for its end; a bad exit code is an answer, not an error."""
+        """Run a command in a container, and return its output and exit code. A non-zero exit code raises no error."""
         return execute(self._streams(), namespace, pod, command, container, stdin, within)
 
     def dialogue(self, namespace: str, pod: str, command: Sequence[str], container: str | None = None) -> ExecSession:
-        """Starts a long-running command that answers requests on its stdin."""
+        """Start a long-running command in a container, and return a session for sending requests to its stdin."""
         return ExecSession(self._streams(), namespace, pod, command, container)
 
     def _streams(self) -> ApiTransport:
+        """Return the transport for exec and port-forward. Raises TypeError for a fake or dry-run transport."""
         from holdfast.kube.transport import ApiTransport
 
         if not isinstance(self._transport, ApiTransport):
@@ -200,7 +217,7 @@ class Cluster:
         since_s: int | None = None,
         tail: int | None = None,
     ) -> str:
-        """The container's log, or that of its `previous` run."""
+        """Return a container's log, or with `previous` the log from before its last restart."""
         query = {
             "container": container,
             "previous": "true" if previous else None,
@@ -221,9 +238,9 @@ class Cluster:
         within: float = 5.0,
         headers: Mapping[str, str] | None = None,
     ) -> tuple[int, bytes]:
-        """One HTTP exchange with a pod through the API server; any status of the pod is an answer.
+        """Send an HTTP request to a pod through the API server's proxy, and return the pod's status and body.
 
-        Raises ApiError when the API server cannot reach the pod, Unreachable when nothing came back in time.
+        Raises ApiError if the API server cannot reach the pod, and Unreachable after `within` seconds.
         """
         address = kind_of("pods").path(namespace, f"{pod}:{port}", f"proxy/{path.lstrip('/')}")
         payload = None if body is None else json.dumps(body).encode()
@@ -240,7 +257,7 @@ class Cluster:
         within: float = 5.0,
         headers: Mapping[str, str] | None = None,
     ) -> tuple[int, bytes]:
-        """The same by port-forward, which takes the kubelet's way into the pod."""
+        """Send an HTTP request to a pod through a port-forward via its kubelet, and return the status and body."""
         payload = b"" if body is None else json.dumps(body).encode()
         fields = {"host": pod, "content-length": len(payload), **(headers or {})}
         lines = [f"{method} /{path.lstrip('/')} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items())]
@@ -249,7 +266,7 @@ class Cluster:
         return forwarding.exchange(self._streams(), address, port, head.encode() + payload, within)
 
     def serves(self, api: str) -> bool:
-        """Whether it has this <group>/<version>. Every account may ask that."""
+        """Return whether the cluster serves this "<group>/<version>". The check needs no special permission."""
         try:
             self._json("GET", f"/apis/{api}")
         except (NotFound, Forbidden):
@@ -257,37 +274,37 @@ class Cluster:
         return True
 
     def namespaced_kinds(self) -> Sequence[str]:
-        """Every kind of object that is deleted with its namespace, as "<group>/<version>/<plural>"."""
-        groups = [one["preferredVersion"]["groupVersion"] for one in self._json("GET", "/apis")["groups"]]
-        paths = {"v1": "/api/v1"} | {api: f"/apis/{api}" for api in groups}
-        return [
-            f"{api}/{one['name']}"
-            for api, path in paths.items()
-            for one in self._json("GET", path)["resources"]
-            if one["namespaced"] and {"list", "delete"} <= {*one["verbs"]}
-        ]
+        """Return every resource type that is deleted with its namespace, as "<group>/<version>/<plural>"."""
+        apis = [group["preferredVersion"]["groupVersion"] for group in self._json("GET", "/apis")["groups"]]
+        paths = {"v1": "/api/v1"} | {api: f"/apis/{api}" for api in apis}
+        kinds = []
+        for api, path in paths.items():
+            for resource in self._json("GET", path)["resources"]:
+                if resource["namespaced"] and {"list", "delete"} <= set(resource["verbs"]):
+                    kinds.append(f"{api}/{resource['name']}")
+        return kinds
 
     def allowed(
         self, verb: str, kind: str, namespace: str | None = None, subresource: str = "", name: str = ""
     ) -> bool:
-        """Whether RBAC allows this, by a SelfSubjectAccessReview."""
-        known = kind_of(kind)
-        attributes = {"verb": verb, "group": known.group, "resource": known.plural}
+        """Return whether the current account may perform this action, using a SelfSubjectAccessReview."""
+        resource = kind_of(kind)
+        attributes = {"verb": verb, "group": resource.group, "resource": resource.plural}
         attributes |= {"namespace": namespace or "", "subresource": subresource, "name": name}
         review = {
             "apiVersion": "authorization.k8s.io/v1",
             "kind": "SelfSubjectAccessReview",
             "spec": {"resourceAttributes": attributes},
         }
-        answer = self._json("POST", kind_of("selfsubjectaccessreviews").path(None), {}, review)
-        return bool(answer.get("status", {}).get("allowed"))
+        response = self._json("POST", kind_of("selfsubjectaccessreviews").path(None), {}, review)
+        return bool(response.get("status", {}).get("allowed"))
 
     def version(self) -> str:
-        """The version that the API server tells, such as v1.36.3."""
+        """Return the API server's version, such as v1.36.3."""
         return str(self._json("GET", "/version")["gitVersion"])
 
     def now(self) -> datetime:
-        """The API server's time, to a second. Use it for the age of objects."""
+        """Return the API server's time, accurate to a second. Use it to compute the age of objects."""
         return self._transport.now()
 
     def timestamp(self) -> float:
@@ -302,9 +319,12 @@ class Cluster:
         body: Any = None,
         content: str = "application/json",
     ) -> Json:
-        answer: Json = json.loads(self._transport.send(method, path, query or {}, body, content, api_call_s()))
-        return answer
+        """Send an API request with the default timeout, and return the parsed JSON response."""
+        response: Json = json.loads(self._transport.send(method, path, query or {}, body, content, api_call_s()))
+        return response
 
-    def _record(self, verb: str, kind: str, name: str, namespace: str | None, part: str = "") -> None:
-        place = f" in {namespace}" if namespace else ""
-        self.mutations.append(f"{verb} {kind}{'/' + part if part else ''} {name}{place}")
+    def _record(self, verb: str, kind: str, name: str, namespace: str | None, subresource: str = "") -> None:
+        """Log a write in `mutations`, such as "delete pods web-0 in shop"."""
+        resource = f"{kind}/{subresource}" if subresource else kind
+        scope = f" in {namespace}" if namespace else ""
+        self.mutations.append(f"{verb} {resource} {name}{scope}")

@@ -5,10 +5,10 @@ from __future__ import annotations
 import time
 from datetime import datetime
 
-_SAME_CLOCK_S = 2.0  # the cluster tells its time to a second: a smaller difference is none
+_SAME_CLOCK_S = 2.0  # the API server reports whole seconds, so a smaller difference means nothing
 
 
-def refined(told: datetime) -> float:
-    """Unix time: the local clock if it agrees with the API server's `told`, else `told`."""
-    own = time.time()
-    return own if abs(told.timestamp() - own) <= _SAME_CLOCK_S else told.timestamp()
+def refined(server_time: datetime) -> float:
+    """Return the more precise local Unix time if it agrees with the API server's time, or else the server's."""
+    local_time = time.time()
+    return local_time if abs(server_time.timestamp() - local_time) <= _SAME_CLOCK_S else server_time.timestamp()

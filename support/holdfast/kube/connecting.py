@@ -19,44 +19,48 @@ from holdfast.kube.transport import ApiTransport
 
 _ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 _ANNOUNCE_AFTER_S = 2.0  # a slower API server is named on stderr, to explain the wait
-_MOST_TRAVEL_S = 5.0  # a first call that took longer was held up by more than distance
+_MAX_LATENCY_S = 5.0  # a first call that took longer was delayed by more than network latency
 _IMPERSONATION = ("as", "as-groups", "as-uid", "as-user-extra")
 
 
 def open_transport(kubeconfig: Path | Sequence[Path], context: str | None, within: float) -> tuple[ApiTransport, str]:
-    """The connection and the name of its context, after the cluster has accepted its credentials.
+    """Connect to the API server and check the credentials. Return the transport and the name of its context.
 
-    Takes at most `within` seconds, except for an exec credential plugin, which has its own timeout.
-    Raises Refusal: no configuration, no such context, no way there, credentials not accepted.
+    This takes at most `within` seconds, plus the time of an exec credential plugin, which has its own timeout. Raises
+    Refusal if the kubeconfig or context is missing, the server is unreachable, or it rejects the credentials.
     """
-    access = _read(kubeconfig, context)
-    _refuse_impersonation(access)
+    access = _load_context(kubeconfig, context)
+    _reject_impersonation(access)
     sign_in = SignIn(access)
     transport = ApiTransport(access, sign_in)
     outcome: list[Exception | None] = []
     # A thread, because name resolution cannot be given a time limit.
-    attempt = threading.Thread(target=lambda: outcome.append(_try(transport, within)), daemon=True)
+    attempt = threading.Thread(target=lambda: outcome.append(_check_credentials(transport, within)), daemon=True)
     attempt.start()
     deadline = Deadline(within)
     attempt.join(deadline.left(at_most=_ANNOUNCE_AFTER_S))
     if attempt.is_alive() and not deadline.over:
         show(f"waiting up to {within:g} s for the API server at {transport.server}\n")
     attempt.join(deadline.left())
-    error = outcome[0] if outcome else TimeoutError(f"no answer after {within:g} s")
+    error = outcome[0] if outcome else TimeoutError(f"no response after {within:g} s")
     if error is None:
-        transport.travel_s = min(within - deadline.left(), _MOST_TRAVEL_S)
+        transport.travel_s = min(within - deadline.left(), _MAX_LATENCY_S)
         return transport, access.context
     raise refusal_for(error, transport.server, access.context, sign_in.remedy) from error
 
 
-def _read(kubeconfig: Path | Sequence[Path], context: str | None) -> Access:
-    if not kubeconfig:  # the account of the pod in which this runs
-        return _in_cluster()
+def _load_context(kubeconfig: Path | Sequence[Path], context: str | None) -> Access:
+    """Return the settings of a kubeconfig context, or of this pod's service account if no files are given."""
+    if not kubeconfig:
+        return _in_cluster_context()
     return read([kubeconfig] if isinstance(kubeconfig, Path) else kubeconfig).access(context or "")
 
 
-def _refuse_impersonation(access: Access) -> None:
-    """No call sends these, so it would be made with all the rights that the context is meant to narrow."""
+def _reject_impersonation(access: Access) -> None:
+    """Raise Refusal if the context uses impersonation.
+
+    holdfast sends no impersonation headers, so it would act with more permissions than the context intends.
+    """
     if keys := [f"`{key}`" for key in _IMPERSONATION if access.user.get(key)]:
         raise Refusal(
             f'The context "{access.context}" impersonates somebody ({", ".join(keys)}), which holdfast cannot do.',
@@ -65,28 +69,33 @@ def _refuse_impersonation(access: Access) -> None:
         )
 
 
-def _in_cluster() -> Access:
-    """The pod's service account."""
+def _in_cluster_context() -> Access:
+    """Return the connection settings for the service account of the pod in which holdfast runs."""
     host, port = os.environ["KUBERNETES_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_PORT"]
-    server = f"https://{f'[{host}]' if ':' in host else host}:{port}"
+    if ":" in host:
+        host = f"[{host}]"
+    server = f"https://{host}:{port}"
     cluster = {"server": server, "certificate-authority": f"{_ACCOUNT}/ca.crt"}
     return Access("in-cluster", cluster, {"tokenFile": f"{_ACCOUNT}/token"})
 
 
-def _try(transport: ApiTransport, within: float) -> Exception | None:
-    """Makes a call that every authenticated user may make and no anonymous one; /version is public."""
-    question = {
+def _check_credentials(transport: ApiTransport, within: float) -> Exception | None:
+    """Make an API call that only authenticated users may make. Return the error, or None if the credentials work.
+
+    A request for /version would prove nothing, because that path is public.
+    """
+    review = {
         "apiVersion": "authorization.k8s.io/v1",
         "kind": "SelfSubjectAccessReview",
         "spec": {"nonResourceAttributes": {"path": "/version", "verb": "get"}},
     }
     path = kind_of("selfsubjectaccessreviews").path(None)
     try:
-        json.loads(transport.send("POST", path, {}, question, "application/json", within))
+        json.loads(transport.send("POST", path, {}, review, "application/json", within))
     except Forbidden as error:
         return error if "system:anonymous" in error.message else None  # authenticated, but denied
     except ValueError as error:
-        return ApiError(200, "no Kubernetes answer", str(error))
-    except Exception as error:  # handed to the waiting thread, which tells it to the user
+        return ApiError(200, "not a Kubernetes response", str(error))
+    except Exception as error:  # the waiting thread reports it to the user
         return error
     return None

@@ -35,13 +35,13 @@ from holdfast.kube.authentication import Credential
 from holdfast.kube.kinds import Json
 from holdfast.kube.kubeconfig import Access
 
-_THIS_MACHINE = "localhost,127.0.0.0/8,::1"
-_CONNECTIONS = 64  # kept open at most; urllib3 warns of each one beyond it
+_LOOPBACK = "localhost,127.0.0.0/8,::1"
+_MAX_CONNECTIONS = 64  # kept open at most; urllib3 warns of each one beyond it
 _LOADERS: Any = kubernetes_config  # the package has no types here
 _CERTIFICATE_KEYS = ("certificate-authority", "client-certificate", "client-key")
 # Older versions of the package ignore a fractional timeout, and read an error's body without any deadline.
 _PACKAGE_KEEPS_DEADLINES = "_preload_content" not in inspect.signature(RESTClientObject.request).parameters
-_UNUSABLE = (_LOADERS.ConfigException, urllib3.exceptions.HTTPError, TypeError, KeyError, OSError, ValueError)
+_CONFIG_ERRORS = (_LOADERS.ConfigException, urllib3.exceptions.HTTPError, TypeError, KeyError, OSError, ValueError)
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +53,7 @@ class ApiClient:
 
     @property
     def pools(self) -> urllib3.PoolManager:
+        """The urllib3 connection pools that this client uses."""
         return cast("urllib3.PoolManager", self.rest.pool_manager)
 
     def request(self, method: str, url: str, headers: Json, body: Any, within: float) -> urllib3.BaseHTTPResponse:
@@ -71,49 +72,53 @@ class ApiClient:
 
 
 class ApiClients:
-    """Keeps a client that presents the newest credential of one context. Thread-safe.
+    """Caches the HTTP client of one context, and rebuilds it when the credentials change. Thread-safe.
 
-    Raises Refusal when the context is described in a way that cannot be used.
+    Raises Refusal if the context's settings are invalid.
     """
 
     def __init__(self, access: Access, credential: Credential) -> None:
-        self._access, self._credential, self._versions = access, credential, _file_versions(access)
-        self._client = _client_for(access, credential)
+        self._access, self._credential, self._mtimes = access, credential, _certificate_mtimes(access)
+        self._client = _create_client(access, credential)
         self._lock = threading.Lock()
 
     def presenting(self, credential: Credential) -> ApiClient:
+        """Return a client that uses this credential and the current certificate files, rebuilding it if
+        they changed.
+        """
         with self._lock:
             if credential != self._credential:
-                client = _client_for(self._access, credential)
+                client = _create_client(self._access, credential)
                 if credential.certificate == self._credential.certificate:  # a new token needs no new handshakes
                     client = replace(client, rest=self._client.rest)
                 self._client, self._credential = client, credential
-            if (versions := _file_versions(self._access)) != self._versions:
-                with contextlib.suppress(Refusal):  # the certificate is written, and its key not yet
-                    self._client, self._versions = _client_for(self._access, credential), versions
+            if (mtimes := _certificate_mtimes(self._access)) != self._mtimes:
+                with contextlib.suppress(Refusal):  # mid-rotation, the new certificate may lack its key
+                    self._client, self._mtimes = _create_client(self._access, credential), mtimes
             return self._client
 
 
 def open_socket(client: ApiClient, url: str, within: float) -> socket.socket:
-    """A raw socket with the client's proxy and TLS settings, for WebSockets."""
+    """Open a raw socket for a WebSocket, with the client's proxy and TLS settings."""
     pool = client.pools.connection_from_url(url)
     first_hop = pool.proxy or pool
-    # Made beside the pool, to which a WebSocket's connection must never return.
+    # Created outside the pool, to which a WebSocket's connection must never return.
     connection: Any = pool.ConnectionCls(host=str(first_hop.host), port=first_hop.port, timeout=within, **pool.conn_kw)
     if pool.proxy:
         target = urllib3.util.parse_url(url)
         port = target.port or urllib3.connection.port_by_scheme[str(target.scheme)]
         connection.set_tunnel(str(target.host), port, headers=pool.proxy_headers, scheme=str(pool.proxy.scheme))
     connection.connect()
-    opened: socket.socket = connection.sock
-    return opened
+    sock: socket.socket = connection.sock
+    return sock
 
 
-def _client_for(access: Access, credential: Credential) -> ApiClient:
+def _create_client(access: Access, credential: Credential) -> ApiClient:
+    """Create an HTTP client for a context with this credential. Raises Refusal if its settings are invalid."""
     configuration: Any = Configuration()
     try:
         with tempfile.TemporaryDirectory() as folder:
-            kubeconfig = _only(access, credential, Path(folder))
+            kubeconfig = _single_context_kubeconfig(access, credential, Path(folder))
             _LOADERS.load_kube_config_from_dict(kubeconfig, client_configuration=configuration, persist_config=False)
             proxy_url = _proxy_url(access)
             tls = _tls_context(configuration, proxy_url)
@@ -122,10 +127,10 @@ def _client_for(access: Access, credential: Credential) -> ApiClient:
             configuration.proxy = None  # only our pools use it
             rest: Any = RESTClientObject(configuration)
             rest.pool_manager = _pool_manager(configuration, tls, proxy_url)
-    except _UNUSABLE as error:
+    except _CONFIG_ERRORS as error:
         reason = re.sub(r"//\S*@", "//", str(error).splitlines()[0]) if str(error) else type(error).__name__
-        sentence = f'The context "{access.context}" is described in a way that cannot be used ({reason}).'
-        raise Refusal(sentence, "Correct it in the kubeconfig or choose another one.", ExitCode.NO_PLATFORM) from error
+        message = f'The context "{access.context}" has settings that cannot be used ({reason}).'
+        raise Refusal(message, "Correct it in the kubeconfig or choose another one.", ExitCode.NO_PLATFORM) from error
     headers = {"User-Agent": "holdfast"}  # for the cluster's audit log
     # Older versions of the package store the header under the second name.
     if authorization := configuration.api_key.get("BearerToken") or configuration.api_key.get("authorization"):
@@ -134,10 +139,10 @@ def _client_for(access: Access, credential: Credential) -> ApiClient:
 
 
 def _pool_manager(configuration: Any, tls: ssl.SSLContext, proxy_url: str | None) -> urllib3.PoolManager:
-    """Create the pools. As with kubectl, a proxy resolves the server's name, and its URL may hold a login."""
+    """Create the connection pools. As in kubectl, a proxy resolves the server's name, and its URL may hold a login."""
     options: dict[str, Any] = {
         "retries": False,  # urllib3 would try three times and multiply every time limit
-        "maxsize": _CONNECTIONS,
+        "maxsize": _MAX_CONNECTIONS,
         "ssl_context": tls,
         "cert_reqs": tls.verify_mode,
     }
@@ -156,11 +161,11 @@ def _pool_manager(configuration: Any, tls: ssl.SSLContext, proxy_url: str | None
 
 
 def _tls_context(configuration: Any, proxy_url: str | None) -> ssl.SSLContext:
-    """Trusts what kubectl trusts."""
+    """Return a TLS context that trusts the same certificates as kubectl."""
     tls = urllib3.util.create_urllib3_context(
         cert_reqs=ssl.CERT_REQUIRED if configuration.verify_ssl else ssl.CERT_NONE
     )
-    tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Python 3.13's default; older authorities of EKS and GKE fail it
+    tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # Python 3.13's default; older CAs of EKS and GKE fail it
     if not configuration.verify_ssl:  # the kubeconfig asks for it, and urllib3 would warn at every call
         warnings.filterwarnings("ignore", category=urllib3.exceptions.InsecureRequestWarning)
     elif configuration.ssl_ca_cert:
@@ -170,18 +175,18 @@ def _tls_context(configuration: Any, proxy_url: str | None) -> ssl.SSLContext:
     return tls
 
 
-def _file_versions(access: Access) -> list[int]:
-    """When each of the context's certificate files was written: they are rotated without notice."""
-    versions = []
+def _certificate_mtimes(access: Access) -> list[int]:
+    """Return the modification times of the context's certificate files, to detect when they are rotated."""
+    mtimes = []
     settings = access.cluster | access.user
     for file in filter(None, map(settings.get, _CERTIFICATE_KEYS)):
         with contextlib.suppress(OSError):
-            versions.append(os.stat(file).st_mtime_ns)
-    return versions
+            mtimes.append(os.stat(file).st_mtime_ns)
+    return mtimes
 
 
-def _only(access: Access, credential: Credential, folder: Path) -> Json:
-    """A kubeconfig with this one context, in which the credential stands for plugin, auth provider or token file."""
+def _single_context_kubeconfig(access: Access, credential: Credential, folder: Path) -> Json:
+    """Return a kubeconfig with only this context, using `credential` instead of its plugin, provider or token file."""
     name = access.context
     user = {key: value for key, value in access.user.items() if key.startswith("client-")}
     if credential.certificate:
@@ -216,16 +221,16 @@ def _with_certificate_files(settings: Json, folder: Path) -> Json:
 
 
 def _proxy_url(access: Access) -> str | None:
-    """Choose the proxy as kubectl does.
+    """Return the URL of the proxy that kubectl would use for this context, or None for a direct connection.
 
     The cluster's `proxy-url` always applies. A proxy from the environment does not apply to a server that is on this
     host or listed in NO_PROXY.
     """
-    if own_proxy := access.cluster.get("proxy-url"):
-        return str(own_proxy)
+    if configured_proxy := access.cluster.get("proxy-url"):
+        return str(configured_proxy)
     server = access.cluster["server"]
     proxies = getproxies()
-    for entry in f"{proxies.get('no', '')},{_THIS_MACHINE}".split(","):
+    for entry in f"{proxies.get('no', '')},{_LOOPBACK}".split(","):
         if _matches_no_proxy(server, entry.strip().lower()):
             return None
     return proxies.get(urlsplit(server).scheme) or proxies.get("all")

@@ -1,59 +1,64 @@
-"""Control plane settings that enter recovery budgets, read from the flags of its pods where visible."""
+"""Reads the control plane settings that affect recovery times from the flags of its pods, where those are visible."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
 
-from holdfast.kube import ApiError, Cluster, Json
+from holdfast.kube import ApiError, Cluster
 
-_SYSTEM = "kube-system"
+_SYSTEM_NAMESPACE = "kube-system"
 # Kubernetes' defaults.
-_STOCK_NOT_READY_S = 50.0  # without a heartbeat until a node counts as lost (node-monitor-grace-period)
-_STOCK_EVICTION_S = 300.0  # until what ran on it is replaced (default tolerations)
+_DEFAULT_NOT_READY_S = 50.0  # without a heartbeat until a node is NotReady (node-monitor-grace-period)
+_DEFAULT_EVICTION_S = 300.0  # until that node's pods are evicted (default tolerations)
 _UNITS = {"ms": 0.001, "s": 1.0, "m": 60.0, "h": 3600.0}
 
 
-def metrics_resolution(cluster: Cluster, otherwise: float) -> float:
-    """metrics-server's --metric-resolution in seconds; `otherwise` if it is not visible."""
-    found = _flag(_commands(cluster, "k8s-app=metrics-server"), "metric-resolution")
-    return span(found) if found else otherwise
+def metrics_resolution(cluster: Cluster, default: float) -> float:
+    """Return metrics-server's --metric-resolution in seconds, or `default` if that flag is not visible."""
+    value = _flag_value(_read_arguments(cluster, "k8s-app=metrics-server"), "metric-resolution")
+    return span(value) if value else default
 
 
-def autoscaler_period(cluster: Cluster, otherwise: float) -> float:
-    found = _flag(_commands(cluster, "component=kube-controller-manager"), "horizontal-pod-autoscaler-sync-period")
-    return span(found) if found else otherwise
+def autoscaler_period(cluster: Cluster, default: float) -> float:
+    """Return the HorizontalPodAutoscaler sync period in seconds, or `default` if that flag is not visible."""
+    value = _flag_value(
+        _read_arguments(cluster, "component=kube-controller-manager"), "horizontal-pod-autoscaler-sync-period"
+    )
+    return span(value) if value else default
 
 
 def not_ready_after(cluster: Cluster) -> float:
-    """Seconds without a heartbeat until a node is NotReady."""
-    found = _flag(_commands(cluster, "component=kube-controller-manager"), "node-monitor-grace-period")
-    return span(found) if found else _STOCK_NOT_READY_S
+    """Return the seconds without a heartbeat after which a node becomes NotReady."""
+    value = _flag_value(_read_arguments(cluster, "component=kube-controller-manager"), "node-monitor-grace-period")
+    return span(value) if value else _DEFAULT_NOT_READY_S
 
 
 def evicted_after(cluster: Cluster) -> float:
-    """The default toleration, in seconds, before pods are evicted from an unreachable node."""
-    found = _flag(_commands(cluster, "component=kube-apiserver"), "default-unreachable-toleration-seconds")
-    return float(found) if found else _STOCK_EVICTION_S
+    """Return the default toleration, in seconds, before pods are evicted from an unreachable node."""
+    value = _flag_value(_read_arguments(cluster, "component=kube-apiserver"), "default-unreachable-toleration-seconds")
+    return float(value) if value else _DEFAULT_EVICTION_S
 
 
 def span(text: str) -> float:
-    """Seconds of a Go duration such as "16s" or "1m30s"."""
+    """Convert a Go duration, such as "16s" or "1m30s", to seconds."""
     return sum(float(number) * _UNITS[unit] for number, unit in re.findall(r"([\d.]+)(ms|s|m|h)", text))
 
 
-def _commands(cluster: Cluster, labels: str) -> list[str]:
-    """Command and args of a control plane component; empty where it is hidden, as on managed clusters."""
+def _read_arguments(cluster: Cluster, labels: str) -> list[str]:
+    """Return the command and args of the matching control plane pods, or [] if hidden, as on managed clusters."""
     try:
-        pods = cluster.list("pods", _SYSTEM, labels)
+        pods = cluster.list("pods", _SYSTEM_NAMESPACE, labels)
     except ApiError:
         return []
-    return [word for pod in pods for container in pod["spec"]["containers"] for word in _words(container)]
+    arguments: list[str] = []
+    for pod in pods:
+        for container in pod["spec"]["containers"]:
+            arguments.extend(container.get("command", []))
+            arguments.extend(container.get("args", []))
+    return arguments
 
 
-def _words(container: Json) -> Sequence[str]:
-    return [*container.get("command", []), *container.get("args", [])]
-
-
-def _flag(words: Sequence[str], name: str) -> str:
-    return next((word.partition("=")[2] for word in words if word.startswith(f"--{name}=")), "")
+def _flag_value(arguments: Sequence[str], name: str) -> str:
+    """Return the value of the first `--name=value` argument, or "" if there is none."""
+    return next((argument.partition("=")[2] for argument in arguments if argument.startswith(f"--{name}=")), "")

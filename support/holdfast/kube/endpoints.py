@@ -24,6 +24,7 @@ def read_endpoints(cluster: Cluster, namespace: str, service: str) -> Json | Non
 
 
 def _as_subset(endpoint_slice: Json) -> Json:
+    """Convert an EndpointSlice to an Endpoints subset that lists its ready addresses."""
     addresses = []
     for endpoint in endpoint_slice.get("endpoints") or []:
         if endpoint.get("conditions", {}).get("ready") is False:

@@ -1,4 +1,4 @@
-"""What can go wrong between the suite and the API server."""
+"""The errors that calls to the Kubernetes API raise."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from holdfast.base.waiting import OwnTrouble
 
 
 class ApiError(Exception):
-    """The API server refused a call, or something between it and the target did."""
+    """A Kubernetes API call failed, in the API server or on the way to or from it."""
 
     def __init__(self, status: int, reason: str, message: str, causes: Mapping[str, str] | None = None) -> None:
         super().__init__(f"{reason} ({status}): {message}" if status else f"{reason}: {message}")
@@ -32,20 +32,20 @@ class Forbidden(ApiError):
 
 
 class Unreachable(ApiError, OwnTrouble):
-    """No answer in time; status is 0. The call may or may not have taken effect."""
+    """The connection failed or timed out, so `status` is 0. The call may or may not have taken effect."""
 
 
 class Overloaded(ApiError, OwnTrouble):
-    """The API server refuses the call for now (429), or has given it up (504)."""
+    """The API server throttled the call (429) or timed out while handling it (504)."""
 
 
 _BY_STATUS: dict[int, type[ApiError]] = {403: Forbidden, 404: NotFound, 409: Conflict, 429: Overloaded, 504: Overloaded}
 
 
 def error_for(status: int, reason: str, message: str, causes: Mapping[str, str] | None = None) -> ApiError:
-    """The exception for an HTTP status: the narrow class where there is one, else plain ApiError."""
+    """Return the exception for an HTTP error status: a specific subclass if there is one, or else ApiError."""
     return _BY_STATUS.get(status, ApiError)(status, reason, message, causes)
 
 
 class CutShort(Unreachable):
-    """The answer began, and its connection ended before it was whole."""
+    """The connection closed before the response body was complete."""

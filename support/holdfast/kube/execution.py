@@ -1,4 +1,4 @@
-"""Commands inside running containers, with both streams, the exit code and a deadline."""
+"""Runs commands in containers like `kubectl exec`, with stdout, stderr, the exit code and a timeout."""
 
 from __future__ import annotations
 
@@ -39,27 +39,29 @@ def execute(
     stdin: bytes | None,
     within: float,
 ) -> ExecResult:
-    """Runs a command and waits for its end, `within` seconds at most.
+    """Run a command in a container, wait at most `within` seconds, and return its output and exit code.
 
-    Raises Unreachable when it did not end in time (it may still be running), NotFound when the pod is gone.
+    Raises Unreachable on a timeout, after which the command may still be running, and NotFound if the pod is gone.
     """
     deadline = Deadline(within + transport.travel_s)
-    stream = _open(transport, namespace, pod, command, container, stdin is not None, min(api_call_s(), within))
+    stream = _open_exec_stream(
+        transport, namespace, pod, command, container, stdin is not None, min(api_call_s(), within)
+    )
     try:
-        cut_short = False
+        stdin_broken = False
         if stdin is not None:
             try:
                 stream.send(stdin, deadline, last=True, until=_RESULT)
-            except ConnectionError:  # it ended without reading all of it, and a clogged server may never hang up
-                cut_short = True
-        while not (cut_short and stream.received[_RESULT]) and stream.receive(deadline):
+            except ConnectionError:  # it exited without reading all input, and a blocked server may never disconnect
+                stdin_broken = True
+        while not (stdin_broken and stream.received[_RESULT]) and stream.receive(deadline):
             pass
     except OSError as error:
-        if stream.received[_RESULT]:  # the last that comes: the server may hang up before its end is answered
+        if stream.received[_RESULT]:  # the result comes last, and the server may then disconnect abruptly
             pass
         elif isinstance(error, TimeoutError):
-            why = f"{command[0]} in {pod} was still running after {within:g} s"
-            raise Unreachable(0, "command did not end", why) from error
+            detail = f"{command[0]} in {pod} was still running after {within:g} s"
+            raise Unreachable(0, "command timed out", detail) from error
         else:
             raise Unreachable(0, "the stream to the container broke", f"{command[0]} in {pod}: {error}") from error
     finally:
@@ -69,22 +71,22 @@ def execute(
 
 
 class ExecSession:
-    """A long-running command that answers each input line with a NUL-terminated text.
+    """A long-running command in a container, which responds to each input line with NUL-terminated text.
 
-    An exec costs the cluster more than most commands do. Raises as `execute` if it cannot be started.
+    Reusing one saves an exec per request, which costs more than most commands. Raises ApiError if it cannot start.
     """
 
     def __init__(
         self, transport: ApiTransport, namespace: str, pod: str, command: Sequence[str], container: str | None
     ) -> None:
-        self._stream = _open(transport, namespace, pod, command, container, True, api_call_s())
+        self._stream = _open_exec_stream(transport, namespace, pod, command, container, True, api_call_s())
 
-    def ask(self, question: str, within: float) -> str | None:
-        """The answer; None on timeout or if the command has exited, which closes the session."""
+    def ask(self, request: str, within: float) -> str | None:
+        """Send one line and return the response. On a timeout or exit, close the session and return None."""
         deadline, received = Deadline(within), self._stream.received
         received.clear()
         with contextlib.suppress(OSError):
-            self._stream.send(f"{question}\n".encode(), deadline)
+            self._stream.send(f"{request}\n".encode(), deadline)
             while self._stream.receive(deadline):
                 if received[_STDOUT].endswith(b"\0"):
                     return received[_STDOUT][:-1].decode(errors="replace")
@@ -92,28 +94,30 @@ class ExecSession:
         return None
 
     def close(self) -> None:
-        """The command reads the end of its input."""
+        """Close the session. The command gets end-of-file on its stdin."""
         self._stream.close()
 
 
-def _open(
+def _open_exec_stream(
     transport: ApiTransport,
     namespace: str,
     pod: str,
     command: Sequence[str],
     container: str | None,
-    reads: bool,
+    with_stdin: bool,
     within: float,
 ) -> Stream:
-    query = [("command", word) for word in command]
-    query += [("stdout", "true"), ("stderr", "true"), ("stdin", str(reads).lower())]
-    query += [("container", container)] if container else []
+    """Start a command in a container, and return the WebSocket stream for its input and output."""
+    query = [("command", argument) for argument in command]
+    query += [("stdout", "true"), ("stderr", "true"), ("stdin", str(with_stdin).lower())]
+    if container:
+        query.append(("container", container))
     path = f"/api/v1/namespaces/{namespace}/pods/{pod}/exec"
     return transport.open_stream(path, query, _PROTOCOLS, within)
 
 
 def _exit_code(result: bytearray) -> int:
-    """The exit code that the server sends last; an answer without one is an error of the server, not of the command."""
+    """Return the exit code from an exec's final Status. Raises ApiError if it has none, which is a server error."""
     status = safe_load(bytes(result) or b"{}") or {}
     if status.get("status") == "Success":
         return 0

@@ -1,4 +1,4 @@
-"""One HTTP exchange with a pod through its kubelet, for an API server that reaches no pod port."""
+"""Sends an HTTP request to a pod by port-forward, for clusters whose API server cannot reach pod ports."""
 
 from __future__ import annotations
 
@@ -16,25 +16,29 @@ _DATA, _ERROR, _PORT_BYTES = 0, 1, 2
 _HEAD = re.compile(rb"HTTP/1\.[01] (\d{3}).*?\r\ncontent-length: *(\d+).*?\r\n\r\n", re.IGNORECASE | re.DOTALL)
 
 
-def exchange(transport: ApiTransport, pod: str, port: int, request: bytes, within: float) -> tuple[int, bytes]:
-    """Status and body of an answer that states its length. `pod`: its API path. Raises ApiError."""
+def exchange(transport: ApiTransport, pod_path: str, port: int, request: bytes, within: float) -> tuple[int, bytes]:
+    """Send a raw HTTP request to a pod's port, and return the response's status and body. Raises ApiError.
+
+    `pod_path` is the pod's API path. The response must have a Content-Length header.
+    """
     deadline, is_open = Deadline(within + transport.travel_s), True
-    stream = transport.open_stream(f"{pod}/portforward", [("ports", str(port))], [_PROTOCOL], within)
+    stream = transport.open_stream(f"{pod_path}/portforward", [("ports", str(port))], [_PROTOCOL], within)
     try:  # not by the package's `portforward`, whose thread has no deadline
         stream.send(request, deadline)
-        while not (whole := _whole(stream.received[_DATA])):
+        while not (response := _parse_response(stream.received[_DATA])):
             if (error := stream.received[_ERROR][_PORT_BYTES:]) or not is_open:
-                raise ApiError(502, "port-forward failed", error.decode(errors="replace") or "closed without an answer")
+                raise ApiError(502, "port-forward failed", error.decode(errors="replace") or "closed with no response")
             is_open = stream.receive(deadline)
-    except OSError as broken:
-        why = f"no answer within {within:g} s" if isinstance(broken, TimeoutError) else broken
-        raise Unreachable(0, "the port-forward broke", f"{pod}: {why}") from broken
+    except OSError as stream_error:
+        detail = f"no response within {within:g} s" if isinstance(stream_error, TimeoutError) else stream_error
+        raise Unreachable(0, "the port-forward broke", f"{pod_path}: {detail}") from stream_error
     finally:
         stream.close()
-    return whole
+    return response
 
 
-def _whole(data: bytearray) -> tuple[int, bytes] | None:
+def _parse_response(data: bytearray) -> tuple[int, bytes] | None:
+    """Return the status and body of the HTTP response in the received bytes, or None if it is still incomplete."""
     head = _HEAD.match(data, _PORT_BYTES)
     if head is None or len(data) - head.end() < int(head[2]):
         return None

@@ -1,4 +1,4 @@
-"""Whether a controller serves an Ingress, as far as the cluster's objects tell."""
+"""Infers from the cluster's objects whether any controller serves an Ingress."""
 
 from __future__ import annotations
 
@@ -8,44 +8,51 @@ from collections.abc import Sequence
 from holdfast.kube.kinds import Json
 
 _OLD_CLASS = "kubernetes.io/ingress.class"  # an annotation; controllers accept it without an IngressClass
-_DEFAULT = "ingressclass.kubernetes.io/is-default-class"
-_OF_ANY = {"ingress", "controller", "gateway", "kubernetes"}  # words that tell no controller from another
+_IS_DEFAULT_CLASS = "ingressclass.kubernetes.io/is-default-class"
+_GENERIC_WORDS = {"ingress", "controller", "gateway", "kubernetes"}  # too common to identify a controller
 
 
-def without_controller(ingress: Json, classes: Sequence[Json] | None, entrances: Sequence[Json]) -> str:
-    """Why no controller seems to serve it; empty when one does. A hint, never grounds for a verdict.
+def without_controller(ingress: Json, classes: Sequence[Json] | None, controller_pods: Sequence[Json]) -> str:
+    """Return why no controller seems to serve the Ingress, or "" if one does. This is a hint, not a verdict.
 
-    A controller that has taken an Ingress writes an address into its status. Those that listen on the nodes often do
-    not, and are known by the names of their pods and images (`entrances`). `classes`: None if they may not be listed.
+    A controller that serves an Ingress writes an address into its status. Controllers that listen on the nodes often do
+    not, so they are recognised by the names and images of `controller_pods`. `classes` is None if the account may not
+    list IngressClasses.
     """
     if ingress.get("status", {}).get("loadBalancer", {}).get("ingress"):
         return ""
-    known = {one["metadata"]["name"]: one for one in classes or ()}
-    default = next((name for name, one in known.items() if _annotation(one, _DEFAULT) == "true"), "")
-    wanted = class_of(ingress) or default
-    said = f"the Ingress {ingress['metadata']['name']}"
-    if not wanted:  # many controllers take those without a class
-        nobody = f"{said} has no address and no class, and there is no default IngressClass"
-        return "" if entrances or classes is None else nobody
-    controller = known[wanted]["spec"].get("controller", "") if wanted in known else ""
-    if any(word in controller if controller else word == wanted for pod in entrances for word in _words(pod)):
-        return ""
+    by_name = {body["metadata"]["name"]: body for body in classes or ()}
+    default = next((name for name, body in by_name.items() if _annotation(body, _IS_DEFAULT_CLASS) == "true"), "")
+    class_name = class_of(ingress) or default
+    subject = f"the Ingress {ingress['metadata']['name']}"
+    if not class_name:  # many controllers take those without a class
+        message = f"{subject} has no address and no class, and there is no default IngressClass"
+        return "" if controller_pods or classes is None else message
+    controller = by_name[class_name]["spec"].get("controller", "") if class_name in by_name else ""
+    for pod in controller_pods:
+        keywords = _identifying_words(pod)
+        matches = any(keyword in controller for keyword in keywords) if controller else class_name in keywords
+        if matches:
+            return ""
     if classes is None:
-        return f"{said} has no address: check that a controller serves its class {wanted}"
+        return f"{subject} has no address: check that a controller serves its class {class_name}"
     if controller:
-        return f"{said} has no address from {controller}, the controller of its class {wanted}"
-    return f"{said} has no address, and there is no IngressClass {wanted} (there are: {', '.join(known) or 'none'})"
+        return f"{subject} has no address from {controller}, the controller of its class {class_name}"
+    existing = ", ".join(by_name) or "none"
+    return f"{subject} has no address, and there is no IngressClass {class_name} (there are: {existing})"
 
 
 def class_of(ingress: Json) -> str:
-    """The class that it names; empty when it names none."""
+    """Return the name of an Ingress's class, or "" if it has none."""
     return str(ingress["spec"].get("ingressClassName") or _annotation(ingress, _OLD_CLASS))
 
 
 def _annotation(body: Json, name: str) -> str:
+    """Return the value of an object's annotation, or "" if it is not set."""
     return str((body["metadata"].get("annotations") or {}).get(name, ""))
 
 
-def _words(pod: Json) -> set[str]:
-    images = [one.get("image", "").rpartition("/")[2] for one in pod["spec"]["containers"]]
-    return set(re.findall(r"[a-z]{4,}", " ".join([pod["metadata"]["name"], *images]))) - _OF_ANY
+def _identifying_words(pod: Json) -> set[str]:
+    """Return the words in a pod's name and images that may identify an ingress controller, such as "nginx"."""
+    images = [container.get("image", "").rpartition("/")[2] for container in pod["spec"]["containers"]]
+    return set(re.findall(r"[a-z]{4,}", " ".join([pod["metadata"]["name"], *images]))) - _GENERIC_WORDS

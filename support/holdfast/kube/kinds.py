@@ -1,4 +1,4 @@
-"""The kinds of objects the suite knows: their group and version, their plural, and whether they live in a namespace."""
+"""The Kubernetes resource types that holdfast knows, with their API version, plural name and scope."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ Json = dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class ResourceKind:
-    """Where objects of one kind are found in the API."""
+    """A Kubernetes resource type, with what is needed to build its API paths."""
 
     api: str  # "v1" or "<group>/<version>"
     name: str  # as in an object's `kind`
-    plural: str  # as in the address
+    plural: str  # as in the API path
     namespaced: bool = True
 
     @property
@@ -24,12 +24,12 @@ class ResourceKind:
         return self.api.rpartition("/")[0]
 
     def path(self, namespace: str | None, name: str = "", subresource: str = "") -> str:
-        """The address of the collection (no name), of one object, or of a part of it.
+        """Return the API path of the collection (without a name), of one object, or of its subresource.
 
-        Raises ValueError for an object of a namespace when no namespace is given, and for a name that is a path.
+        Raises ValueError if a namespaced object is given no namespace, or if a name is "." or "..".
         """
         if {namespace, name} & {".", ".."}:
-            raise ValueError(f'"." and ".." are no names of {self.plural} or namespaces')
+            raise ValueError(f'"." and ".." are not valid names for {self.plural} or namespaces')
         name, namespace = quote(name, safe=":"), quote(namespace or "", safe="")
         root = f"/api/{self.api}" if "/" not in self.api else f"/apis/{self.api}"
         if namespace and self.namespaced:
@@ -93,28 +93,28 @@ _KINDS: dict[str, ResourceKind] = {
     ),
     "podmetrics": ResourceKind("metrics.k8s.io/v1beta1", "PodMetrics", "pods"),
     "nodemetrics": ResourceKind("metrics.k8s.io/v1beta1", "NodeMetrics", "nodes", _CLUSTER_WIDE),
-    "*": ResourceKind("*/*", "", "*", _CLUSTER_WIDE),  # every kind of every group, as a rule of RBAC writes it
+    "*": ResourceKind("*/*", "", "*", _CLUSTER_WIDE),  # every kind of every group, as in an RBAC rule
 }
 
 
 def register(kind: ResourceKind) -> None:
-    """Makes a custom resource known by its plural."""
+    """Register a custom resource type, so that clients can refer to it by its plural name."""
     _KINDS[kind.plural] = kind
 
 
-def kind_of(word: str) -> ResourceKind:
-    """The kind behind a lower-case plural such as "pods"; "<group>/<version>/<plural>" names one that is not listed."""
-    known = _KINDS.get(word)
+def kind_of(name: str) -> ResourceKind:
+    """Return the resource type for a plural such as "pods", or for "<group>/<version>/<plural>" if it is unlisted."""
+    known = _KINDS.get(name)
     if known:
         return known
-    api, _, plural = word.rpartition("/")
+    api, _, plural = name.rpartition("/")
     if not api:
-        raise ValueError(f'unknown kind "{word}"; write "<group>/<version>/<plural>" for a kind that is not listed')
+        raise ValueError(f'unknown kind "{name}"; write "<group>/<version>/<plural>" for a kind that is not listed')
     return ResourceKind(api, "", plural)
 
 
 def kind_of_object(body: Json) -> ResourceKind:
-    """The kind of an object with `apiVersion` and `kind`; one that is not listed has the plural + s."""
+    """Return the resource type of a manifest. For an unlisted kind, the plural is guessed by adding "s"."""
     api, name = str(body["apiVersion"]), str(body["kind"])
     for known in _KINDS.values():
         if known.api == api and known.name == name:

@@ -1,7 +1,7 @@
-"""Reads kubeconfig files as kubectl does: merged, the first definition wins, paths relative to their file.
+"""Reads kubeconfig files as kubectl does: they are merged, the first definition wins, and paths are relative.
 
-The `kubernetes` package gets the chosen context, not the files: it lets the last file choose the current context,
-refuses an empty file, and takes a name of digits for a number. It is also slow to import, for a mere list of contexts.
+The `kubernetes` package is given only the chosen context. It would take the current context from the last file, reject
+an empty file, and read an all-digit name as a number. It is also too slow to import just to list contexts.
 """
 
 from __future__ import annotations
@@ -15,15 +15,15 @@ from holdfast.base import yaml_files
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.kube.kinds import Json
 
-_PATHS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
-_EMPTY = "it is empty or something else"
-_SWITCHES = ("insecure-skip-tls-verify", "disable-compression", "provideClusterInfo")
-_MOST_BYTES = 10 * yaml_files.MEGABYTE  # some 1,500 clusters with their certificates
+_PATH_KEYS = ("certificate-authority", "client-certificate", "client-key", "tokenFile")
+_EMPTY = "it is empty or has the wrong structure"
+_BOOLEAN_KEYS = ("insecure-skip-tls-verify", "disable-compression", "provideClusterInfo")
+_MAX_BYTES = 10 * yaml_files.MEGABYTE  # some 1,500 clusters with their certificates
 
 
 @dataclass(frozen=True, slots=True)
 class Access:
-    """One context with what stands behind it; every path is absolute."""
+    """The cluster and user settings of one kubeconfig context. All paths are absolute."""
 
     context: str
     cluster: Json  # as under `clusters[].cluster`
@@ -32,18 +32,18 @@ class Access:
 
 @dataclass(frozen=True, slots=True)
 class Kubeconfig:
-    """What several files say together."""
+    """The merged content of one or more kubeconfig files."""
 
     files: Sequence[Path]  # also those that do not exist
-    current: str  # empty: none of them names one that is current
+    current: str  # empty if no file sets current-context
     contexts: Mapping[str, Json]
     clusters: Mapping[str, Json]
     users: Mapping[str, Json]
 
     def access(self, context: str = "") -> Access:
-        """The cluster and user of a context, by default the current one.
+        """Return the cluster and user settings of a context, by default the current one.
 
-        Raises Refusal when there is no file, or the context or the cluster that it names is not known.
+        Raises Refusal if no file exists, or if the context or its cluster is not defined.
         """
         if not any(file.exists() for file in self.files):
             remedy = "Run `holdfast up` to start a cluster here, or name another file with HOLDFAST_KUBECONFIG."
@@ -51,45 +51,50 @@ class Kubeconfig:
         context = context or self.current
         if context not in self.contexts:
             known = ", ".join(self.contexts) or "none"
-            sentence = f'The context "{context}" is not in {self}.' if context else f"No context is current in {self}."
-            raise Refusal(sentence, f"Choose one with HOLDFAST_CONTEXT: {known}.", ExitCode.WRONG_CONTEXT)
-        named = self.contexts[context]
-        cluster = self.clusters.get(str(named.get("cluster")))
+            message = f'The context "{context}" is not in {self}.' if context else f"No context is current in {self}."
+            raise Refusal(message, f"Choose one with HOLDFAST_CONTEXT: {known}.", ExitCode.WRONG_CONTEXT)
+        entry = self.contexts[context]
+        cluster = self.clusters.get(str(entry.get("cluster")))
         if not cluster or not cluster.get("server"):
-            sentence = f'The context "{context}" in {self} leads to no server.'
-            raise Refusal(sentence, f'Describe the cluster "{named.get("cluster")}" there.', ExitCode.NO_PLATFORM)
-        return Access(context, cluster, self.users.get(str(named.get("user")), {}))
+            message = f'The context "{context}" in {self} has no server address.'
+            raise Refusal(message, f'Define the cluster "{entry.get("cluster")}" there.', ExitCode.NO_PLATFORM)
+        return Access(context, cluster, self.users.get(str(entry.get("user")), {}))
 
     def __str__(self) -> str:
         return ", ".join(map(str, self.files))
 
 
 def read(files: Sequence[Path]) -> Kubeconfig:
-    """What these files say together; a missing one, or an empty one beside others, is passed over, as kubectl does.
+    """Read and merge kubeconfig files. Like kubectl, skip missing files, and empty ones unless all are empty.
 
-    Raises Refusal when one of them is no kubeconfig.
+    Raises Refusal if a file is not a valid kubeconfig.
     """
     current = ""
-    found: dict[str, dict[str, Json]] = {"contexts": {}, "clusters": {}, "users": {}}
-    bodies = {file: _body_of(file) for file in files if file.exists()}
+    sections: dict[str, dict[str, Json]] = {"contexts": {}, "clusters": {}, "users": {}}
+    bodies = {file: _parse_file(file) for file in files if file.exists()}
     if bodies and all(body is None for body in bodies.values()):
-        raise _refusal(next(iter(bodies)), _EMPTY)
-    for file, body in ((file, body) for file, body in bodies.items() if body):
+        raise _invalid_kubeconfig_error(next(iter(bodies)), _EMPTY)
+    for file, body in bodies.items():
+        if not body:
+            continue
         current = current or str(body.get("current-context") or "")
-        for group, known in found.items():
-            for entry in body.get(group) or []:
-                settings = _with_switches(entry.get(group.removesuffix("s")) or {})
-                known.setdefault(str(entry["name"]), _with_paths(settings, file.parent))
-    return Kubeconfig(files, current, found["contexts"], found["clusters"], found["users"])
+        for section, by_name in sections.items():
+            for entry in body.get(section) or []:
+                settings = _with_booleans(entry.get(section.removesuffix("s")) or {})
+                by_name.setdefault(str(entry["name"]), _with_absolute_paths(settings, file.parent))
+    return Kubeconfig(files, current, sections["contexts"], sections["clusters"], sections["users"])
 
 
-def _body_of(file: Path) -> Json | None:
-    """None for an empty file."""
+def _parse_file(file: Path) -> Json | None:
+    """Return the content of one kubeconfig file, or None if it is empty. Raises Refusal if it is invalid."""
     try:
-        body: Any = yaml_files.read(file, _MOST_BYTES, _as_kubectl_reads_it).body
+        body: Any = yaml_files.read(file, _MAX_BYTES, _keep_as_text).body
         if body is None:
             return None
-        entries = [(kind, entry) for kind in ("context", "cluster", "user") for entry in body.get(f"{kind}s") or []]
+        entries: list[tuple[str, Any]] = []
+        for kind in ("context", "cluster", "user"):
+            for entry in body.get(f"{kind}s") or []:
+                entries.append((kind, entry))
         if not all("name" in entry and isinstance(entry.get(kind) or {}, dict) for kind, entry in entries):
             reason = "an entry has no name, or no settings below it"
         elif not all(isinstance((entry.get(kind) or {}).get("exec") or {}, dict) for kind, entry in entries):
@@ -100,34 +105,41 @@ def _body_of(file: Path) -> Json | None:
         reason = str(error)
     except (AttributeError, TypeError):
         reason = _EMPTY
-    raise _refusal(file, reason)
+    raise _invalid_kubeconfig_error(file, reason)
 
 
-def _refusal(file: Path, reason: str) -> Refusal:
+def _invalid_kubeconfig_error(file: Path, reason: str) -> Refusal:
     return Refusal(
-        f"{file} is no kubeconfig ({' '.join(reason.split())}).",
+        f"{file} is not a valid kubeconfig ({' '.join(reason.split())}).",
         "Correct it, or name another one with HOLDFAST_KUBECONFIG.",
         ExitCode.NO_PLATFORM,
     )
 
 
-def _as_kubectl_reads_it(value: Any, text: str, place: yaml_files.Place) -> Any:
-    """A name or a token of digits is text."""
-    return value if value is None or "extensions" in place else text
+def _keep_as_text(value: Any, text: str, key_path: yaml_files.Place) -> Any:
+    """Keep an unquoted YAML value as text, since a name or token may be all digits. Nulls and extensions
+    stay typed.
+    """
+    return value if value is None or "extensions" in key_path else text
 
 
-def _with_switches(entry: Json) -> Json:
-    """The entry with its switches as booleans: as text, "false" would count as on."""
-    found = {key: str(entry[key]).lower() in ("true", "yes", "y", "on") for key in _SWITCHES if key in entry}
-    return entry | found | ({"exec": _with_switches(entry["exec"])} if isinstance(entry.get("exec"), dict) else {})
+def _with_booleans(entry: Json) -> Json:
+    """Return a kubeconfig entry with its boolean settings converted from text, since "false" would be truthy."""
+    converted = dict(entry)
+    for key in _BOOLEAN_KEYS:
+        if key in entry:
+            converted[key] = str(entry[key]).lower() in ("true", "yes", "y", "on")
+    if isinstance(entry.get("exec"), dict):
+        converted["exec"] = _with_booleans(entry["exec"])
+    return converted
 
 
-def _with_paths(entry: Json, folder: Path) -> Json:
-    """The entry with its paths made absolute: each is meant from the folder of the file in which it stands."""
-    keys = [key for key in _PATHS if entry.get(key)]
-    whole = entry | {key: str(folder.absolute() / str(entry[key])) for key in keys}
-    program = whole.get("exec") or {}
-    command = str(program.get("command", ""))
+def _with_absolute_paths(entry: Json, folder: Path) -> Json:
+    """Return a kubeconfig entry with its relative paths resolved against `folder`, where its file is."""
+    keys = [key for key in _PATH_KEYS if entry.get(key)]
+    resolved = entry | {key: str(folder.absolute() / str(entry[key])) for key in keys}
+    plugin = resolved.get("exec") or {}
+    command = str(plugin.get("command", ""))
     if "/" in command:  # without a slash it is looked for on PATH
-        whole["exec"] = program | {"command": str(folder.absolute() / command)}
-    return whole
+        resolved["exec"] = plugin | {"command": str(folder.absolute() / command)}
+    return resolved

@@ -1,4 +1,4 @@
-"""Reads what may be missing or forbidden: an object, a list, a stored text, a status condition."""
+"""Helpers for reading Kubernetes objects and values that may be missing or forbidden."""
 
 import base64
 import re
@@ -10,7 +10,7 @@ from holdfast.kube.kinds import Json
 
 
 def find(cluster: Cluster, kind: str, name: str, namespace: str | None = None) -> Json:
-    """Reads one object; empty when it does not exist. Raises ApiError."""
+    """Return one object, or {} if it does not exist. Raises ApiError for other failures."""
     try:
         return cluster.get(kind, name, namespace)
     except NotFound:
@@ -18,36 +18,41 @@ def find(cluster: Cluster, kind: str, name: str, namespace: str | None = None) -
 
 
 def uid_of(cluster: Cluster, kind: str, name: str, namespace: str) -> str:
-    """Reads the uid of the object that has this name now; empty when there is none. Raises ApiError."""
+    """Return the UID of the object that currently has this name, or "" if there is none. Raises ApiError."""
     return str(find(cluster, kind, name, namespace).get("metadata", {}).get("uid", ""))
 
 
 def try_list(cluster: Cluster, kind: str, namespace: str | None = None) -> list[Json] | None:
-    """Lists a kind whose permission is optional; None when RBAC forbids it, or the call fails."""
+    """List objects, or return None if RBAC forbids that or the call fails."""
     try:
         return cluster.list(kind, namespace)
     except ApiError:
         return None
 
 
-def stored_text(cluster: Cluster, kind: str, place: str, namespace: str) -> str:
-    """Reads the text at <name>/<key> of "secrets" or "configmaps"; empty when there is none. Raises ApiError."""
-    name, _, key = place.partition("/")
+def stored_text(cluster: Cluster, kind: str, reference: str, namespace: str) -> str:
+    """Return the value at "<name>/<key>" in "secrets" or "configmaps", or "" if it is missing. Raises ApiError."""
+    name, _, key = reference.partition("/")
     value = str((find(cluster, kind, name, namespace).get("data") or {}).get(key, ""))
     return base64.b64decode(value).decode(errors="replace") if kind == "secrets" else value
 
 
-def stored_certificates(cluster: Cluster, place: str, namespace: str) -> list[str]:
-    """Reads the PEM certificates at <name>/<key> of a Secret or ConfigMap; none if one is invalid. Raises ApiError."""
-    pem = stored_text(cluster, "secrets", place, namespace) or stored_text(cluster, "configmaps", place, namespace)
-    found = re.findall(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----", pem)
+def stored_certificates(cluster: Cluster, reference: str, namespace: str) -> list[str]:
+    """Return the PEM certificates at "<name>/<key>" in a Secret or ConfigMap, or [] if any is invalid.
+
+    Raises ApiError if the object cannot be read.
+    """
+    pem = stored_text(cluster, "secrets", reference, namespace) or stored_text(
+        cluster, "configmaps", reference, namespace
+    )
+    certificates = re.findall(r"-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----", pem)
     try:
-        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata="\n".join(found))
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata="\n".join(certificates))
     except (ssl.SSLError, ValueError, TypeError):
         return []
-    return found
+    return certificates
 
 
 def condition_of(body: Json, kind: str) -> Json:
-    """Returns an object's status condition of this type; empty when it has none."""
+    """Return an object's status condition of this type, or {} if it has none."""
     return next((entry for entry in body.get("status", {}).get("conditions") or [] if entry["type"] == kind), {})

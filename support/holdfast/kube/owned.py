@@ -24,7 +24,7 @@ def read_metadata(cluster: Cluster, kind: str, name: str, namespace: str | None)
 
 
 def is_foreign(cluster: Cluster, kind: str, name: str, namespace: str | None) -> bool:
-    """Return whether the object exists without holdfast's mark. Raises ApiError."""
+    """Return whether the object exists and nothing shows that holdfast created it. Raises ApiError."""
     metadata = read_metadata(cluster, kind, name, namespace)
     return metadata is not None and not owns_object(kind, metadata)
 

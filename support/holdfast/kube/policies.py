@@ -1,4 +1,4 @@
-"""Whether NetworkPolicies keep holdfast's observer from a pod, and the policy that lets it in."""
+"""Detects NetworkPolicies that block holdfast's observer, and builds a policy that allows its traffic."""
 
 from __future__ import annotations
 
@@ -8,51 +8,68 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from holdfast.kube.kinds import Json
 from holdfast.kube.selectors import selects
 
-_NAME = "kubernetes.io/metadata.name"  # the label that every namespace has
-_HOME = {_NAME: "holdfast", "app.kubernetes.io/managed-by": "holdfast"}
-_OBSERVER = {"holdfast.dev/role": "observer", "app.kubernetes.io/managed-by": "holdfast"}
+_NAME_LABEL = "kubernetes.io/metadata.name"  # the label that every namespace has
+_NAMESPACE_LABELS = {_NAME_LABEL: "holdfast", "app.kubernetes.io/managed-by": "holdfast"}
+_OBSERVER_LABELS = {"holdfast.dev/role": "observer", "app.kubernetes.io/managed-by": "holdfast"}
 
 
 def isolating(policies: Iterable[Json], labels: Mapping[str, str]) -> list[Json]:
-    """Those that isolate a pod with these labels for ingress."""
-    chosen = (one for one in policies if selects(one["spec"].get("podSelector") or {}, labels))
-    return [one for one in chosen if "Ingress" in one["spec"].get("policyTypes", ["Ingress"])]
+    """Return the NetworkPolicies that restrict ingress to a pod with these labels."""
+    selecting = (policy for policy in policies if selects(policy["spec"].get("podSelector") or {}, labels))
+    return [policy for policy in selecting if "Ingress" in policy["spec"].get("policyTypes", ["Ingress"])]
 
 
 def closed_ports(policies: Iterable[Json], labels: Mapping[str, str], ports: Collection[int]) -> list[int]:
-    """Those at which no rule can admit the observer. An ipBlock or a named port may: only trying tells."""
-    chosen = isolating(policies, labels)
-    rules = [rule for one in chosen for rule in one["spec"].get("ingress") or [] if _is_for_observer(rule)]
-    return sorted(port for port in set(ports) if chosen and not any(_opens(rule, port) for rule in rules))
+    """Return the ports of a pod with these labels that the NetworkPolicies certainly block for the observer.
+
+    A rule with an ipBlock or a named port counts as open, because only a connection attempt could show otherwise.
+    """
+    applicable = isolating(policies, labels)
+    if not applicable:
+        return []
+    rules = []
+    for policy in applicable:
+        for rule in policy["spec"].get("ingress") or []:
+            if _may_allow_observer(rule):
+                rules.append(rule)
+    return sorted(port for port in set(ports) if not any(_may_allow_port(rule, port) for rule in rules))
 
 
-def _is_for_observer(rule: Json) -> bool:
-    return not rule.get("from") or any(
-        "ipBlock" in peer
-        or (
-            peer.get("namespaceSelector") is not None
-            and selects(peer["namespaceSelector"], _HOME)
-            and selects(peer.get("podSelector") or {}, _OBSERVER)
-        )
-        for peer in rule["from"]
-    )
+def _may_allow_observer(rule: Json) -> bool:
+    """Return whether the `from` list of an ingress rule may include the observer's pod."""
+    if not rule.get("from"):
+        return True
+    for peer in rule["from"]:
+        if "ipBlock" in peer:
+            return True
+        namespace_selector = peer.get("namespaceSelector")
+        if namespace_selector is None or not selects(namespace_selector, _NAMESPACE_LABELS):
+            continue
+        if selects(peer.get("podSelector") or {}, _OBSERVER_LABELS):
+            return True
+    return False
 
 
-def _opens(rule: Json, port: int) -> bool:
-    return any(
-        not isinstance(first := one.get("port"), int) or first <= port <= one.get("endPort", first)
-        for one in rule.get("ports") or [{}]
-    )
+def _may_allow_port(rule: Json, port: int) -> bool:
+    """Return whether an ingress rule may include this port. A named port is assumed to match."""
+    for entry in rule.get("ports") or [{}]:
+        first = entry.get("port")
+        if not isinstance(first, int) or first <= port <= entry.get("endPort", first):
+            return True
+    return False
 
 
 def rule_for(ports: Iterable[int]) -> Json:
-    """The ingress rule that admits the observer."""
-    sender = {"namespaceSelector": {"matchLabels": {_NAME: _HOME[_NAME]}}}
+    """Return a NetworkPolicy ingress rule that allows holdfast's namespace to reach these ports."""
+    sender = {"namespaceSelector": {"matchLabels": {_NAME_LABEL: _NAMESPACE_LABELS[_NAME_LABEL]}}}
     return {"from": [sender], "ports": [{"port": port} for port in sorted(set(ports))]}
 
 
 def letting_in(namespace: str, policy: Json, ports: Sequence[int]) -> str:
-    """The command. Its policy selects only pods that are isolated already: on any other it would block all else."""
+    """Return a kubectl command that adds a NetworkPolicy to let the observer reach ports that `policy` blocks.
+
+    The new policy selects only pods that are isolated already. On any other pod it would block all other traffic.
+    """
     body = {
         "apiVersion": "networking.k8s.io/v1",
         "kind": "NetworkPolicy",
@@ -63,9 +80,9 @@ def letting_in(namespace: str, policy: Json, ports: Sequence[int]) -> str:
 
 
 def shut_out(namespace: str, policies: Sequence[Json], labels: Mapping[str, str], ports: Collection[int]) -> str:
-    """The policy that keeps the observer from these ports, and the remedy; empty when none does."""
+    """Return a message that names the NetworkPolicy blocking the observer from these ports, with the fix, or ""."""
     if not (closed := closed_ports(policies, labels, ports)):
         return ""
-    policy, where = isolating(policies, labels)[0], ", ".join(map(str, closed))
-    told = f"the NetworkPolicy {policy['metadata']['name']} keeps the suite's pods from port {where}"
-    return f"{told}. To let them in: {letting_in(namespace, policy, closed)}"
+    policy, port_list = isolating(policies, labels)[0], ", ".join(map(str, closed))
+    problem = f"the NetworkPolicy {policy['metadata']['name']} blocks holdfast's pods from port {port_list}"
+    return f"{problem}. To let them in: {letting_in(namespace, policy, closed)}"

@@ -8,8 +8,8 @@ from dataclasses import dataclass
 
 from holdfast.kube.client import Cluster
 
-ANYTHING = "*"  # every verb or every kind, as a rule of RBAC writes it
-_AT_ONCE = 8  # concurrent reviews: a run needs some eighty, at 0.1 s each on a remote cluster
+ANYTHING = "*"  # every verb or every kind, as in an RBAC rule
+_CONCURRENT_REVIEWS = 8  # a run needs about eighty, at 0.1 s each on a remote cluster
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,25 +20,29 @@ class Permission:
     kind: str
     namespace: str | None = None
     subresource: str = ""
-    name: str = ""  # of the only object that it is about
+    name: str = ""  # restricts the permission to one object
 
     def __str__(self) -> str:
-        place = f" in {self.namespace}" if self.namespace else ""
+        scope = f" in {self.namespace}" if self.namespace else ""
         kind = f"{self.kind}/{self.subresource}" if self.subresource else self.kind
-        return f"{self.verb} {kind}{' ' + self.name if self.name else ''}{place}"
+        name = f" {self.name}" if self.name else ""
+        return f"{self.verb} {kind}{name}{scope}"
 
 
-def lacking(cluster: Cluster, rights: Iterable[Permission]) -> list[Permission]:
-    """Those that the API server would not grant, each asked once by a SelfSubjectAccessReview; nothing is changed."""
+def lacking(cluster: Cluster, permissions: Iterable[Permission]) -> list[Permission]:
+    """Return the permissions that the current account lacks, using one SelfSubjectAccessReview for each."""
 
-    def granted(right: Permission) -> bool:
-        return cluster.allowed(right.verb, right.kind, right.namespace, right.subresource, right.name)
+    def is_granted(permission: Permission) -> bool:
+        return cluster.allowed(
+            permission.verb, permission.kind, permission.namespace, permission.subresource, permission.name
+        )
 
-    asked = list(dict.fromkeys(rights))
-    with ThreadPoolExecutor(_AT_ONCE) as pool:
-        return [right for right, yes in zip(asked, pool.map(granted, asked), strict=True) if not yes]
+    unique = list(dict.fromkeys(permissions))
+    with ThreadPoolExecutor(_CONCURRENT_REVIEWS) as pool:
+        results = pool.map(is_granted, unique)
+        return [permission for permission, granted in zip(unique, results, strict=True) if not granted]
 
 
 def may_do_anything(cluster: Cluster) -> bool:
-    """Whether the account is an administrator: then one question answers all others."""
+    """Return whether the account is a cluster administrator, which makes other permission checks unnecessary."""
     return cluster.allowed(ANYTHING, ANYTHING)

@@ -1,4 +1,4 @@
-"""What the strategy of a workload allows during a rollout."""
+"""Analyses a workload's update strategy: whether a rollout causes downtime, and whether holdfast can start one."""
 
 from __future__ import annotations
 
@@ -15,25 +15,33 @@ _DEFAULT = "25%"  # of both maxSurge and maxUnavailable
 
 
 def gap_in_rollout(body: Json) -> str:
-    """The setting by which no replica has to be available during a rollout; empty when one always must."""
+    """Describe the setting that lets all of a workload's pods be down during a rollout, or return "" if none does."""
     if "updateStrategy" in body["spec"]:
-        return _gap_in_place(body["spec"]["updateStrategy"].get("rollingUpdate") or {}, desired_of(body))
+        return _in_place_downtime_cause(body["spec"]["updateStrategy"].get("rollingUpdate") or {}, desired_of(body))
     strategy, replicas = body["spec"].get("strategy") or {}, int(body["spec"].get("replicas", 1))
     if strategy.get("type") == "Recreate":
         return "strategy Recreate"
     rolling = strategy.get("rollingUpdate") or {}
     surge, unavailable = rolling.get("maxSurge", _DEFAULT), rolling.get("maxUnavailable", _DEFAULT)
-    missing = _pods(unavailable, replicas, math.floor)
+    missing = _pod_count(unavailable, replicas, math.floor)
     if 0 < replicas <= missing:
         return f"maxUnavailable: {unavailable} with replicas: {replicas}"
-    # Where both come to 0, the controller takes maxUnavailable for 1.
-    return f"maxSurge: {surge} with replicas: 1" if replicas == 1 and not _pods(surge, replicas, math.ceil) else ""
+    # If both round to 0, the controller uses a maxUnavailable of 1.
+    if replicas == 1 and not _pod_count(surge, replicas, math.ceil):
+        return f"maxSurge: {surge} with replicas: 1"
+    return ""
 
 
-def _gap_in_place(rolling: Json, replicas: int) -> str:
-    """A StatefulSet or a DaemonSet ends a pod before it starts its successor, unless the latter may surge."""
+def _in_place_downtime_cause(rolling: Json, replicas: int) -> str:
+    """Describe why a StatefulSet or DaemonSet can have all pods down during a rollout, or return "" if it cannot.
+
+    These stop a pod before they start its replacement, unless maxSurge is set.
+    """
     unavailable = rolling.get("maxUnavailable", 1)
-    if _pods(rolling.get("maxSurge", 0), replicas, math.ceil) or _pods(unavailable, replicas, math.ceil) < replicas:
+    if (
+        _pod_count(rolling.get("maxSurge", 0), replicas, math.ceil)
+        or _pod_count(unavailable, replicas, math.ceil) < replicas
+    ):
         return ""
     return (
         f"maxUnavailable: {unavailable} with {replicas} pods" if replicas > 1 else "its only pod is replaced in place"
@@ -41,22 +49,25 @@ def _gap_in_place(rolling: Json, replicas: int) -> str:
 
 
 def why_not_released(cluster: Cluster, namespace: str, workload: PodOwners) -> str:
-    """Why a change of its template would not replace its pods, or may not be made; empty when it would."""
+    """Return why holdfast cannot roll out this workload by changing its pod template, or "" if it can."""
     if workload.kind == "Deployment":
         return ""
     if workload.owner:
-        return f"holdfast cannot release {workload.owner}: its controller has steps of its own"
-    if workload.kind == "DaemonSet" and lacking(cluster, [right := Permission("patch", "daemonsets", namespace)]):
-        return f"this account may not {right}"
+        return f"holdfast cannot release {workload.owner}: its controller has its own rollout procedure"
+    permission = Permission("patch", "daemonsets", namespace)
+    if workload.kind == "DaemonSet" and lacking(cluster, [permission]):
+        return f"this account may not {permission}"
     try:
         strategies = [body["spec"].get("updateStrategy") or {} for body in objects_of(cluster, namespace, workload)]
-    except NotFound:  # a difference, which the scenario reports
+    except NotFound:  # the scenario reports the missing workload
         return ""
-    if any(one.get("type") == "OnDelete" or (one.get("rollingUpdate") or {}).get("partition") for one in strategies):
-        return f"the {workload.kind} {workload.name} does not replace all its pods by itself (updateStrategy)"
+    for strategy in strategies:
+        if strategy.get("type") == "OnDelete" or (strategy.get("rollingUpdate") or {}).get("partition"):
+            return f"the {workload.kind} {workload.name} does not replace all its pods by itself (updateStrategy)"
     return ""
 
 
-def _pods(setting: int | str, replicas: int, rounded: Callable[[float], int]) -> int:
+def _pod_count(setting: int | str, replicas: int, rounded: Callable[[float], int]) -> int:
+    """Convert a maxSurge or maxUnavailable value, which may be a percentage, to a number of pods."""
     text = str(setting)
     return rounded(int(text[:-1]) * replicas / 100) if text.endswith("%") else int(text)

@@ -10,50 +10,56 @@ Json = dict[str, Any]
 
 
 def selects(selector: Json, labels: Mapping[str, str]) -> bool:
-    """Whether a selector's `matchLabels` and `matchExpressions` match these labels; {} matches all."""
-    known = all(labels.get(key) == value for key, value in (selector.get("matchLabels") or {}).items())
-    return known and all(_fits(labels, term) for term in selector.get("matchExpressions") or [])
+    """Return whether a selector's `matchLabels` and `matchExpressions` match these labels. {} matches everything."""
+    labels_match = all(labels.get(key) == value for key, value in (selector.get("matchLabels") or {}).items())
+    return labels_match and all(_matches_expression(labels, term) for term in selector.get("matchExpressions") or [])
 
 
-def _fits(labels: Mapping[str, str], term: Json) -> bool:
+def _matches_expression(labels: Mapping[str, str], term: Json) -> bool:
+    """Return whether the labels satisfy one entry of `matchExpressions`."""
     value, values = labels.get(term["key"]), term.get("values", [])
-    answers = {"In": value in values, "NotIn": value not in values, "Exists": value is not None}
-    return answers.get(term["operator"], value is None)  # the fourth: DoesNotExist
+    by_operator = {"In": value in values, "NotIn": value not in values, "Exists": value is not None}
+    return by_operator.get(term["operator"], value is None)  # the default is for DoesNotExist
 
 
 def as_text(selector: Json) -> str:
-    """As `kubectl get -l` takes it."""
+    """Format a label selector in the syntax of `kubectl get -l`."""
     terms = [f"{key}={value}" for key, value in (selector.get("matchLabels") or {}).items()]
-    for one in selector.get("matchExpressions") or []:
-        values = ",".join(one.get("values", []))
-        forms = {"In": f"{one['key']} in ({values})", "NotIn": f"{one['key']} notin ({values})", "Exists": one["key"]}
-        terms.append(forms.get(one["operator"], f"!{one['key']}"))  # the fourth: DoesNotExist
+    for expression in selector.get("matchExpressions") or []:
+        key = expression["key"]
+        values = ",".join(expression.get("values", []))
+        by_operator = {"In": f"{key} in ({values})", "NotIn": f"{key} notin ({values})", "Exists": key}
+        terms.append(by_operator.get(expression["operator"], f"!{key}"))  # the default is for DoesNotExist
     return ",".join(terms)
 
 
 def parsed(text: str) -> Json | None:
-    """The reverse of `as_text`; None for a text that only the API server should judge."""
+    """Parse a selector in the syntax of `kubectl get -l`. Return None for forms that are left to the API server."""
     labels, terms = {}, []
     for term in filter(None, map(str.strip, re.split(r",(?![^(]*\))", text))):
-        if (found := re.fullmatch(r"([\w./-]+)==?([\w.-]*)", term)) and found[1] not in labels:
-            labels[found[1]] = found[2]
-        elif found := re.fullmatch(r"([\w./-]+) (in|notin) \(([\w.,-]*)\)", term):
-            operator = "In" if found[2] == "in" else "NotIn"
-            terms.append({"key": found[1], "operator": operator, "values": found[3].split(",")})
+        if (match := re.fullmatch(r"([\w./-]+)==?([\w.-]*)", term)) and match[1] not in labels:
+            labels[match[1]] = match[2]
+        elif match := re.fullmatch(r"([\w./-]+) (in|notin) \(([\w.,-]*)\)", term):
+            operator = "In" if match[2] == "in" else "NotIn"
+            terms.append({"key": match[1], "operator": operator, "values": match[3].split(",")})
         else:
             return None
     return {"matchLabels": labels, "matchExpressions": terms}
 
 
 def of_all(selectors: Sequence[Json]) -> Json:
-    """A selector that matches at least what each of these does."""
+    """Return one selector that matches everything that any of these selectors does, and possibly more."""
     if len(selectors) == 1:
         return selectors[0]
-    labels = [one.get("matchLabels") or {} for one in selectors]
-    values = {key: sorted({one[key] for one in labels}) for key in labels[0] if all(key in one for one in labels)}
-    return {
-        "matchLabels": {key: some[0] for key, some in values.items() if len(some) == 1},
-        "matchExpressions": [
-            {"key": key, "operator": "In", "values": some} for key, some in values.items() if some[1:]
-        ],
-    }
+    label_sets = [selector.get("matchLabels") or {} for selector in selectors]
+    match_labels = {}
+    expressions = []
+    for key in label_sets[0]:
+        if not all(key in labels for labels in label_sets):
+            continue
+        values = sorted({labels[key] for labels in label_sets})
+        if len(values) == 1:
+            match_labels[key] = values[0]
+        else:
+            expressions.append({"key": key, "operator": "In", "values": values})
+    return {"matchLabels": match_labels, "matchExpressions": expressions}

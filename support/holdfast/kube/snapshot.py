@@ -1,9 +1,10 @@
-"""A client that answers reads of one namespace from one list per kind, however many workloads there are."""
+"""A cached view of one namespace, which needs only one list call per kind however many workloads there are."""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import chain
 
 from holdfast.kube.client import Cluster, Objects
 from holdfast.kube.errors import error_for
@@ -12,7 +13,7 @@ from holdfast.kube.selectors import parsed, selects
 
 
 class Index:
-    """Objects by name and by label."""
+    """An index of Kubernetes objects by name and by label."""
 
     def __init__(self, bodies: Iterable[Json]) -> None:
         self.by_name = {str(body["metadata"]["name"]): body for body in bodies}
@@ -22,38 +23,45 @@ class Index:
                 self._by_label[label].append(body)
 
     def selected(self, selector: Json) -> Objects:
-        narrowed = [self._by_label.get(label, []) for label in (selector.get("matchLabels") or {}).items()]
-        some = min(narrowed, key=len) if narrowed else list(self.by_name.values())
-        return [body for body in some if selects(selector, body["metadata"].get("labels") or {})]
+        """Return the objects whose labels match this selector."""
+        per_label = [self._by_label.get(label, []) for label in (selector.get("matchLabels") or {}).items()]
+        candidates = min(per_label, key=len) if per_label else list(self.by_name.values())
+        return [body for body in candidates if selects(selector, body["metadata"].get("labels") or {})]
 
 
 class Selectors:
-    """Objects by what they select."""
+    """An index of objects that have a label selector, such as Services, for finding those that select a pod."""
 
     def __init__(self, pairs: Sequence[tuple[Json, Json]]) -> None:
-        """`pairs`: each object with its selector."""
+        """Index (object, selector) pairs by the rarest label of each selector."""
         self._pairs = pairs
-        wanted = [list((selector.get("matchLabels") or {}).items()) for _, selector in pairs]
-        uses = Counter(label for labels in wanted for label in labels)
+        required = [list((selector.get("matchLabels") or {}).items()) for _, selector in pairs]
+        label_counts = Counter(chain.from_iterable(required))
         self._by_rarest: dict[tuple[str, str] | None, list[int]] = defaultdict(list)
-        for number, labels in enumerate(wanted):
-            self._by_rarest[min(labels, key=uses.__getitem__) if labels else None].append(number)
+        for position, labels in enumerate(required):
+            self._by_rarest[min(labels, key=label_counts.__getitem__) if labels else None].append(position)
 
-    def selecting(self, several: Sequence[Mapping[str, str]]) -> Objects:
-        """Those that select any of these sets of labels, in their order."""
-        keys = {None, *(label for labels in several for label in labels.items())}
-        some = (self._pairs[number] for number in sorted(one for key in keys for one in self._by_rarest.get(key, ())))
-        return [body for body, selector in some if any(selects(selector, labels) for labels in several)]
+    def selecting(self, label_sets: Sequence[Mapping[str, str]]) -> Objects:
+        """Return the objects whose selector matches any of these sets of labels, in their original order."""
+        positions = set(self._by_rarest.get(None, ()))
+        for labels in label_sets:
+            for label in labels.items():
+                positions.update(self._by_rarest.get(label, ()))
+        candidates = (self._pairs[position] for position in sorted(positions))
+        return [body for body, selector in candidates if any(selects(selector, labels) for labels in label_sets)]
 
 
 class Snapshot(Cluster):
-    """Whatever is not among the listed kinds is asked of the API server."""
+    """A client that serves reads from objects that were listed earlier, and sends all other calls to the
+    API server.
+    """
 
     def __init__(self, live: Cluster, namespace: str, listed: Mapping[str, Sequence[Json]]) -> None:
         super().__init__(live._transport, live.context, live.server)
         self._indexes = {(kind, namespace): Index(bodies) for kind, bodies in listed.items()}
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Json:
+        """Return one object from the snapshot, or from the API server if its kind was not listed. Raises NotFound."""
         index = self._indexes.get((kind, namespace or ""))
         if index is None:
             return super().get(kind, name, namespace)
@@ -62,6 +70,9 @@ class Snapshot(Cluster):
         return index.by_name[name]
 
     def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> Objects:
+        """List objects from the snapshot, or from the API server if the snapshot lacks the kind or cannot
+        filter so.
+        """
         index, selector = self._indexes.get((kind, namespace or "")), parsed(labels)
         if index is None or selector is None or fields:
             return super().list(kind, namespace, labels, fields)

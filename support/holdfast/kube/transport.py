@@ -1,6 +1,6 @@
 """Calls to the API server, under one deadline each, raising holdfast's exceptions.
 
-urllib3's own retries are off: they know no deadline, and would repeat a 429 that a pod has answered.
+urllib3's own retries are off: they ignore the deadline, and would retry a 429 that came from a pod.
 """
 
 from __future__ import annotations
@@ -31,86 +31,98 @@ from holdfast.kube.streams import Stream
 T = TypeVar("T")
 Query = Sequence[tuple[str, Any]]
 
-_LEAST_S = 0.01  # seconds for the rest of a call whose time is over: 0 would mean "no limit", not "too late"
-_LEAST_PAUSE_S = 1.0  # after a 429 that names no time; the API server itself names no less
-_BROKEN = (urllib3.exceptions.HTTPError, OSError, websocket.WebSocketException)
-_CLOSED = (ConnectionResetError, ConnectionAbortedError, BrokenPipeError, ssl.SSLEOFError)
+_MIN_TIMEOUT_S = 0.01  # used once the deadline has passed, because 0 would mean "no timeout"
+_MIN_RETRY_DELAY_S = 1.0  # after a 429 without Retry-After; the API server never asks for less
+_NETWORK_ERRORS = (urllib3.exceptions.HTTPError, OSError, websocket.WebSocketException)
+_CLOSED_ERRORS = (ConnectionResetError, ConnectionAbortedError, BrokenPipeError, ssl.SSLEOFError)
 
 
 class ApiTransport:
-    """Calls to one API server under the credentials of one context."""
+    """Sends requests to one API server with the credentials of one context."""
 
     def __init__(self, access: Access, sign_in: SignIn) -> None:
         self.server: str = access.cluster["server"].rstrip("/")
         self._sign_in, self._clients = sign_in, ApiClients(access, sign_in.credential())
-        self.travel_s = 0.0  # added to every call's time, which callers choose for a server that is near
-        self._date = datetime.now(UTC), time.monotonic()  # the server's time, and when it came; ours until then
+        self.travel_s = 0.0  # network latency, added to every timeout because callers assume a nearby server
+        self._date = datetime.now(UTC), time.monotonic()  # the last Date header and its arrival; local time at first
 
     def send(self, method: str, path: str, query: Mapping[str, Any], body: Any, content: str, within: float) -> bytes:
-        """The response body. Raises ApiError for an error status, Unreachable after `within` seconds."""
+        """Send an API request with the Content-Type `content`, and return the response body.
+
+        Raises ApiError for an error status, and Unreachable after `within` seconds.
+        """
         pairs = [(key, value) for key, value in query.items() if value not in (None, "")]
 
         def attempt(client: ApiClient, deadline: Deadline) -> bytes:
-            answer, data = self._request(client, method, path, pairs, body, {"Content-Type": content}, deadline)
-            if answer.status >= 400:  # every refusal of the API server is a Status object with a 4xx or 5xx
-                raise _refused(answer.status, data, answer.headers.get("Retry-After"))
+            response, data = self._request(client, method, path, pairs, body, {"Content-Type": content}, deadline)
+            if response.status >= 400:  # every refusal of the API server is a Status object with a 4xx or 5xx
+                raise _parse_error_response(response.status, data, response.headers.get("Retry-After"))
             return data
 
-        reads = method == "GET" or path.endswith("/selfsubjectaccessreviews")
-        # An eviction's 429 may be the answer of a PodDisruptionBudget, which the caller must see.
-        waits = not (method == "POST" and path.endswith("/eviction"))
+        retry_if_closed = method == "GET" or path.endswith("/selfsubjectaccessreviews")
+        # An eviction's 429 may come from a PodDisruptionBudget, which the caller must see.
+        retry_if_throttled = not (method == "POST" and path.endswith("/eviction"))
         with api_call():
-            return self._call(attempt, within, reads=reads, waits=waits)
+            return self._call_with_retries(
+                attempt, within, retry_if_closed=retry_if_closed, retry_if_throttled=retry_if_throttled
+            )
 
     def send_raw(self, method: str, path: str, body: bytes | None, within: float, **headers: str) -> tuple[int, bytes]:
-        """Status and body of what stands behind a proxy path; ApiError when the API server could not get there."""
-        headers |= {"Content-Type": "application/json"} if body is not None else {}
+        """Send a request through the API server's proxy, and return the target's status and body.
+
+        Raises ApiError if the API server could not reach the target.
+        """
+        if body is not None:
+            headers["Content-Type"] = "application/json"
 
         def attempt(client: ApiClient, deadline: Deadline) -> tuple[int, bytes]:
-            answer, data = self._request(client, method, path, [], body and json.loads(body), headers, deadline)
-            if answer.status >= 400 and _is_status_object(data):
-                raise _refused(answer.status, data)
-            return answer.status, data
+            response, data = self._request(client, method, path, [], body and json.loads(body), headers, deadline)
+            if response.status >= 400 and _is_status_object(data):
+                raise _parse_error_response(response.status, data)
+            return response.status, data
 
-        # The API server does not throttle its proxy, so a 429 is the pod's. So is an answer that is cut short.
-        return self._call(attempt, within, reads=method == "GET", waits=False, proxied=True)
+        # The API server does not throttle its proxy, so a 429 is the pod's. So is a truncated response.
+        return self._call_with_retries(
+            attempt, within, retry_if_closed=method == "GET", retry_if_throttled=False, proxied=True
+        )
 
     def open_stream(self, path: str, query: Query, protocols: Sequence[str], within: float) -> Stream:
-        """A WebSocket through the API server, opened within `within` seconds; ApiError when it is refused."""
+        """Open a WebSocket through the API server, in at most `within` seconds. Raises ApiError if that fails."""
 
         def attempt(client: ApiClient, deadline: Deadline) -> Stream:
-            url, headers = self._signed(client, path, query, {})
+            url, headers = self._url_and_headers(client, path, query, {})
             try:
-                opened = open_socket(client, url, _left(deadline))
-                opened.settimeout(_left(deadline))
-                return Stream(opened, url, headers, protocols)
+                sock = open_socket(client, url, _timeout_until(deadline))
+                sock.settimeout(_timeout_until(deadline))
+                return Stream(sock, url, headers, protocols)
             except websocket.WebSocketBadStatusException as error:
                 retry_after = (error.resp_headers or {}).get("retry-after")
-                raise _refused(error.status_code, error.resp_body or b"", retry_after) from error
-            except _BROKEN as error:
-                raise Unreachable(0, "the API server opened no stream", f"{path}: {error}") from error
+                raise _parse_error_response(error.status_code, error.resp_body or b"", retry_after) from error
+            except _NETWORK_ERRORS as error:
+                raise Unreachable(0, "could not open a stream to the API server", f"{path}: {error}") from error
 
         with api_call():
-            return self._call(attempt, within, reads=False, waits=True)
+            return self._call_with_retries(attempt, within, retry_if_closed=False, retry_if_throttled=True)
 
     def now(self) -> datetime:
-        """The time by the API server's clock, right to a second, without asking: from its last answer."""
-        date, at = self._date
-        return date + timedelta(seconds=time.monotonic() - at)
+        """Return the API server's time, accurate to a second, computed from the Date header of its last response."""
+        date, received_at = self._date
+        return date + timedelta(seconds=time.monotonic() - received_at)
 
-    def _call(
+    def _call_with_retries(
         self,
         attempt: Callable[[ApiClient, Deadline], T],
         within: float,
         *,
-        reads: bool,
-        waits: bool,
+        retry_if_closed: bool,
+        retry_if_throttled: bool,
         proxied: bool = False,
     ) -> T:
-        """Runs `attempt`, and repeats only what has had no effect.
+        """Call `attempt` with a timeout of `within` seconds, and retry only requests that had no effect.
 
-        That is once after a 401 if there is a newer credential, after each 429 if the call `waits` and has the time,
-        and once after a closed connection if it only `reads`. The time of a credential plugin is not counted.
+        It retries once after a 401 if there is a newer credential, after each 429 while time remains
+        (`retry_if_throttled`), and once after a closed connection (`retry_if_closed`, which is only safe for reads).
+        The time that a credential plugin takes does not count towards the timeout.
         """
         credential, renewed = self._credential(), False
         deadline = Deadline(within + self.travel_s)
@@ -119,14 +131,14 @@ class ApiTransport:
             try:
                 return attempt(client, deadline)
             except ApiError as error:
-                left, pause = deadline.left(), max(error.retry_after, _LEAST_PAUSE_S)
+                remaining, pause = deadline.left(), max(error.retry_after, _MIN_RETRY_DELAY_S)
                 closed = not proxied if isinstance(error, CutShort) else _was_closed(error)
                 if error.status == 401 and not renewed and (newer := self._credential(credential)) != credential:
-                    credential, renewed, deadline = newer, True, Deadline(left)
-                elif error.status == 429 and waits and pause < left:
+                    credential, renewed, deadline = newer, True, Deadline(remaining)
+                elif error.status == 429 and retry_if_throttled and pause < remaining:
                     SYSTEM_CLOCK.sleep(pause)
-                elif closed and reads and left:
-                    reads = False
+                elif closed and retry_if_closed and remaining:
+                    retry_if_closed = False
                     client.pools.clear()  # the other idle connections lead to the same server that has gone
                 else:
                     raise
@@ -142,17 +154,18 @@ class ApiTransport:
         headers: Mapping[str, str],
         deadline: Deadline,
     ) -> tuple[urllib3.BaseHTTPResponse, bytes]:
-        url, signed = self._signed(client, path, query, {"Accept": "application/json", **headers})
+        """Send one HTTP request, and return the response and its body. Raises Unreachable for a network error."""
+        url, all_headers = self._url_and_headers(client, path, query, {"Accept": "application/json", **headers})
         try:
-            answer = client.request(method, url, signed, body, _left(deadline))
-        except _BROKEN as error:
-            raise Unreachable(0, "the API server did not answer", f"{method} {url}: {error}") from error
-        if "Date" in answer.headers:
-            self._date = parsedate_to_datetime(answer.headers["Date"]), time.monotonic()
-        return answer, _all_of(answer, deadline)
+            response = client.request(method, url, all_headers, body, _timeout_until(deadline))
+        except _NETWORK_ERRORS as error:
+            raise Unreachable(0, "the API server did not respond", f"{method} {url}: {error}") from error
+        if "Date" in response.headers:
+            self._date = parsedate_to_datetime(response.headers["Date"]), time.monotonic()
+        return response, _read_body(response, deadline)
 
-    def _signed(self, client: ApiClient, path: str, query: Query, headers: Json) -> tuple[str, dict[str, str]]:
-        """The URL, and the headers with the credential."""
+    def _url_and_headers(self, client: ApiClient, path: str, query: Query, headers: Json) -> tuple[str, dict[str, str]]:
+        """Return a request's full URL, and its headers including authorisation."""
         parameters = []
         for name, value in query:
             text = str(value).lower() if isinstance(value, bool) else str(value)
@@ -163,49 +176,54 @@ class ApiTransport:
         return url, headers | client.headers
 
     def _credential(self, refused: Credential | None = None) -> Credential:
+        """Return the current credential, renewing `refused` if possible. Raises ApiError (401) if there is none."""
         try:
             return self._sign_in.credential(refused)
         except Refusal as refusal:
             raise ApiError(401, "not signed in", refusal.sentence) from refusal
 
 
-def _left(deadline: Deadline) -> float:
-    return max(_LEAST_S, deadline.left())
+def _timeout_until(deadline: Deadline) -> float:
+    """Return the seconds left until the deadline as a socket timeout, which is never zero."""
+    return max(_MIN_TIMEOUT_S, deadline.left())
 
 
 def _was_closed(error: ApiError) -> bool:
-    return isinstance(error, Unreachable) and any(isinstance(cause, _CLOSED) for cause in chain_of(error))
+    """Return whether a call failed because the other end closed or reset the connection."""
+    return isinstance(error, Unreachable) and any(isinstance(cause, _CLOSED_ERRORS) for cause in chain_of(error))
 
 
-def _all_of(answer: urllib3.BaseHTTPResponse, deadline: Deadline) -> bytes:
-    """Reads the body within the deadline; the library's timeout applies to each read only."""
-    pieces = []
+def _read_body(response: urllib3.BaseHTTPResponse, deadline: Deadline) -> bytes:
+    """Read the response body before the deadline. urllib3's own timeout only applies to each single read."""
+    chunks = []
     try:
-        while piece := answer.read1():
-            pieces.append(piece)
+        while chunk := response.read1():
+            chunks.append(chunk)
             if deadline.over:
-                raise TimeoutError("it had not ended when the time was over")
-        if missing := answer.length_remaining:  # read1() takes a closed connection for the end
+                raise TimeoutError("timed out while reading the body")
+        if missing := response.length_remaining:  # read1() treats a closed connection as the end of the body
             raise ConnectionError(f"{missing} bytes are missing")
     except (urllib3.exceptions.HTTPError, OSError) as error:
-        answer.close()
+        response.close()
         kind = Unreachable if deadline.over else CutShort
-        raise kind(0, "the API server did not answer to the end", str(error)) from error
-    return b"".join(pieces)
+        raise kind(0, "the API server's response was incomplete", str(error)) from error
+    return b"".join(chunks)
 
 
 def _is_status_object(data: bytes) -> bool:
-    return b'"kind":"Status"' in data.replace(b" ", b"")[:200]  # the kind stands in the first bytes of such an object
+    """Return whether a response body is a Kubernetes Status object, and so comes from the API server itself."""
+    return b'"kind":"Status"' in data.replace(b" ", b"")[:200]  # `kind` comes first in such an object
 
 
-def _refused(status: int, data: bytes, retry_after: str | None = None) -> ApiError:
+def _parse_error_response(status: int, data: bytes, retry_after: str | None = None) -> ApiError:
+    """Return the ApiError for an error response, whether or not its body is a Kubernetes Status object."""
     try:
         body: Json = json.loads(data)
         details = body.get("details")
         listed = (details.get("causes") or []) if isinstance(details, dict) else []
         causes = {str(cause.get("reason")): str(cause.get("message", "")) for cause in listed}
     except (ValueError, AttributeError):  # the API server throttles in plain text, and a gateway has its own JSON
-        reason = "TooManyRequests" if status == 429 else "no Kubernetes answer"
+        reason = "TooManyRequests" if status == 429 else "not a Kubernetes response"
         body, causes = {"reason": reason, "message": data[:200].decode(errors="replace").strip() or "no text"}, {}
     error = error_for(status, str(body.get("reason") or "refused"), str(body.get("message") or body), causes)
     error.retry_after = float(retry_after) if retry_after and retry_after.isdecimal() else 0.0

@@ -15,9 +15,9 @@ from holdfast.kube.kinds import Json
 ZONE = "topology.kubernetes.io/zone"  # the label of a node
 _FINISHED = ("Succeeded", "Failed")  # an evicted pod has failed
 _MISSING_KEY = re.compile(r"couldn't find key (?P<key>\S+) in (?P<kind>Secret|ConfigMap) (?:\S+/)?(?P<name>\S+)")
-_SHORT = 200  # characters of a reason told by Kubernetes; its first sentence says it
+_QUOTED_LENGTH = 200  # characters of a Kubernetes message to quote, enough for its first sentence
 # After running this long, Kubernetes resets a container's restart back-off.
-_STEADY = timedelta(minutes=10)
+_BACKOFF_RESET = timedelta(minutes=10)
 
 
 class PodOwners(Protocol):
@@ -25,181 +25,198 @@ class PodOwners(Protocol):
 
     @property
     def kind(self) -> str:
-        """Such as "Deployment"."""
+        """The Kubernetes kind of the workload, such as "Deployment"."""
 
     @property
     def name(self) -> str:
-        """The first of its names."""
+        """The name of the workload's first Kubernetes object."""
 
     @property
     def names(self) -> Sequence[str]:
-        """The names of all its objects."""
+        """The names of all Kubernetes objects that make up the workload."""
 
     @property
     def owner(self) -> str:
-        """<Kind>/<name> where holdfast does not know the kind, and reads only what it owns; else empty."""
+        """The "<Kind>/<name>" of a custom controller, of which holdfast only reads the pods and
+        ReplicaSets; else "".
+        """
 
     @property
     def selector(self) -> str:
-        """The labels of its pods as kubectl takes them; only the API server reads this."""
+        """The label selector of the workload's pods in kubectl syntax. It is passed to the API server unparsed."""
 
 
 def instances(cluster: Cluster, namespace: str, workload: PodOwners) -> list[Json]:
-    """The unfinished pods that a workload owns, including terminating ones."""
+    """Return the pods that a workload owns, including terminating ones but not finished ones."""
     pods = cluster.list("pods", namespace, workload.selector)
     sets = replica_sets(cluster, namespace, workload) if workload.kind == "Deployment" or workload.owner else []
-    through = _owned(pods, "ReplicaSet", [body["metadata"]["name"] for body in sets])
-    return [*through, *_owned(pods, workload.kind, workload.names)]
+    via_replica_sets = _filter_by_owner(pods, "ReplicaSet", [body["metadata"]["name"] for body in sets])
+    return [*via_replica_sets, *_filter_by_owner(pods, workload.kind, workload.names)]
 
 
 def objects_of(cluster: Cluster, namespace: str, workload: PodOwners) -> list[Json]:
-    """The objects that have its pod template and its replicas. Raises NotFound.
+    """Return the objects that hold a workload's pod template and replica count. Raises NotFound.
 
-    Of an unknown kind those are its ReplicaSets, the newest first, or a stand-in that is made from its pods.
+    For a custom controller, these are its ReplicaSets, newest first, or else a stand-in built from its pods.
     """
     if not workload.owner:
         return [cluster.get(f"{workload.kind.lower()}s", name, namespace) for name in workload.names]
-    sets = sorted(replica_sets(cluster, namespace, workload), key=lambda one: one["metadata"]["creationTimestamp"])
+    sets = sorted(replica_sets(cluster, namespace, workload), key=lambda body: body["metadata"]["creationTimestamp"])
     if sets:
-        return [one for one in reversed(sets) if one["spec"].get("replicas")] or sets[-1:]
+        return [body for body in reversed(sets) if body["spec"].get("replicas")] or sets[-1:]
     if not (pods := instances(cluster, namespace, workload)):
         raise error_for(404, "NotFound", f"{workload.owner} owns no pod and no ReplicaSet")
     return [{"metadata": pods[0]["metadata"], "spec": {"replicas": len(pods), "template": pods[0]}}]
 
 
 def desired_of(body: Json) -> int:
-    """The pods that an object is to have: an operator calls them instances, and a DaemonSet has one for each node."""
+    """Return a workload's desired pod count: `replicas`, an operator's `instances`, or a DaemonSet's node count."""
     spec, on_nodes = body["spec"], body.get("status", {}).get("desiredNumberScheduled", 1)
     return int(spec.get("replicas", spec.get("instances", on_nodes)))
 
 
 def replica_sets(cluster: Cluster, namespace: str, deployment: PodOwners) -> list[Json]:
-    """The ReplicaSets through which a Deployment owns its pods, one for each revision."""
+    """Return the ReplicaSets that a Deployment or custom controller owns, one for each revision."""
     labels = "" if deployment.owner else deployment.selector  # another controller need not label them like its pods
-    return _owned(cluster.list("replicasets", namespace, labels), deployment.kind, deployment.names)
+    return _filter_by_owner(cluster.list("replicasets", namespace, labels), deployment.kind, deployment.names)
 
 
-def _owned(bodies: list[Json], kind: str, names: Collection[str]) -> list[Json]:
+def _filter_by_owner(bodies: list[Json], kind: str, names: Collection[str]) -> list[Json]:
+    """Return the unfinished objects that have an owner of this kind with one of these names."""
     return [body for body in bodies if not is_finished(body) and not names_of_owners(body, kind).isdisjoint(names)]
 
 
 def names_of_owners(body: Json, kind: str) -> set[str]:
+    """Return the names of an object's ownerReferences of this kind."""
     return {str(owner["name"]) for owner in body["metadata"].get("ownerReferences", []) if owner["kind"] == kind}
 
 
 def is_finished(pod: Json) -> bool:
+    """Return whether a pod is in the phase Succeeded or Failed."""
     return pod.get("status", {}).get("phase") in _FINISHED
 
 
 def is_ready(body: Json) -> bool:
-    """Whether a pod or node is Ready, and neither finished nor terminating."""
+    """Return whether a pod or node is Ready, and neither finished nor terminating."""
     conditions = body.get("status", {}).get("conditions", [])
-    ready = any(one["type"] == "Ready" and one["status"] == "True" for one in conditions)
+    ready = any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
     return ready and not is_finished(body) and "deletionTimestamp" not in body["metadata"]
 
 
-def is_schedulable(machine: Json) -> bool:
-    return is_ready(machine) and not machine.get("spec", {}).get("unschedulable")
+def is_schedulable(node: Json) -> bool:
+    """Return whether a node is Ready and not cordoned."""
+    return is_ready(node) and not node.get("spec", {}).get("unschedulable")
 
 
-def is_reserved(machine: Json) -> bool:
-    """Whether a taint keeps ordinary pods off a node, as it does off a control plane or a virtual node."""
-    return any(one["effect"] in ("NoSchedule", "NoExecute") for one in machine.get("spec", {}).get("taints", []))
+def is_reserved(node: Json) -> bool:
+    """Return whether a taint keeps ordinary pods off a node, as on a control plane node or a virtual node."""
+    return any(taint["effect"] in ("NoSchedule", "NoExecute") for taint in node.get("spec", {}).get("taints", []))
 
 
 def claims_of(pod: Json) -> dict[str, str]:
-    """A pod's PVCs: volume name -> claim name."""
+    """Return the names of a pod's PersistentVolumeClaims, by volume name."""
     volumes = pod["spec"].get("volumes", [])
-    return {one["name"]: one["persistentVolumeClaim"]["claimName"] for one in volumes if "persistentVolumeClaim" in one}
+    return {
+        volume["name"]: volume["persistentVolumeClaim"]["claimName"]
+        for volume in volumes
+        if "persistentVolumeClaim" in volume
+    }
 
 
 def mounts_only_ephemeral(pod: Json, container: str) -> bool:
-    """Whether nothing that this container writes outlives its pod."""
-    own = (one for one in pod["spec"]["containers"] if one["name"] == container)
-    return not any(mount["name"] in _lasting_volumes(pod) for one in own for mount in one.get("volumeMounts", []))
+    """Return whether a container has no volume that outlives its pod."""
+    return not any(mount["name"] in _durable_volumes(pod) for mount in _volume_mounts(pod, container))
+
+
+def _volume_mounts(pod: Json, container: str) -> Iterator[Json]:
+    """Yield the volumeMounts of the pod's container with this name."""
+    for spec in pod["spec"]["containers"]:
+        if spec["name"] == container:
+            yield from spec.get("volumeMounts", [])
 
 
 def outlives_pod(pod: Json, container: str, directory: str) -> bool:
-    """Whether a directory of a container does; without one, whether any of its mounts does."""
+    """Return whether a container's directory is on a volume that outlives the pod. For "", any such volume counts."""
     if not directory:
         return not mounts_only_ephemeral(pod, container)
     mount = mount_under(pod, container, directory)
-    return mount is not None and mount["name"] in _lasting_volumes(pod)
+    return mount is not None and mount["name"] in _durable_volumes(pod)
 
 
-def _lasting_volumes(pod: Json) -> set[str]:
-    fleeting = {"emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI"}
-    return {one["name"] for one in pod["spec"].get("volumes", []) if fleeting.isdisjoint(one)}
+def _durable_volumes(pod: Json) -> set[str]:
+    """Return the names of a pod's volumes whose data survives the pod's deletion."""
+    ephemeral_types = {"emptyDir", "ephemeral", "configMap", "secret", "projected", "downwardAPI"}
+    return {volume["name"] for volume in pod["spec"].get("volumes", []) if ephemeral_types.isdisjoint(volume)}
 
 
 def not_started(status: Json) -> str:
-    """Why a pod with this status has not started; empty when nothing holds it up."""
+    """Return why a pod with this status has not started, or "" if nothing is blocking it."""
     for entry in [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]:
         waiting = entry.get("state", {}).get("waiting")
         if waiting:
-            return _explain(str(waiting.get("reason", "")), str(waiting.get("message", "")))
+            return _describe_waiting_state(str(waiting.get("reason", "")), str(waiting.get("message", "")))
     for condition in status.get("conditions", []):
         if condition["type"] == "PodScheduled" and condition["status"] != "True":
-            return f"cannot be placed: {condition.get('message', '')[:_SHORT]}"
+            return f"cannot be scheduled: {condition.get('message', '')[:_QUOTED_LENGTH]}"
     return ""
 
 
 @dataclass(frozen=True, slots=True)
 class Restarted:
-    """A container that runs, and that has ended more than once lately."""
+    """A running container that has restarted more than once, and whose previous run was short."""
 
     container: str
     why: str
-    ended: datetime  # the last time
+    ended: datetime  # when its previous run ended
     until: datetime  # by then it has run twice as long as last time, and is no longer crash-looping
 
 
 def crash_looping(status: Json) -> Iterator[Restarted]:
-    """The running containers in a pod status that may be crash-looping."""
+    """Yield the running containers in a pod's status that may be crash-looping."""
     for entry in [*status.get("initContainerStatuses", []), *status.get("containerStatuses", [])]:
-        last, now = entry.get("lastState", {}).get("terminated") or {}, entry.get("state", {}).get("running") or {}
-        told = [str(one) for one in (last.get("startedAt"), last.get("finishedAt"), now.get("startedAt")) if one]
-        if int(entry.get("restartCount", 0)) < 2 or len(told) < 3:  # the first time may be chance
+        terminated = entry.get("lastState", {}).get("terminated") or {}
+        running = entry.get("state", {}).get("running") or {}
+        timestamps = [terminated.get("startedAt"), terminated.get("finishedAt"), running.get("startedAt")]
+        if int(entry.get("restartCount", 0)) < 2 or not all(timestamps):  # a single restart may be chance
             continue
-        before, ended, since = map(datetime.fromisoformat, told)
-        if ended - before < _STEADY:
-            why = f"{last.get('reason', 'ended')}, exit code {last.get('exitCode', 'unknown')}"
-            yield Restarted(entry["name"], why, ended, since + 2 * (ended - before))
+        started, ended, restarted = (datetime.fromisoformat(str(timestamp)) for timestamp in timestamps)
+        previous_uptime = ended - started
+        if previous_uptime < _BACKOFF_RESET:
+            reason = f"{terminated.get('reason', 'ended')}, exit code {terminated.get('exitCode', 'unknown')}"
+            yield Restarted(entry["name"], reason, ended, restarted + 2 * previous_uptime)
 
 
 def failed_probes(cluster: Cluster, namespace: str, uid: str, probe: str) -> list[Json]:
-    """Events about a pod's failed "liveness" or "readiness" probe, oldest first."""
-    found = cluster.list("events", namespace, fields=f"involvedObject.uid={uid}")
-    told = [one for one in found if probe in str(one.get("message", "")).lower()]
-    return sorted(told, key=last_timestamp)
+    """Return the events about a pod's failed "liveness" or "readiness" probe, oldest first."""
+    events = cluster.list("events", namespace, fields=f"involvedObject.uid={uid}")
+    probe_events = [event for event in events if probe in str(event.get("message", "")).lower()]
+    return sorted(probe_events, key=last_timestamp)
 
 
 def last_timestamp(event: Json) -> str:
-    """An event's last timestamp, as sortable UTC text; empty if it has none."""
+    """Return an event's last timestamp as sortable UTC text, or "" if it has none."""
     return str(event.get("lastTimestamp") or event.get("eventTime") or "")
 
 
-def _explain(reason: str, message: str) -> str:
-    """Why a container is waiting."""
+def _describe_waiting_state(reason: str, message: str) -> str:
+    """Return a short message that says why a container cannot start, from its `waiting` state."""
     missing = _MISSING_KEY.search(message)
     if missing:
         return f"cannot start: key {missing['key']} missing in {missing['kind']} {missing['name']}"
-    return f"cannot start: {reason} {message[:_SHORT]}".strip()
+    return f"cannot start: {reason} {message[:_QUOTED_LENGTH]}".strip()
 
 
 def mount_under(pod: Json, container: str, directory: str) -> Json | None:
-    """The volume mount that holds a directory of a container; None when that is in the image."""
-    mounts = [
-        mount
-        for one in pod["spec"]["containers"]
-        if one["name"] == container
-        for mount in one.get("volumeMounts", [])
-        if f"{directory}/".startswith(f"{mount['mountPath'].rstrip('/')}/")
-    ]
+    """Return the volume mount that holds a container's directory, or None if it is not on a volume."""
+    mounts = []
+    for mount in _volume_mounts(pod, container):
+        mount_path = mount["mountPath"].rstrip("/")
+        if f"{directory}/".startswith(f"{mount_path}/"):
+            mounts.append(mount)
     return max(mounts, key=lambda mount: len(mount["mountPath"]), default=None)
 
 
 def is_on_claim(pod: Json, container: str, directory: str) -> bool:
-    """Whether the mount that holds a directory of a container belongs to a claim."""
+    """Return whether a container's directory is on a PersistentVolumeClaim."""
     mount = mount_under(pod, container, directory)
     return mount is not None and mount["name"] in claims_of(pod)

@@ -10,26 +10,27 @@ from pathlib import Path
 
 from holdfast.base.locks import alone
 
-# Hexadecimal digits of a SHA-256 in names: 48 bits, no clash among some hundred results.
+# The number of hexadecimal SHA-256 digits in file names. 48 bits avoid collisions among a few hundred results.
 DIGITS = 12
 
 
 def digest(parts: Iterable[str | bytes | Path]) -> str:
-    """Digest over texts, and over names and contents of files and folders, in the given order."""
-    total = hashlib.sha256()
+    """Return a short SHA-256 digest of strings, bytes, files and folders, in the given order."""
+    hasher = hashlib.sha256()
     for part in parts:
-        for piece in _pieces(part):
-            total.update(len(piece).to_bytes(8, "big") + piece)  # the length keeps "ab","c" apart from "a","bc"
-    return total.hexdigest()[:DIGITS]
+        for chunk in _bytes_to_hash(part):
+            hasher.update(len(chunk).to_bytes(8, "big") + chunk)  # the length keeps "ab","c" apart from "a","bc"
+    return hasher.hexdigest()[:DIGITS]
 
 
-def _pieces(part: str | bytes | Path) -> Iterable[bytes]:
+def _bytes_to_hash(part: str | bytes | Path) -> Iterable[bytes]:
+    """Yield the bytes to hash for one input. For a folder, yield the relative path and content of each file."""
     if isinstance(part, str):
         yield part.encode()
     elif isinstance(part, bytes):
         yield part
     elif part.is_dir():
-        for path in sorted(p for p in part.rglob("*") if p.is_file() and "__pycache__" not in p.parts):
+        for path in sorted(file for file in part.rglob("*") if file.is_file() and "__pycache__" not in file.parts):
             yield path.relative_to(part).as_posix().encode()
             yield path.read_bytes()
     else:
@@ -37,7 +38,7 @@ def _pieces(part: str | bytes | Path) -> Iterable[bytes]:
 
 
 def remove(path: Path) -> None:
-    """Remove a file or folder of build results; what is not there is no error."""
+    """Remove a file or folder, if it exists."""
     if path.is_dir() and not path.is_symlink():
         shutil.rmtree(path, ignore_errors=True)
     else:
@@ -45,17 +46,20 @@ def remove(path: Path) -> None:
 
 
 def keep_newest(target: Path, pattern: str, count: int = 3) -> None:
-    """Remove older results beside `target` that match; three stay, for checkouts that take turns."""
-    found = sorted(target.parent.glob(pattern), key=lambda path: path.stat().st_mtime, reverse=True)
-    for path in [path for path in found if path != target][count - 1 :]:
+    """Delete old build results that match the pattern in the folder of `target`, keeping `count` including `target`.
+
+    Several are kept so that checkouts which share the cache do not keep rebuilding each other's results.
+    """
+    newest_first = sorted(target.parent.glob(pattern), key=lambda path: path.stat().st_mtime, reverse=True)
+    for path in [path for path in newest_first if path != target][count - 1 :]:
         remove(path)
 
 
 def build_once(target: Path, build: Callable[[Path], None]) -> Path:
-    """Return `target`, building it first where it is missing.
+    """Return `target`, building it first if it does not exist.
 
-    The build writes to a name of its own that is renamed at the end, so an interrupted build leaves nothing that looks
-    finished. A lock per target keeps two commands from building the same thing.
+    `build` writes to a temporary path that is then renamed, so an interrupted build leaves nothing that looks finished.
+    A lock per target keeps two commands from building the same thing.
     """
     if target.exists():
         return target

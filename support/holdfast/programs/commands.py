@@ -9,18 +9,18 @@ from pathlib import Path
 
 # Lines of a failed program's output that are shown: enough for a cause, short enough to read.
 LAST_WORDS = 6
-_LONGEST_S = 3600.0  # seconds for a build or a download: ten times what the slowest takes on two cores
+_DEFAULT_TIMEOUT_S = 3600.0  # seconds for a build or a download: ten times what the slowest takes on two cores
 
 
 class CommandFailed(Exception):
-    """A program ended with an error; carries the command, its exit code and its output."""
+    """A program failed. The error carries the command, its exit code and its output."""
 
     def __init__(self, command: Sequence[str], code: int, output: str) -> None:
         self.command = list(command)
         self.code = code
         self.output = output
         tail = " | ".join(dict.fromkeys(line.strip() for line in output.strip().splitlines()[-LAST_WORDS:]))
-        super().__init__(f"`{' '.join(self.command[:4])}` ended with {code}: {tail or 'no output'}")
+        super().__init__(f"`{' '.join(self.command[:4])}` failed with exit code {code}: {tail or 'no output'}")
 
 
 def run(
@@ -32,30 +32,30 @@ def run(
     within: float | None = None,
     check: bool = True,
 ) -> subprocess.CompletedProcess[str]:
-    """Run a program to its end and return its output (standard output and error apart).
+    """Run a program, wait for it, and return its exit code, stdout and stderr.
 
-    `within` is in seconds; None stands for as long as the slowest build may take. With `check`, an exit code other
-    than 0 raises CommandFailed, and so does a program that is missing or takes too long (which is then ended).
+    `within` is the timeout in seconds (default: one hour). Raises CommandFailed if the program is missing or is killed
+    at the timeout, and, with `check`, if its exit code is not 0.
     """
-    words = [str(word) for word in command]
+    argv = [str(word) for word in command]
     try:
-        done = subprocess.run(
-            words,
+        process = subprocess.run(
+            argv,
             env={**os.environ, **(env or {})},
             cwd=cwd,
             input=stdin,
             stdin=subprocess.DEVNULL if stdin is None else None,
             capture_output=True,
-            timeout=within or _LONGEST_S,
+            timeout=within or _DEFAULT_TIMEOUT_S,
             check=False,
         )
     except FileNotFoundError as missing:
-        raise CommandFailed(words, 127, f"the program {words[0]} is not installed") from missing  # as in shells
-    except subprocess.TimeoutExpired as late:
-        raise CommandFailed(words, 124, f"no end within {late.timeout:g} s") from late  # 124: as timeout(1) says it
+        raise CommandFailed(argv, 127, f"the program {argv[0]} is not installed") from missing  # as in shells
+    except subprocess.TimeoutExpired as error:
+        raise CommandFailed(argv, 124, f"timed out after {error.timeout:g} s") from error  # as in timeout(1)
     result = subprocess.CompletedProcess(
-        words, done.returncode, done.stdout.decode(errors="replace"), done.stderr.decode(errors="replace")
+        argv, process.returncode, process.stdout.decode(errors="replace"), process.stderr.decode(errors="replace")
     )
     if check and result.returncode != 0:
-        raise CommandFailed(words, result.returncode, result.stderr or result.stdout)
+        raise CommandFailed(argv, result.returncode, result.stderr or result.stdout)
     return result

@@ -20,7 +20,7 @@ CHANNEL = ("--override-channels", "--channel", "conda-forge")
 
 
 def client() -> str | None:
-    """The first conda client on the PATH."""
+    """Return the path of micromamba, mamba or conda, in that order of preference, or None if none is on the PATH."""
     return next(filter(None, map(shutil.which, CLIENTS)), None)
 
 
@@ -34,37 +34,44 @@ class Environment:
 
     @property
     def prefix(self) -> Path:
+        """The environment's folder, whose name includes a digest of the package specs."""
         return self.cache / "conda" / f"{self.name}-{digest(self.specs)}"
 
     @property
     def bin(self) -> Path:
+        """The folder with the environment's executables."""
         return self.prefix / "bin"
 
     @property
-    def _mark(self) -> Path:
-        """Packages record their prefix, so an environment cannot be made elsewhere and renamed when it is whole."""
+    def _completion_marker(self) -> Path:
+        """The file that marks a finished installation.
+
+        Conda packages record their prefix, so an environment cannot be created elsewhere and then renamed.
+        """
         return self.prefix / ".complete"
 
     def is_there(self) -> bool:
-        return self._mark.exists()
+        """Return whether the environment is completely installed."""
+        return self._completion_marker.exists()
 
     def builds(self) -> list[str]:
-        """What the ranges were resolved to: name, version and build of each package."""
+        """Return "name-version-build" for each installed package."""
         return sorted(record.stem for record in (self.prefix / "conda-meta").glob("*.json"))
 
     def version(self, package: str) -> str:
+        """Return the installed version of a package."""
         (record,) = (self.prefix / "conda-meta").glob(f"{package}-[0-9]*.json")
         return str(json.loads(record.read_text(encoding="utf-8"))["version"])
 
     def install(self, steps: Steps) -> None:
-        """Installs it if missing. Raises Refusal with the client's last output, which names the package."""
+        """Install the environment if it is missing. Raises Refusal with the end of the conda client's output."""
         if self.is_there():
             return
         program = client()
         if not program:
             remedy = "Install one of them (micromamba is a single file), then run the same command again."
             if self.name == "kubernetes":
-                remedy += " Or run `holdfast down`, so that the next cluster is compiled."
+                remedy += " Or run `holdfast down`, so that Kubernetes is compiled from source for the next cluster."
             raise Refusal(f"{self.name} cannot be fetched from conda-forge: {MISSING}.", remedy, ExitCode.BUILD_FAILED)
         with alone(self.prefix.with_suffix(".lock")):
             if not self.is_there():
@@ -72,6 +79,7 @@ class Environment:
                     self._create(program)
 
     def _create(self, program: str) -> None:
+        """Create the environment from scratch with this conda client. Raises Refusal if that fails."""
         remove(self.prefix)
         packages = {"CONDA_PKGS_DIRS": str(self.cache / "conda" / "packages")}
         try:
@@ -82,4 +90,4 @@ class Environment:
                 "Check that conda-forge is reachable, then run the same command again.",
                 ExitCode.BUILD_FAILED,
             ) from failed
-        self._mark.touch()
+        self._completion_marker.touch()

@@ -15,9 +15,9 @@ from holdfast.programs import toolchain
 from holdfast.programs.cache import remove
 from holdfast.programs.commands import CommandFailed, run
 
-COMPILERS = (os.cpu_count() or 1) + 1  # at once; one more than processors, for the time in which one waits for the disk
+COMPILERS = (os.cpu_count() or 1) + 1  # parallel jobs; the extra one uses the time spent waiting for the disk
 _CACHES = ("go-build", "go-mod")
-# Downloads at once: enough that every module is asked for within seconds, and not only after the large ones.
+# Parallel downloads: enough to request every module within seconds, instead of after the large ones.
 _DOWNLOADS = 64
 # A line of `go mod download -x` with a proxy's error status.
 _REFUSED = re.compile(r"^# get (?P<url>\S+)/@v/(?P<version>\S+)\.(?:info|mod|zip): (?P<why>[45]\d\d [^(]*)")
@@ -37,14 +37,15 @@ class Go:
 
     @classmethod
     def for_module(cls, source: Path, cache: Path, steps: Steps) -> Go:
-        """Raises Refusal when no Go that is new enough can be had."""
+        """Find or download a Go version that is new enough for the module in `source`. Raises Refusal on failure."""
         (minimum,) = re.findall(r"^go (\S+)$", (source / "go.mod").read_text(), re.MULTILINE)
         return cls(toolchain.find(toolchain.go(minimum), steps), source, cache)
 
     def _env(self) -> dict[str, str]:
+        """Return the environment variables for a static Linux build that uses holdfast's own Go caches."""
         return {
             "GOOS": "linux",  # whatever the host runs
-            "GOROOT": "",  # that of the program, not of another Go of the user's
+            "GOROOT": "",  # ignore the user's setting, which may belong to another Go
             "GOTOOLCHAIN": "local",  # never fetch another one
             "GOWORK": "off",
             "GOCACHE": str(self.cache / _CACHES[0]),
@@ -53,58 +54,67 @@ class Go:
             "CGO_ENABLED": "0",
         }
 
-    def build(self, *words: str | Path, architecture: str = "") -> None:
-        """`go build`. Raises CommandFailed."""
-        # Compilers live for seconds: to collect garbage costs them a fifth of their time. All together they may take
-        # half of the memory before they begin with it.
-        env = self._env() | {"GOGC": "off", "GOMEMLIMIT": f"{memory_gib() * 1024 / 2 / COMPILERS:.0f}MiB"}
-        env |= {"GOARCH": architecture} if architecture else {}
-        run([self.program, "build", *words], cwd=self.source, env=env)
+    def build(self, *arguments: str | Path, architecture: str = "") -> None:
+        """Run `go build` with these arguments, for the host's architecture by default. Raises CommandFailed."""
+        # Compiler processes are short-lived, and garbage collection costs a fifth of their time.
+        # So it stays off until they use half of the host's memory between them.
+        memory_limit_mib = memory_gib() * 1024 / 2 / COMPILERS
+        env = self._env() | {"GOGC": "off", "GOMEMLIMIT": f"{memory_limit_mib:.0f}MiB"}
+        if architecture:
+            env["GOARCH"] = architecture
+        run([self.program, "build", *arguments], cwd=self.source, env=env)
 
     def folder_of(self, module: str) -> Path:
-        """Where a module that this one requires lies, downloaded if need be. Raises CommandFailed."""
+        """Return the source folder of a required Go module, downloading it if necessary. Raises CommandFailed."""
         self.ask("mod", "download", module)
         return Path(self.ask("list", "-m", "-f", "{{.Dir}}", module).strip())
 
-    def ask(self, *words: str) -> str:
-        """What a Go command that compiles nothing prints. Raises CommandFailed."""
-        return run([self.program, *words], cwd=self.source, env=self._env() | {"GOMAXPROCS": str(_DOWNLOADS)}).stdout
+    def ask(self, *arguments: str) -> str:
+        """Run a Go command that does not compile, such as `go list`, and return its stdout. Raises CommandFailed."""
+        return run(
+            [self.program, *arguments], cwd=self.source, env=self._env() | {"GOMAXPROCS": str(_DOWNLOADS)}
+        ).stdout
 
     def download(self) -> None:
-        """Download every pinned module. Raises ModuleUnavailable at the first refusal, CommandFailed otherwise.
+        """Download every pinned module. Raises ModuleUnavailable as soon as the proxy rejects one, or CommandFailed.
 
-        Go itself would report a refusal only after all other downloads.
+        Go itself would only report the rejection after all other downloads.
         """
-        command, told = [str(self.program), "mod", "download", "-x"], list[str]()
+        command = [str(self.program), "mod", "download", "-x"]
+        error_lines: list[str] = []
         env = os.environ | self._env() | {"GOMAXPROCS": str(_DOWNLOADS)}
         proxies = self.ask("env", "GOPROXY").strip()
         with subprocess.Popen(command, cwd=self.source, env=env, stderr=subprocess.PIPE, text=True) as process:
             try:
                 for line in process.stderr or ():
                     if (refused := _REFUSED.match(line)) and is_final(refused["url"], int(refused["why"][:3]), proxies):
-                        module = self._named_by(refused["url"])
+                        module = self._module_from_url(refused["url"])
                         raise ModuleUnavailable(f"{module}@{unquote(refused['version'])} ({refused['why'].strip()})")
-                    told += [] if line.startswith("#") else [line]
+                    if not line.startswith("#"):
+                        error_lines.append(line)
             except BaseException:
                 process.kill()
                 raise
         if process.returncode:
-            raise CommandFailed(command[:3], process.returncode, _without_credentials("".join(told)))
+            raise CommandFailed(command[:3], process.returncode, _without_credentials("".join(error_lines)))
 
-    def _named_by(self, url: str) -> str:
-        """The pinned module at the end of a proxy's URL, where a capital letter is written as `!` and its small one."""
+    def _module_from_url(self, url: str) -> str:
+        """Return the name of the pinned module that a proxy URL refers to. Such URLs encode "A" as "!a"."""
         path = re.sub(r"!(.)", lambda letter: letter[1].upper(), unquote(url))
         pinned = (line.split()[0] for line in (self.source / "go.sum").read_text().splitlines())
         return max((name for name in pinned if path.endswith(f"/{name}")), key=len, default=_without_credentials(path))
 
 
 def memory_gib() -> float:
-    """The host's memory in GiB."""
+    """Return the host's physical memory in GiB."""
     return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES") / 2**30
 
 
 def is_final(url: str, status: int, proxies: str) -> bool:
-    """Whether Go asks no other source of this GOPROXY after that answer: `,` goes on after 404 and 410, `|` always."""
+    """Return whether Go gives up after this HTTP status, instead of trying the next entry in the GOPROXY list.
+
+    After a `,` Go continues only on 404 and 410. After a `|` it always continues.
+    """
     for proxy, separator in re.findall(r"([^,|]+)([,|](?!off))?", _without_credentials(proxies)):
         if f"{proxy.strip().rstrip('/')}/" in _without_credentials(url):
             return not separator or (separator == "," and status not in (HTTPStatus.NOT_FOUND, HTTPStatus.GONE))
@@ -112,11 +122,11 @@ def is_final(url: str, status: int, proxies: str) -> bool:
 
 
 def _without_credentials(text: str) -> str:
-    """GOPROXY may hold a user and a password."""
+    """Remove the user and password from all URLs in the text. GOPROXY may contain them."""
     return re.sub(r"://[^/@\s]+@", "://", text)
 
 
 def forget(cache: Path) -> None:
-    """Remove Go's caches: they are larger than all that is built."""
+    """Remove Go's build and module caches, which are larger than all the built programs together."""
     for name in _CACHES:
         remove(cache / name)

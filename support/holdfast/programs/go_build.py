@@ -32,27 +32,27 @@ class Program:
     name: str
     package: str
     usually_s: float  # on two cores
-    source: Path  # the folder of the module that pins everything that it consists of
+    source: Path  # the folder of the Go module that pins all its dependencies
     link_flags: str = ""
     patch: Patch | None = None
-    tags: str = ""  # of Go, with commas: what is left out
+    tags: str = ""  # comma-separated Go build tags, used to leave features out
     seldom_run: Sequence[str] = ()  # packages that are compiled without inlining
 
 
 def key_of(program: Program) -> str:
-    """Digest of everything from which a program is built."""
+    """Return a program's cache key: a digest of its source, package and linker flags."""
     return digest([program.source, program.package, program.link_flags])
 
 
 def path_of(program: Program, cache: Path) -> Path:
-    """Where the built program lies, or will lie."""
+    """Return the path of a program's binary in the cache, which may not be built yet."""
     return cache / "programs" / f"{program.name}-{key_of(program)}"
 
 
 def build(program: Program, cache: Path, steps: Steps, architecture: str = "") -> Path:
-    """Build one program unless it is there; refuses naming the missing module, or with the compiler's last words.
+    """Build a Go program unless it is cached, and return its path. Raises Refusal if the download or build fails.
 
-    `architecture` is that of the nodes on which it is to run, as Go calls it; empty: that of this host.
+    `architecture` is a GOARCH value, and defaults to that of this host.
     """
     built = path_of(program, cache)
     target = built.with_name(f"{built.name}-{architecture}") if architecture else built
@@ -70,7 +70,10 @@ def build(program: Program, cache: Path, steps: Steps, architecture: str = "") -
 
 @contextmanager
 def compiler(program: Program, cache: Path, steps: Steps) -> Iterator[go.Go]:
-    """Lends Go to one caller at a time: a build takes all processors and half of the memory, and clears Go's caches."""
+    """Yield the Go toolchain under a host-wide lock, and turn build errors into a Refusal.
+
+    Only one build may run at a time, because it uses all CPUs and half of the memory, and clears Go's caches.
+    """
     name = program.source.name
     with alone(cache / "programs" / ".go.lock"):
         try:
@@ -82,36 +85,36 @@ def compiler(program: Program, cache: Path, steps: Steps) -> Iterator[go.Go]:
                 ExitCode.BUILD_FAILED,
             ) from refused
         except CommandFailed as failed:
-            advice = "the Go module proxy answers" if "download" in failed.command else "the disk has space"
+            advice = "the Go module proxy is reachable" if "download" in failed.command else "the disk has space"
             raise Refusal(
                 f"{name} could not be built: {failed}.",
-                f"Check that {advice}, then run the same command again: what was built stays.",
+                f"Check that {advice}, then run the same command again. Finished builds are kept.",
                 ExitCode.BUILD_FAILED,
             ) from failed
 
 
 def download(tool: go.Go, steps: Steps) -> None:
-    """Downloads the pinned modules, as a step of its own."""
+    """Download the pinned Go modules, showing progress."""
     with steps.step(f"downloading the Go modules of {tool.source.name}", usually_s=20):
         tool.download()
 
 
-def compile_into(tool: go.Go, wanted: Sequence[Program], target: Path, architecture: str = "") -> None:
-    """Compiles programs of one module into a folder, or a single one into a file."""
-    for program in wanted:
-        if patch := program.patch:  # in our own copy of the modules, which goes after the build
+def compile_into(tool: go.Go, programs: Sequence[Program], target: Path, architecture: str = "") -> None:
+    """Compile several programs of one module into the folder `target`, or a single program into that file."""
+    for program in programs:
+        if patch := program.patch:  # in holdfast's own module cache, which is deleted after the build
             file = tool.folder_of(patch.module) / patch.file
-            patched = file.with_suffix(".patched")  # renamed, so that an interrupted build leaves no half of it
+            patched = file.with_suffix(".patched")  # renamed, so that an interrupted build leaves no partial file
             patched.write_text(file.read_text().replace(patch.old, patch.new))
             patched.replace(file)
     # Without DWARF, compiling takes a sixth less time.
     flags = ["-trimpath", f"-p={go.COMPILERS}", "-gcflags=all=-dwarf=false"]
-    flags += [",".join(["-tags=providerless", *(program.tags for program in wanted if program.tags)])]
-    flags += [f"-gcflags={package}/...=-dwarf=false -l" for package in wanted[0].seldom_run]
-    flags += [" ".join(["-ldflags=-s -w", *(program.link_flags for program in wanted)])]
-    tool.build(*flags, "-o", target, *(program.package for program in wanted), architecture=architecture)
+    flags += [",".join(["-tags=providerless", *(program.tags for program in programs if program.tags)])]
+    flags += [f"-gcflags={package}/...=-dwarf=false -l" for package in programs[0].seldom_run]
+    flags += [" ".join(["-ldflags=-s -w", *(program.link_flags for program in programs)])]
+    tool.build(*flags, "-o", target, *(program.package for program in programs), architecture=architecture)
 
 
 def keep(program: Program, built: Path) -> None:
-    """Keeps this build of a program, and removes all but the newest of its others."""
+    """Delete old cached builds of a program, keeping `built` and the newest others."""
     keep_newest(built, f"{program.name}-{'[0-9a-f]' * DIGITS}*")

@@ -1,6 +1,6 @@
-"""The command that adds packages to the environment in which holdfast runs, however that was made.
+"""Suggests the command that installs packages into holdfast's Python environment, for pip, pipx or uv.
 
-It never names holdfast itself: that name on PyPI is not ours.
+The command never names holdfast itself, because that name on PyPI belongs to somebody else.
 """
 
 from __future__ import annotations
@@ -20,32 +20,39 @@ from packaging.utils import canonicalize_name
 from holdfast.base.paths import is_checkout, shipped_dir
 from holdfast.programs import toolchain
 
-_OF_UVX = re.compile(r"(archive|builds|environments)-v\d+")  # folders in uv's cache, which other commands share
+_UV_CACHE_FOLDER = re.compile(
+    r"(archive|builds|environments)-v\d+"
+)  # folders in uv's cache, which other commands share
 
 
 def how_to_add(requirements: Sequence[Requirement]) -> str:
-    """A remedy that ends with the command, and names the extras of holdfast that have these packages."""
-    extras = [*dict.fromkeys(_extra_with(one.name) for one in requirements)]
-    prefix, quoted = Path(sys.prefix), [f"'{one}'" for one in requirements]
-    named = [f"`{one}`" for one in extras if one]
-    told = f"That comes with holdfast's extra{'s' if named[1:] else ''} {', '.join(named)}. " if named else ""
-    if any(map(_OF_UVX.fullmatch, prefix.parts)):
-        return f"{told}Add this to the options of uvx or `uv run`: {' '.join(f'--with {one}' for one in quoted)}"
-    python, wanted = shlex.quote(sys.executable), " ".join(quoted)
+    """Return instructions for installing missing packages: the holdfast extras that have them, and the command."""
+    extras = list(dict.fromkeys(_find_extra(requirement.name) for requirement in requirements))
+    prefix = Path(sys.prefix)
+    quoted = [f"'{requirement}'" for requirement in requirements]
+    extra_names = [f"`{extra}`" for extra in extras if extra]
+    extras_hint = ""
+    if extra_names:
+        noun = "extras" if len(extra_names) > 1 else "extra"
+        extras_hint = f"That comes with holdfast's {noun} {', '.join(extra_names)}. "
+    if any(map(_UV_CACHE_FOLDER.fullmatch, prefix.parts)):
+        options = " ".join(f"--with {package}" for package in quoted)
+        return f"{extras_hint}Add this to the options of uvx or `uv run`: {options}"
+    python, packages = shlex.quote(sys.executable), " ".join(quoted)
     if (prefix / "pipx_metadata.json").exists():
-        command = f"pipx inject --force {shlex.quote(prefix.name)} {wanted}"
+        command = f"pipx inject --force {shlex.quote(prefix.name)} {packages}"
     elif importlib.util.find_spec("pip"):
-        command = f"{python} -m pip install {wanted}"
+        command = f"{python} -m pip install {packages}"
     elif all(extras) and is_checkout() and prefix == shipped_dir() / ".venv":  # in the versions of uv.lock
-        words = ["sync", "--project", str(shipped_dir()), "--frozen", "--inexact", "--no-dev"]
-        command = shlex.join([*toolchain.uv_command(), *words, *(f"--extra={one}" for one in extras)])
-    else:  # also a `uv tool`: to install that anew would need its source, and its earlier extras and plugins
-        command = f"{shlex.join(toolchain.uv_command())} pip install {wanted} --python {python}"
-    return f"{told}Install it there: {command}"
+        arguments = ["sync", "--project", str(shipped_dir()), "--frozen", "--inexact", "--no-dev"]
+        command = shlex.join([*toolchain.uv_command(), *arguments, *(f"--extra={extra}" for extra in extras)])
+    else:  # this includes a `uv tool`, because reinstalling that would need its source, extras and plugins
+        command = f"{shlex.join(toolchain.uv_command())} pip install {packages} --python {python}"
+    return f"{extras_hint}Install it there: {command}"
 
 
-def _extra_with(package: str) -> str:
-    """The first extra of holdfast that asks for it; empty when none does."""
+def _find_extra(package: str) -> str:
+    """Return the first of holdfast's extras that requires this package, or "" if none does."""
     with contextlib.suppress(importlib.metadata.PackageNotFoundError):
         for line in importlib.metadata.requires("holdfast") or ():
             extra = re.search(r"""extra\s*==\s*["']([\w-]+)""", line)

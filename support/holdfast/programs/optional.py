@@ -1,4 +1,6 @@
-"""Optional programs are built when a run first needs them. One that cannot be had costs only its own scenarios."""
+"""Builds optional programs when a run first needs them. If that fails, only the scenarios that need them
+are skipped.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +11,7 @@ from collections.abc import Callable, Collection, Mapping
 from holdfast.base.errors import ExitCode, Refusal
 from holdfast.base.progress import Steps
 
-# Set for child processes: program -> why it could not be had. A run tries each program once.
+# Set for child processes: program -> why it is unavailable. A run tries each program once.
 VARIABLE = "HOLDFAST_UNAVAILABLE"
 VEGETA = "vegeta"  # the load generator
 
@@ -17,14 +19,17 @@ VEGETA = "vegeta"  # the load generator
 def needed_by(
     scenarios: Collection[Collection[str]], tag_of: Mapping[str, str], *, also_for_smoke: bool = False
 ) -> list[str]:
-    """Names the programs in `tag_of` whose tag one of the scenarios has; none for a run of @smoke scenarios only."""
+    """Return the optional programs that the scenarios need, given each scenario's tags and each program's tag.
+
+    A run of only @smoke scenarios needs none, unless `also_for_smoke` is set.
+    """
     if not also_for_smoke and all("smoke" in tags for tags in scenarios):
         return []
     return [name for name, tag in tag_of.items() if any(tag in tags for tags in scenarios)]
 
 
 def attempt(name: str, build: Callable[[], object], steps: Steps) -> None:
-    """Call what builds a program, unless that has failed in this run before."""
+    """Build an optional program, unless that has already failed in this run. Report and remember a build failure."""
     if unavailable(name):
         return
     try:
@@ -37,14 +42,16 @@ def attempt(name: str, build: Callable[[], object], steps: Steps) -> None:
 
 
 def unavailable(name: str) -> str:
-    """Why this run could not get a program; empty when it has it, or has not tried."""
+    """Return the error from this run's attempt to build a program, or "" if it succeeded or was not attempted."""
     return _failures().get(name, "")
 
 
 def why_unavailable(name: str) -> str:
-    """Gives the reason for skipping a scenario whose program this run could not get; else empty."""
-    return f"needs {name}, which could not be had: {failure.rstrip('.')}" if (failure := unavailable(name)) else ""
+    """Return the reason to skip a scenario that needs this program, or "" if its build has not failed."""
+    failure = unavailable(name)
+    return f"needs {name}, which is unavailable: {failure.rstrip('.')}" if failure else ""
 
 
 def _failures() -> dict[str, str]:
+    """Return the error message of each program that could not be built in this run, by its name."""
     return dict(json.loads(os.environ.get(VARIABLE) or "{}"))

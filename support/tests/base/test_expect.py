@@ -1,4 +1,4 @@
-"""The suite's only assertion can fail, and refuses what could not."""
+"""`expect` fails with a readable message, and rejects arguments with which it could never fail."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from holdfast.base.expect import expect
 from holdfast.base.explanation import PROMISED, look_at
 
 
-def test_a_kept_promise_says_nothing() -> None:
+def test_a_matching_value_passes() -> None:
     expect(3, equal_to(3), "three")
 
 
-def test_a_broken_promise_begins_with_the_owners_sentence() -> None:
+def test_the_failure_message_starts_with_the_reason() -> None:
     with pytest.raises(Broken) as broken:
         expect(2, equal_to(3), "There are not three rings", look_at="attachment stock")
     explanation = broken.value.explanation
@@ -27,6 +27,6 @@ def test_a_broken_promise_begins_with_the_owners_sentence() -> None:
 
 
 @pytest.mark.parametrize("nothing", [True, False, 3, None, "text"])
-def test_what_is_no_matcher_is_refused(nothing: Any) -> None:
+def test_an_argument_that_is_not_a_matcher_is_rejected(nothing: Any) -> None:
     with pytest.raises(TypeError, match="needs a matcher"):
         expect(3, nothing, "three")

@@ -24,7 +24,7 @@ WANTED = [Requirement("pika>=1"), Requirement("PyMySQL>=1")]
     ],
     ids=["pip", "uv tool", "pipx", "uvx", "clone"],
 )
-def test_each_way_has_its_command(tmp_path, monkeypatch, folder, mark, pip, command):
+def test_each_installation_method_gets_its_own_command(tmp_path, monkeypatch, folder, mark, pip, command):
     (env := tmp_path / folder).mkdir(parents=True)
     (env / (mark or "pyvenv.cfg")).touch()
     monkeypatch.setattr(sys, "prefix", str(env))

@@ -1,4 +1,4 @@
-"""Signals: clean-ups finish, a second signal ends them, and a child is told once whoever was signalled."""
+"""Signals: a cleanup finishes first, a second signal aborts it, and a child process gets each signal once."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def _hears_ctrl_c() -> Iterator[None]:
 
 
 @pytest.mark.parametrize("number", interrupts.SIGNALS)
-def test_a_clean_up_is_finished_before_a_signal_is_heard(number: signal.Signals) -> None:
+def test_a_signal_is_deferred_until_the_cleanup_has_finished(number: signal.Signals) -> None:
     told: list[str] = []
     before = signal.getsignal(number)
     with interrupts.put_off(told.append):
@@ -35,7 +35,7 @@ def test_a_clean_up_is_finished_before_a_signal_is_heard(number: signal.Signals)
     assert signal.getsignal(number) is before
 
 
-def test_a_signal_is_heard_although_the_clean_up_fails() -> None:
+def test_a_deferred_signal_is_handled_even_if_the_cleanup_fails() -> None:
     told: list[str] = []
 
     def clean_up() -> None:
@@ -48,14 +48,14 @@ def test_a_signal_is_heard_although_the_clean_up_fails() -> None:
     assert told == ["SIGTERM"]
 
 
-def test_without_a_signal_nothing_is_told() -> None:
+def test_the_callback_is_not_called_without_a_signal() -> None:
     told: list[str] = []
     with interrupts.put_off(told.append):
         pass
     assert told == []
 
 
-def test_a_second_signal_ends_a_clean_up_and_the_echo_of_the_first_does_not(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_second_signal_aborts_the_cleanup_but_a_duplicate_does_not(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(interrupts, "time", SimpleNamespace(monotonic=iter((0.0, 0.02, 2.0)).__next__))
     told: list[str] = []
     with interrupts.put_off(told.append):
@@ -90,7 +90,7 @@ except KeyboardInterrupt: sys.exit(5)
 
 @pytest.mark.process
 @pytest.mark.parametrize("number", interrupts.SIGNALS)
-def test_a_signal_to_the_caller_ends_its_child_in_good_order(number: signal.Signals) -> None:
+def test_a_signal_to_the_parent_stops_the_child_gracefully(number: signal.Signals) -> None:
     child = subprocess.Popen([sys.executable, "-c", CHILD], stdout=subprocess.PIPE, process_group=0)
     assert child.stdout is not None
     child.stdout.readline()
@@ -114,7 +114,7 @@ def test_a_child_that_is_left_alone_ends_by_itself() -> None:
 
 @pytest.mark.process
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells a process that its parent has died")
-def test_a_run_ends_in_good_order_when_its_caller_is_killed() -> None:
+def test_a_run_stops_gracefully_when_its_parent_is_killed() -> None:
     child = CHILD.replace('print("listening"', 'interrupts.end_with_caller(); print("listening"')
     child = "from holdfast.base import interrupts" + child.replace("sys.exit(5)", "print('ended')")
     script = f'{interrupts.CALLER_VARIABLE}=$$ "$0" -c "$1" & wait'

@@ -1,4 +1,4 @@
-"""One holder at a time, and what a lock leaves."""
+"""File locks are exclusive, and each holder deletes only its own lock file."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 from holdfast.base.locks import alone
 
 
-def test_never_two_at_once_although_each_takes_its_file_away(tmp_path: Path) -> None:
+def test_the_lock_is_exclusive_although_each_holder_deletes_the_file(tmp_path: Path) -> None:
     inside, most = 0, 0
 
     def work(_: int) -> None:
@@ -26,7 +26,7 @@ def test_never_two_at_once_although_each_takes_its_file_away(tmp_path: Path) -> 
     assert not list(tmp_path.iterdir())
 
 
-def test_a_file_that_somebody_else_has_made_meanwhile_is_not_taken_away(tmp_path: Path) -> None:
+def test_a_lock_file_that_another_process_recreated_is_not_deleted(tmp_path: Path) -> None:
     path = tmp_path / "lock"
     with alone(path):
         path.unlink()  # as `down` does

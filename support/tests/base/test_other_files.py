@@ -1,4 +1,4 @@
-"""Catalogues and kubeconfigs as people save and type them."""
+"""Reading catalogues and kubeconfigs with typical mistakes and in different encodings."""
 
 from __future__ import annotations
 
@@ -25,21 +25,21 @@ DEEP = "a: " + "[" * 100_000
 @pytest.mark.parametrize(
     ("text", "told"),
     [
-        (CATALOGUE.replace("It works", "Checkout: it works"), "line 3 has a colon inside of a value"),
+        (CATALOGUE.replace("It works", "Checkout: it works"), "line 3 has a colon inside a value"),
         (CATALOGUE.replace("title", "Title"), "WB-900 has the key 'Title': write 'title'"),
         (CATALOGUE + "  ham: disruptive", "write 'harm'"),
-        (CATALOGUE + "  harm: some", "it may be none, disruptive, destructive"),
+        (CATALOGUE + "  harm: some", "use one of: none, disruptive, destructive"),
         (CATALOGUE + "- {id: WB-900, title: Again.}", "WB-900 occurs twice"),
         (CATALOGUE + "  id: WB-901", "the key 'id' twice, in lines 2 and 4"),
         (CATALOGUE + "- title: No id.", "promise number 2 lacks 'id'"),
         (CATALOGUE + "- WB-901", "promise number 2 needs keys"),
         (CATALOGUE + "document: {Goals: {Speed: WB-900}}", "needs a list of ids"),
-        (CATALOGUE + "document: {Goals: {Speed: [WB-901]}}", "WB-901, which is no promise"),
+        (CATALOGUE + "document: {Goals: {Speed: [WB-901]}}", "WB-901, which is not the id of any promise"),
         ("", "needs the key `requirements`"),
         pytest.param(DEEP, "50 levels", id="deep"),
     ],
 )
-def test_a_mistake_of_a_catalogue_is_named_with_its_file(tmp_path: Path, text: str, told: str) -> None:
+def test_a_catalogue_error_names_the_file_and_the_mistake(tmp_path: Path, text: str, told: str) -> None:
     (tmp_path / "web.yaml").write_text(text)
     with pytest.raises(Refusal) as refusal:
         promises(tmp_path)
@@ -53,7 +53,9 @@ def test_a_catalogue_is_text_and_may_have_notes(tmp_path: Path) -> None:
         CATALOGUE + "  limit: 1.50\n  source: no\n  tests: null\n  owner: Ann\n---\n", "utf-16"
     )
     (tmp_path / "._web.yaml").write_bytes(b"\0\5\26\7")  # as macOS leaves one on another file system
-    assert [(one.limit, one.source, one.tests) for one in promises(tmp_path).values()] == [("1.50", "no", "")]
+    assert [(promise.limit, promise.source, promise.tests) for promise in promises(tmp_path).values()] == [
+        ("1.50", "no", "")
+    ]
 
 
 @pytest.mark.parametrize(
@@ -82,14 +84,14 @@ def test_a_kubeconfig_is_read_however_it_was_saved(tmp_path: Path, content: byte
         pytest.param(DEEP.removeprefix("a: "), "50 levels", id="deep"),
     ],
 )
-def test_the_refusal_of_a_kubeconfig_shows_no_credential(tmp_path: Path, token: str, told: str) -> None:
+def test_a_kubeconfig_error_shows_no_credential(tmp_path: Path, token: str, told: str) -> None:
     (tmp_path / "config").write_text(KUBECONFIG.replace("01234", token))
     with pytest.raises(Refusal, match=told) as refusal:
         read([tmp_path / "config"])
     assert "secret" not in str(refusal.value)
 
 
-def test_an_empty_kubeconfig_beside_another_is_passed_over(tmp_path: Path) -> None:
+def test_an_empty_kubeconfig_is_skipped_if_there_is_another(tmp_path: Path) -> None:
     (tmp_path / "empty").touch()
     (tmp_path / "config").write_text(KUBECONFIG.replace("verify: no", "verify: true"))
     assert read([tmp_path / "empty", tmp_path / "config"]).access().cluster["insecure-skip-tls-verify"] is True

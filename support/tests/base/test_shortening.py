@@ -41,18 +41,18 @@ def shown(*complaints: str, reason: str = "It is broken") -> list[str]:
         ([f"web-{number} is down" for number in range(9)], "each of web-0, web-1, web-2, … (9 in all) is down"),
     ],
 )
-def test_what_members_have_in_common_is_said_once(complaints: list[str], seen: str) -> None:
+def test_identical_complaints_about_several_pods_are_merged(complaints: list[str], seen: str) -> None:
     assert "; ".join(shown(*complaints)) == seen
 
 
-def test_the_owners_line_is_not_repeated() -> None:
+def test_observations_do_not_repeat_the_headline() -> None:
     reason = "It was late: away for 32.5 s, promised 15 s"
     assert shown("the proxy is slow", "away for 32.5 s, promised 15 s", reason=reason) == ["the proxy is slow"]
     assert not shown("away for 32.5 s, promised 15 s", reason=reason)
     assert shown("away for 32.5 s, promised 1", reason=reason)
 
 
-def test_a_long_line_keeps_its_first_complaints_and_the_whole_is_kept() -> None:
+def test_a_long_line_is_truncated_and_the_full_message_is_kept() -> None:
     complaints = [f"complaint number {number} about the system" for number in range(50)]
     error = broken(*complaints)
     assert shown(*complaints) == [*complaints[:9], MORE]
@@ -85,7 +85,7 @@ def test_a_timeline_has_words_and_no_repr() -> None:
 
 
 def test_only_a_common_noun_or_a_phrase_gets_an_article() -> None:
-    assert [the(one) for one in ("money", "money-db", "cache", "price service")] == [
+    assert [the(name) for name in ("money", "money-db", "cache", "price service")] == [
         *("money", "money-db", "the cache", "the price service")
     ]
 

@@ -1,4 +1,4 @@
-"""Waiting with a clock that does not wait."""
+"""`eventually` and `throughout`, tested with a fake clock."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class NotYet(Exception):
     """An observation that allows another look."""
 
 
-def test_ends_with_the_first_sight_that_matches() -> None:
+def test_eventually_returns_at_the_first_matching_poll() -> None:
     clock, sights = FakeClock(), iter([1, 2, 3, 4])
     assert eventually(lambda _: next(sights), equal_to(3), 10, "three", clock=clock) == 3
     assert next(sights) == 4
@@ -53,7 +53,7 @@ def test_installing_the_observer_in_the_first_poll_is_not_charged_to_the_wait() 
     assert clock.now() - began == pytest.approx(15)
 
 
-def test_a_broken_promise_tells_what_was_seen_and_when() -> None:
+def test_a_failure_includes_the_timeline_of_observations() -> None:
     clock, sights = FakeClock(), iter(["red"] * 3 + ["amber"] * 100)
     with pytest.raises(Broken) as broken:
         eventually(lambda _: next(sights), equal_to("green"), 5, "The light is not green", clock=clock)
@@ -65,7 +65,7 @@ def test_a_broken_promise_tells_what_was_seen_and_when() -> None:
 
 
 @pytest.mark.parametrize(("look_s", "longest"), [(0.0, 0.5), (0.25, 0.75), (1.0, 2.0)])
-def test_pauses_grow_from_a_quarter_second_the_further_the_longer_a_look_takes(look_s: float, longest: float) -> None:
+def test_the_poll_interval_backs_off_further_for_slow_polls(look_s: float, longest: float) -> None:
     clock = FakeClock()
     times: list[float] = []
 
@@ -80,17 +80,17 @@ def test_pauses_grow_from_a_quarter_second_the_further_the_longer_a_look_takes(l
     assert max(pauses) == pytest.approx(longest)
 
 
-def test_a_last_fresh_look_decides_after_the_deadline() -> None:
+def test_a_final_poll_after_the_deadline_decides() -> None:
     clock, remarks = FakeClock(), list[str]()
 
     def observe(_: Deadline) -> bool:
         return clock.time >= 110.0
 
     assert eventually(observe, equal_to(True), 10, "late", clock=clock, remark=remarks.append) is True
-    assert "only right at the last look" in remarks[0]
+    assert "only passed at the last poll" in remarks[0]
 
 
-def test_what_goes_to_and_fro_is_not_right_although_it_is_so_at_some_looks() -> None:
+def test_a_flapping_value_does_not_pass() -> None:
     clock = FakeClock()
 
     def observe(_: Deadline) -> str:
@@ -103,14 +103,14 @@ def test_what_goes_to_and_fro_is_not_right_although_it_is_so_at_some_looks() -> 
         eventually(observe, equal_to("green"), 0, "steady", lasting=3, clock=clock)
 
 
-def test_a_wait_that_uses_most_of_its_time_is_remarked() -> None:
+def test_a_success_close_to_the_deadline_gets_a_remark() -> None:
     clock, remarks = FakeClock(), list[str]()
     eventually(lambda _: clock.time, greater_than(108.5), 10, "slow", clock=clock, remark=remarks.append)
     assert remarks
     assert "of 10 s" in remarks[0]
 
 
-def test_only_listed_exceptions_allow_another_look() -> None:
+def test_only_listed_exceptions_are_retried() -> None:
     clock = FakeClock()
 
     def observe(_: Deadline) -> int:
@@ -120,7 +120,7 @@ def test_only_listed_exceptions_allow_another_look() -> None:
         eventually(observe, equal_to(1), 5, "x", clock=clock)
 
 
-def test_who_sees_nothing_knows_nothing() -> None:
+def test_the_result_is_inconclusive_if_every_poll_fails() -> None:
     clock = FakeClock()
 
     def observe(_: Deadline) -> int:
@@ -130,7 +130,7 @@ def test_who_sees_nothing_knows_nothing() -> None:
         eventually(observe, equal_to(1), 5, "x", retrying=(NotYet,), clock=clock)
 
 
-def test_the_last_error_is_kept_beside_the_last_sight() -> None:
+def test_a_failure_has_both_the_last_error_and_the_last_observation() -> None:
     clock = FakeClock()
 
     looks = iter([1])
@@ -154,13 +154,13 @@ def test_the_deadline_is_passed_down_and_shrinks() -> None:
     assert Deadline(5, clock).left(at_most=2) == 2
 
 
-def test_no_time_left_means_one_look() -> None:
+def test_a_zero_timeout_still_polls_once() -> None:
     looks = iter([7, 8])
     assert eventually(lambda _: next(looks), equal_to(7), 0, "x", clock=FakeClock()) == 7
     assert next(looks) == 8
 
 
-def test_throughout_looks_until_the_time_is_over() -> None:
+def test_throughout_polls_for_the_whole_duration() -> None:
     clock, looks = FakeClock(), list[float]()
 
     def observe(_: Deadline) -> bool:
@@ -172,13 +172,13 @@ def test_throughout_looks_until_the_time_is_over() -> None:
     assert looks[-1] == pytest.approx(110.0)
 
 
-def test_throughout_ends_with_the_first_sight_that_does_not_match() -> None:
+def test_throughout_fails_at_the_first_mismatch() -> None:
     clock, sights = FakeClock(), iter([True, True, False, True])
     with raises_explained(Broken, headline=r"held for .* of 10 s"):
         throughout(lambda _: next(sights), equal_to(True), 10, "calm", every=1, clock=clock)
 
 
-def test_what_could_not_be_seen_did_not_hold() -> None:
+def test_throughout_propagates_the_error_of_a_poll() -> None:
     def observe(_: Deadline) -> bool:
         raise NotYet("blind")
 
@@ -186,7 +186,7 @@ def test_what_could_not_be_seen_did_not_hold() -> None:
         throughout(observe, equal_to(True), 10, "calm", clock=FakeClock())
 
 
-def test_what_waiting_cannot_change_is_told_at_once() -> None:
+def test_a_final_complaint_fails_immediately() -> None:
     sights = iter([["a replica is missing"], ["a replica is missing", Final("fsync is off")], []])
     with raises_explained(Broken, headline=r"^Data can be lost\.$", observation="fsync is off"):
         eventually(lambda _: next(sights), without_complaints("no risk", list), 600, "Data can be lost")
@@ -195,7 +195,7 @@ def test_what_waiting_cannot_change_is_told_at_once() -> None:
 @pytest.mark.parametrize(
     ("cause", "fails_from", "verdict"), [(OwnTrouble(), 2, Unknown), (OwnTrouble(), 28, Broken), (None, 2, Broken)]
 )
-def test_an_old_sight_breaks_no_promise_if_the_api_server_was_away_since(
+def test_an_old_mismatch_is_inconclusive_if_the_api_server_has_been_down_since(
     cause: Exception | None, fails_from: float, verdict: type[Exception]
 ) -> None:
     clock = FakeClock()
@@ -210,7 +210,7 @@ def test_an_old_sight_breaks_no_promise_if_the_api_server_was_away_since(
         eventually(observe, equal_to("green"), 30, "The light is not green", retrying=(NotYet,), clock=clock)
 
 
-def test_a_poll_that_was_held_up_far_beyond_the_deadline_keeps_no_promise() -> None:
+def test_a_poll_delayed_far_beyond_the_deadline_is_inconclusive() -> None:
     clock = FakeClock()
 
     def throttled(_: Deadline) -> bool:
@@ -218,11 +218,11 @@ def test_a_poll_that_was_held_up_far_beyond_the_deadline_keeps_no_promise() -> N
             clock.sleep(14 if clock.time > 108 else 0)
         return clock.time > 120
 
-    with raises_explained(Unknown, headline="no poll end"):
+    with raises_explained(Unknown, headline="the API server was too slow"):
         eventually(throttled, equal_to(True), 10, "back", clock=clock)
 
 
-def test_a_poll_that_is_long_by_its_own_work_is_not_late() -> None:
+def test_a_poll_that_is_slow_because_of_its_own_work_is_not_late() -> None:
     clock = FakeClock()
 
     def reads_back(_: Deadline) -> str:
@@ -235,7 +235,9 @@ def test_a_poll_that_is_long_by_its_own_work_is_not_late() -> None:
 
 
 @pytest.mark.parametrize(("wrong_until", "outcome"), [(0, Unknown), (108.5, Broken)])
-def test_own_trouble_that_interrupts_a_streak_breaks_no_promise(wrong_until: float, outcome: type[Exception]) -> None:
+def test_a_connection_error_during_a_matching_streak_breaks_no_promise(
+    wrong_until: float, outcome: type[Exception]
+) -> None:
     clock = FakeClock()
 
     def observe(_: Deadline) -> bool:

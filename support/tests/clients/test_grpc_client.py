@@ -1,4 +1,4 @@
-"""A gRPC service answers in the words of HTTP, through the observer's own way of asking."""
+"""gRPC calls through the observer return HttpResponse objects."""
 
 from __future__ import annotations
 
@@ -61,27 +61,27 @@ def address() -> Iterator[str]:
 
 
 def calls(*numbers: int) -> Sequence[HttpRequest]:
-    return [HttpRequest("", "GetListing", {"id": one}) for one in numbers]
+    return [HttpRequest("", "GetListing", {"id": number}) for number in numbers]
 
 
-def test_answers_are_those_of_a_website(address: str) -> None:
+def test_grpc_responses_are_mapped_to_http_responses(address: str) -> None:
     service = GrpcService(Here(), f"http://{address}", api.DESCRIPTIONS, api.SERVICE, "run")
     found, missing = service.send_all(calls(5, 6))
     assert (found.status, found.json_field("listing.title"), found.json_field("listing.price")) == (200, "Lamp", 0.0)
     assert found.request_id == found.sent_id
     assert missing.status == 404
-    assert cause_of(missing) == 'NOT_FOUND (customers read "There is no such listing.")'
+    assert cause_of(missing) == 'NOT_FOUND (with the message "There is no such listing.")'
     nobody = GrpcService(Here(), "http://127.0.0.1:9", api.DESCRIPTIONS, api.SERVICE, "run")
     assert "not connected" in nobody.ask(calls(5)[0]).error
 
 
-def test_whoever_calls_everything_ready_is_not_believed(address: str) -> None:
+def test_a_server_that_reports_every_service_as_ready_is_not_trusted(address: str) -> None:
     assert grpc_health.say(Here(), address, 5) == "SERVING"
     assert "calls itself ready although it is not" in grpc_health.trouble(Here(), address, 5)
     assert "not connected" in grpc_health.trouble(Here(), "127.0.0.1:9", 5)
 
 
-def test_a_server_that_does_not_answer_is_told_as_late() -> None:
+def test_an_unresponsive_server_is_reported_as_a_timeout() -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         trouble = grpc_health.trouble(Here(), f"127.0.0.1:{silent.getsockname()[1]}", 0.05)
     assert trouble == "the health answer came too late: none within 0.05 s"

@@ -1,4 +1,4 @@
-"""The way through the entrance: what is sent, and that no answer is an answer too."""
+"""The ingress client: what it sends, and how it reports a request that got no response."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ def test_a_form_is_sent_as_a_browser_does_it() -> None:
     assert told.request_id.startswith("hf-run1-")
 
 
-def test_a_body_is_sent_as_json_and_silence_is_an_answer() -> None:
+def test_a_body_is_sent_as_json_and_no_response_gives_status_0() -> None:
     def answer(request: httpx.Request) -> httpx.Response:
         assert json.loads(request.content) == {"a": 1}
         raise httpx.ReadTimeout("time is over")
@@ -42,7 +42,7 @@ def test_a_body_is_sent_as_json_and_silence_is_an_answer() -> None:
     assert (told.status, told.error) == (0, "ReadTimeout: time is over")
 
 
-def test_an_entrance_that_is_called_by_its_address_is_told_the_name_in_the_handshake(tmp_path: Path) -> None:
+def test_an_ingress_called_by_ip_address_gets_the_host_name_by_sni(tmp_path: Path) -> None:
     with small_api(make_certificate(tmp_path)) as api:
         IngressClient("https", f"127.0.0.1:{api.port}", "shop.local:443", "run1").send("GET", "/")
         asyncio.run(exchange(f"{api.url}/", "GET", {"Host": "shop.local"}, None, 5.0))

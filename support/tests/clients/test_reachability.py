@@ -48,50 +48,52 @@ def tried(port, *hows, within=10, path=os.environ["PATH"]):
     )
 
 
-def test_each_protocol_gets_its_answer_and_a_slow_target_its_delay(server):
+def test_each_protocol_reports_its_response_and_latency(server):
     server.delay = 0.2
-    found = tried(server.port, *["resp", "sql", "http"] * 3)
-    assert [one.said for one in found] == ["+PONG", "N", "200"] * 3
-    assert all(one.outcome is Outcome.ANSWERED and 0.2 <= one.seconds < 10 for one in found)
+    attempts = tried(server.port, *["resp", "sql", "http"] * 3)
+    assert [attempt.said for attempt in attempts] == ["+PONG", "N", "200"] * 3
+    assert all(attempt.outcome is Outcome.ANSWERED and 0.2 <= attempt.seconds < 10 for attempt in attempts)
 
 
 def test_a_store_of_another_protocol_is_only_connected_to(server):
     assert tried(server.port, "tcp")[0].outcome is Outcome.ANSWERED
 
 
-def test_a_name_is_answered_with_its_address():
+def test_a_dns_lookup_returns_the_address():
     assert tried(53, "name")[0].said.startswith(HOME)
 
 
-def test_stores_are_asked_without_starting_a_program(server, tmp_path):
-    found = tried(server.port, "resp", "sql", "http", path=str(tmp_path))
-    assert [one.outcome for one in found] == [Outcome.ANSWERED, Outcome.ANSWERED, Outcome.INVALID]
+def test_store_protocols_need_no_external_program(server, tmp_path):
+    attempts = tried(server.port, "resp", "sql", "http", path=str(tmp_path))
+    assert [attempt.outcome for attempt in attempts] == [Outcome.ANSWERED, Outcome.ANSWERED, Outcome.INVALID]
 
 
 def test_the_start_of_curl_is_not_the_delay_of_the_target(server, tmp_path):
     (tmp_path / "curl").write_text(f'#!/bin/sh\nsleep 1\nexec {shutil.which("curl")} "$@"\n')
     (tmp_path / "curl").chmod(0o755)
     began = time.monotonic()
-    (one,) = tried(server.port, "http", path=f"{tmp_path}:{os.environ['PATH']}")
-    assert one.said == "200"
-    assert one.seconds < time.monotonic() - began - 1
+    (attempt,) = tried(server.port, "http", path=f"{tmp_path}:{os.environ['PATH']}")
+    assert attempt.said == "200"
+    assert attempt.seconds < time.monotonic() - began - 1
 
 
 def test_a_closed_port_is_refused():
     with socket.socket() as bound:
         bound.bind((HOME, 0))
-        found = tried(bound.getsockname()[1], "resp", "sql", "http", "tcp")
-    assert {(one.outcome, one.said) for one in found} == {(Outcome.BLOCKED, "refused")}
+        attempts = tried(bound.getsockname()[1], "resp", "sql", "http", "tcp")
+    assert {(attempt.outcome, attempt.said) for attempt in attempts} == {(Outcome.BLOCKED, "refused")}
 
 
-def test_silence_ends_at_the_limit_before_and_after_connecting():
+def test_the_timeout_applies_before_and_after_connecting():
     """The listener has room for one connection; the packets of the others vanish."""
     with socket.create_server((HOME, 0), backlog=0) as silent:
-        found = tried(silent.getsockname()[1], "resp", "sql", "resp", "http", "sql", within=0.3)
-    assert {(one.outcome, one.said) for one in found} == {(Outcome.BLOCKED, "no answer in time")}
+        attempts = tried(silent.getsockname()[1], "resp", "sql", "resp", "http", "sql", within=0.3)
+    assert {(attempt.outcome, attempt.said) for attempt in attempts} == {(Outcome.BLOCKED, "timed out")}
 
 
-def test_no_answer_is_lost_among_many_quick_ones(server):
+def test_no_result_is_lost_among_many_quick_attempts(server):
     """bash now and then loses the exit status of a process substitution."""
     server.socket.listen(64)
-    assert {(one.outcome, one.said) for one in tried(server.port, *["resp"] * 1000)} == {(Outcome.ANSWERED, "+PONG")}
+    assert {(attempt.outcome, attempt.said) for attempt in tried(server.port, *["resp"] * 1000)} == {
+        (Outcome.ANSWERED, "+PONG")
+    }

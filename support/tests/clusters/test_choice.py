@@ -1,4 +1,4 @@
-"""Which cluster is asked: every command the same one, however it was chosen, and each says which."""
+"""Every command uses the same cluster, however it was chosen, and says which one."""
 
 from __future__ import annotations
 
@@ -180,7 +180,7 @@ COMMANDS: dict[str, Callable[[], int]] = {
 @pytest.mark.parametrize(
     "command", [pytest.param(name, marks=pytest.mark.servers) if name == "test" else name for name in COMMANDS]
 )  # `holdfast test` starts kubectl
-def test_every_command_asks_the_chosen_cluster_and_says_which(
+def test_every_command_uses_and_names_the_chosen_cluster(
     command: str,
     way: str,
     home: Path,
@@ -213,14 +213,14 @@ def test_every_command_asks_the_chosen_cluster_and_says_which(
 
 
 @pytest.mark.parametrize("file", ["~/shop.yaml", "../shop.yaml"])
-def test_rights_are_those_of_the_chosen_profile(file: str, home: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_rbac_permissions_follow_the_chosen_profile(file: str, home: Path, capsys: pytest.CaptureFixture[str]) -> None:
     text = (home / "shop.yaml").read_text()
     (home / "shop.yaml").write_text(text.replace("namespace: jewelry-shop", "namespace: our-shop"))
     assert cli.main(["rights", "--profile", file]) == ExitCode.OK
     assert "namespace: our-shop" in capsys.readouterr().out
 
 
-def test_machines_of_the_own_cluster_only_can_be_switched_off(home: Path, own: Stub) -> None:
+def test_only_the_nodes_of_a_lab_cluster_can_be_powered_off(home: Path, own: Stub) -> None:
     own.write(home / "copy")
     for file, platform in {"far": "existing", "copy": "embedded", "state/kubeconfig": "embedded"}.items():
         os.environ["KUBECONFIG"] = str(home / file)
@@ -228,10 +228,10 @@ def test_machines_of_the_own_cluster_only_can_be_switched_off(home: Path, own: S
         assert (found.name, found.node_faults is None) == (platform, platform == "existing")
     os.environ["HOLDFAST_PLATFORM"] = "existing"
     assert choice.chosen().platform.node_faults is None, "whoever says so wants them left alone"
-    assert choice.chosen().why == "it is the current one of KUBECONFIG", "that variable names no context"
+    assert choice.chosen().why == "it is the current context of KUBECONFIG", "that variable names no context"
 
 
-def test_a_choice_that_is_settled_outlives_a_change_of_the_current_context(home: Path, own: Stub, far: Stub) -> None:
+def test_the_choice_survives_a_change_of_the_current_context(home: Path, own: Stub, far: Stub) -> None:
     said: list[str] = []
     os.environ["KUBECONFIG"] = str(home / "mine")
     far.write(home / "mine")
@@ -240,7 +240,7 @@ def test_a_choice_that_is_settled_outlives_a_change_of_the_current_context(home:
     (home / "mine").write_text(yaml.safe_dump({**mine, "current-context": "other"}))
     assert str(choice.settle(said.append)) == str(first)
     assert said == [
-        f"Cluster: context far at {far.server}, because KUBECONFIG says so; the systems that are delivered there"
+        f"Cluster: context far at {far.server}, because KUBECONFIG says so; the example systems deployed there"
     ]
 
 
@@ -252,7 +252,7 @@ def test_a_choice_that_is_settled_outlives_a_change_of_the_current_context(home:
         ("jewelry-shop, ../shop.yaml", {"hello-dd": "b"}, ["jewelry-shop", "shop.yaml"]),
     ],
 )
-def test_whoever_is_delivered_is_tested_unless_somebody_is_named(
+def test_the_deployed_examples_are_tested_unless_a_profile_is_named(
     home: Path, monkeypatch: pytest.MonkeyPatch, named: str, living: dict[str, str], tested: list[str]
 ) -> None:
     monkeypatch.setattr(systems, "delivered", lambda _: living)
@@ -285,7 +285,7 @@ def before_all(context):
 
 
 @pytest.mark.process
-def test_a_later_worker_asks_the_cluster_of_the_first(home: Path, far: Stub) -> None:
+def test_a_later_worker_uses_the_same_cluster_as_the_first(home: Path, far: Stub) -> None:
     now, diary = home / "now", home / "diary"
     now.write_text("current-context: far")
     os.environ["KUBECONFIG"] = f"{now}:{home / 'far'}:{home / 'state/kubeconfig'}"
@@ -297,7 +297,7 @@ def test_a_later_worker_asks_the_cluster_of_the_first(home: Path, far: Stub) -> 
     assert diary.read_text() == "far\nfar\n", ran.text
 
 
-def test_halt_names_the_cluster_that_it_asked(home: Path, far: Stub, capsys: pytest.CaptureFixture[str]) -> None:
+def test_halt_names_the_cluster_that_it_used(home: Path, far: Stub, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["halt", "--kubeconfig", "../far", "--context", "far"]) == ExitCode.OK
     assert capsys.readouterr().out == f"no fault is open in context far at {far.server}\n"
 
@@ -324,14 +324,14 @@ def test_options_choose_as_variables_do(
         ({"HOLDFAST_PLATFORM": "embedded", "HOLDFAST_KUBECONFIG": "../far"}, ExitCode.USAGE, "another cluster"),
     ],
 )
-def test_what_cannot_be_meant_is_refused(variables: dict[str, str], code: ExitCode, told: str, home: Path) -> None:
+def test_an_invalid_choice_is_rejected(variables: dict[str, str], code: ExitCode, told: str, home: Path) -> None:
     os.environ |= variables
     with pytest.raises(Refusal, match=told) as refusal:
         choice.chosen()
     assert refusal.value.exit_code == code
 
 
-def test_without_a_current_context_the_own_cluster_is_meant_or_one_must_be_named(home: Path, far: Stub) -> None:
+def test_without_a_current_context_the_lab_cluster_is_used_or_one_must_be_named(home: Path, far: Stub) -> None:
     far.write(home / ".kube/config", current=False)
     assert choice.chosen().context == "holdfast"
     (home / "state/kubeconfig").unlink()
@@ -341,7 +341,7 @@ def test_without_a_current_context_the_own_cluster_is_meant_or_one_must_be_named
     assert choice.chosen().server == far.server
 
 
-def test_where_there_is_no_cluster_it_is_the_one_that_up_makes(home: Path) -> None:
+def test_without_any_cluster_the_one_that_up_creates_is_chosen(home: Path) -> None:
     (home / "state/kubeconfig").unlink()
     where = choice.chosen()
     assert (where.platform.name, where.server) == ("embedded", "")
@@ -349,7 +349,7 @@ def test_where_there_is_no_cluster_it_is_the_one_that_up_makes(home: Path) -> No
     assert str(choice.chosen()) == str(where)
 
 
-def test_the_cluster_around_a_pod_is_asked_only_on_request(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_pods_service_account_is_used_only_on_request(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(choice, "_POD_ACCOUNT", home / "far")
     os.environ["KUBERNETES_SERVICE_HOST"] = "192.0.2.1"
     assert choice.chosen().context == "holdfast"
@@ -360,7 +360,7 @@ def test_the_cluster_around_a_pod_is_asked_only_on_request(home: Path, monkeypat
         choice.chosen()
 
 
-def test_up_and_down_work_on_the_own_cluster_and_up_says_where_others_go(home: Path, far: Stub) -> None:
+def test_up_and_down_use_the_lab_cluster_and_up_names_the_one_for_other_commands(home: Path, far: Stub) -> None:
     far.write(home / ".kube/config")
     own = commands.own_platform()
     assert own.name == "embedded"
@@ -378,7 +378,7 @@ def test_up_and_down_work_on_the_own_cluster_and_up_says_where_others_go(home: P
         commands.own_platform()
 
 
-def test_doctor_ends_with_the_code_of_what_is_missing(home: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_doctor_exits_with_the_code_of_the_missing_prerequisite(home: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """Credentials that are not accepted are no missing cluster."""
     os.environ |= {"HOLDFAST_KUBECONFIG": str(home / "far")}
     text = (home / "far").read_text().replace("users: []", "")
@@ -386,11 +386,11 @@ def test_doctor_ends_with_the_code_of_what_is_missing(home: Path, capsys: pytest
     body["contexts"][0]["context"]["user"] = "me"
     (home / "far").write_text(yaml.safe_dump(body))
     assert cli.main(["doctor"]) == ExitCode.MISSING_RIGHT
-    assert "no token at all" in capsys.readouterr().out
+    assert "has invalid characters" in capsys.readouterr().out
 
 
 @pytest.mark.process
-def test_who_stops_reading_gets_no_stack_trace(home: Path) -> None:
+def test_a_closed_output_pipe_causes_no_stack_trace(home: Path) -> None:
     reading, writing = os.pipe()
     os.close(reading)
     ended = subprocess.run(

@@ -1,4 +1,4 @@
-"""Tokens, files that are renewed and programs that sign in: always the present credentials, and no call too many."""
+"""Tokens, rotated token files and exec plugins: credentials are always current, with no needless plugin run."""
 
 from __future__ import annotations
 
@@ -55,15 +55,15 @@ def sign_in(user: dict[str, Any], **limits: float) -> SignIn:
 
 
 @pytest.mark.process
-def test_a_program_is_asked_once_for_requests_at_the_same_time(tmp_path: Path) -> None:
+def test_concurrent_requests_share_one_plugin_run(tmp_path: Path) -> None:
     who = sign_in(program(tmp_path, "sleep 0.1", answer(120, token="good")))
     with ThreadPoolExecutor(8) as pool:
-        shown = {one.token for one in pool.map(lambda _: who.credential(), range(50))}
+        shown = {credential.token for credential in pool.map(lambda _: who.credential(), range(50))}
     assert (shown, calls(tmp_path)) == ({"good"}, 1)
 
 
 @pytest.mark.process
-def test_a_program_is_asked_again_when_its_answer_has_ended(tmp_path: Path) -> None:
+def test_the_plugin_runs_again_when_its_credential_has_expired(tmp_path: Path) -> None:
     who = sign_in(program(tmp_path, answer(HOUR, token="first")))
     assert who.credential().token == "first"
     program(tmp_path, answer(2 * HOUR, token="second"))
@@ -106,7 +106,7 @@ def test_a_useless_renewal_keeps_the_token_and_is_tried_again_later(tmp_path: Pa
 
 
 @pytest.mark.process
-def test_after_a_refusal_the_program_is_asked_and_the_request_made_again(tmp_path: Path) -> None:
+def test_after_a_401_the_plugin_runs_and_the_request_is_retried(tmp_path: Path) -> None:
     with small_api() as api:
         cluster = Cluster.connect(api.write_kubeconfig(tmp_path, program(tmp_path, answer(token="good"))), None)
         api.accepts = {"Bearer newer"}
@@ -116,7 +116,7 @@ def test_after_a_refusal_the_program_is_asked_and_the_request_made_again(tmp_pat
 
 
 @pytest.mark.process
-def test_a_program_that_has_nothing_new_is_not_asked_for_every_request(tmp_path: Path) -> None:
+def test_a_plugin_with_an_unchanged_result_does_not_run_for_every_request(tmp_path: Path) -> None:
     with small_api() as api:
         cluster = Cluster.connect(api.write_kubeconfig(tmp_path, program(tmp_path, answer(token="good"))), None)
         api.accepts = set()
@@ -127,10 +127,10 @@ def test_a_program_that_has_nothing_new_is_not_asked_for_every_request(tmp_path:
 
 
 @pytest.mark.process
-def test_a_program_that_waits_is_named_and_then_given_up(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
+def test_a_slow_plugin_is_announced_and_then_times_out(tmp_path: Path, capfd: pytest.CaptureFixture[str]) -> None:
     user = program(tmp_path, "echo 'Enter the code AB-12' >&2", "exec sleep 30")
     with pytest.raises(Refusal, match=r'`login get-token` did not sign in to the context "shop" within 1\.5 s') as told:
-        sign_in(user, told_after=0.5, within=1.5).credential()
+        sign_in(user, announce_after=0.5, within=1.5).credential()
     assert told.value.exit_code == ExitCode.MISSING_RIGHT
     said = capfd.readouterr().err
     assert "Enter the code AB-12" in said
@@ -143,12 +143,12 @@ def test_a_program_that_waits_is_named_and_then_given_up(tmp_path: Path, capfd: 
     [
         (["echo trace >&2", "echo 'SSO session ended.' >&2", "exit 1"], 'to the context "shop": SSO session ended. '),
         (["exit 3"], "exit code 3"),
-        (["echo welcome"], "something else than credentials"),
-        ([answer()], "something else than credentials"),
-        ([answer(token="two\nlines")], "something else than credentials"),
+        (["echo welcome"], "did not return valid credentials"),
+        ([answer()], "did not return valid credentials"),
+        ([answer(token="two\nlines")], "did not return valid credentials"),
     ],
 )
-def test_a_program_without_credentials_is_quoted(tmp_path: Path, lines: list[str], cause: str) -> None:
+def test_a_plugin_that_returns_no_credentials_is_reported(tmp_path: Path, lines: list[str], cause: str) -> None:
     who = sign_in(program(tmp_path, *lines))
     for _ in range(2):
         with pytest.raises(Refusal, match=cause):
@@ -157,14 +157,14 @@ def test_a_program_without_credentials_is_quoted(tmp_path: Path, lines: list[str
 
 
 @pytest.mark.process
-def test_a_missing_program_is_told_with_the_hint_of_its_maker() -> None:
+def test_a_missing_plugin_is_reported_with_its_install_hint() -> None:
     hint = "Install it\nfrom the shelf."
     with pytest.raises(Refusal, match=r"The program aws-not-there, .* is not installed\. Install it from the shelf\."):
         sign_in({"exec": {"command": "aws-not-there", "installHint": hint}}).credential()
 
 
 @pytest.mark.process
-def test_a_program_learns_of_its_cluster(tmp_path: Path) -> None:
+def test_a_plugin_receives_the_cluster_info(tmp_path: Path) -> None:
     user = program(tmp_path, f'echo "$KUBERNETES_EXEC_INFO $COLOUR" > {tmp_path}/told', answer(token="good"))
     user["exec"] |= {"provideClusterInfo": True, "env": [{"name": "COLOUR", "value": "red"}]}
     sign_in(user).credential()
@@ -174,15 +174,15 @@ def test_a_program_learns_of_its_cluster(tmp_path: Path) -> None:
 
 
 @pytest.mark.process
-def test_the_certificate_of_a_program_is_shown_and_renewed(tmp_path: Path) -> None:
+def test_a_plugins_client_certificate_is_used_and_renewed(tmp_path: Path) -> None:
     server, client, newer = (make_certificate(tmp_path, name) for name in ("localhost", "client", "newer"))
-    pairs = [{"clientCertificateData": one.read_text(), "clientKeyData": one.read_text()} for one in (client, newer)]
+    pairs = [{"clientCertificateData": pem.read_text(), "clientKeyData": pem.read_text()} for pem in (client, newer)]
     with small_api(server, clients=client) as api:
         user = program(tmp_path, answer(HOUR, **pairs[0]))
         trust = {"certificate-authority": str(server), "tls-server-name": "localhost"}
         cluster = Cluster.connect(api.write_kubeconfig(tmp_path, user, **trust), None)
         program(tmp_path, answer(2 * HOUR, **pairs[1]))
-        with an_hour_later(), pytest.raises(ApiError, match="did not answer"):  # the server knows the first one only
+        with an_hour_later(), pytest.raises(ApiError, match="did not respond"):  # the server knows the first one only
             cluster.list("pods", "shop")
 
 
@@ -206,7 +206,7 @@ def test_a_token_file_is_read_again_when_it_is_renewed(tmp_path: Path) -> None:
         ({"auth-provider": {"name": "oidc", "config": {"id-token": "good"}}}, "Bearer good"),
     ],
 )
-def test_what_stands_in_the_kubeconfig_is_shown(user: dict[str, Any], shown: str, tmp_path: Path) -> None:
+def test_credentials_in_the_kubeconfig_are_sent(user: dict[str, Any], shown: str, tmp_path: Path) -> None:
     with small_api() as api:
         api.accepts = {shown}
         Cluster.connect(api.write_kubeconfig(tmp_path, user), None)
@@ -216,14 +216,14 @@ def test_what_stands_in_the_kubeconfig_is_shown(user: dict[str, Any], shown: str
 @pytest.mark.parametrize(
     ("user", "cause"),
     [
-        ({"token": "two\nlines"}, "is cut off or no token at all"),
+        ({"token": "two\nlines"}, "is empty or has invalid characters"),
         ({"tokenFile": "/not/there"}, "cannot be read"),
         ({"auth-provider": {"name": "gcp"}}, "by gke-gcloud-auth-plugin"),
         ({"auth-provider": {"name": "azure"}}, "by kubelogin"),
-        ({"auth-provider": {"name": "openstack"}}, "by a program"),
+        ({"auth-provider": {"name": "openstack"}}, "by an exec plugin"),
     ],
 )
-def test_what_cannot_be_shown_is_told(user: dict[str, Any], cause: str) -> None:
+def test_unusable_credentials_are_reported(user: dict[str, Any], cause: str) -> None:
     with pytest.raises(Refusal, match=cause) as told:
         sign_in(user).credential()
     assert told.value.exit_code == ExitCode.MISSING_RIGHT

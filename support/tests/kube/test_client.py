@@ -1,4 +1,4 @@
-"""The cluster client over a transport that records what it is asked."""
+"""The cluster client, tested with a transport that records its requests."""
 
 from __future__ import annotations
 
@@ -56,11 +56,11 @@ def client(*answers: Any) -> tuple[Cluster, Recorder]:
         ("example.org/v1/rings", "shop", "/apis/example.org/v1/namespaces/shop/rings"),
     ],
 )
-def test_kinds_have_their_addresses(word: str, namespace: str | None, path: str) -> None:
+def test_each_kind_has_its_api_path(word: str, namespace: str | None, path: str) -> None:
     assert kind_of(word).path(namespace) == path
 
 
-def test_an_object_of_a_namespace_needs_one() -> None:
+def test_a_namespaced_object_needs_a_namespace() -> None:
     with pytest.raises(ValueError, match="without a namespace"):
         kind_of("pods").path(None, "redis-0")
 
@@ -70,7 +70,7 @@ def test_an_unknown_kind_is_refused() -> None:
         kind_of("pod")
 
 
-def test_the_kind_of_an_object_is_found_by_its_own_words() -> None:
+def test_the_resource_type_comes_from_api_version_and_kind() -> None:
     assert kind_of_object({"apiVersion": "apps/v1", "kind": "Deployment"}).plural == "deployments"
     route = {"apiVersion": "example.org/v1", "kind": "Route", "metadata": {"namespace": "a"}}
     assert kind_of_object(route).path("a", "x") == "/apis/example.org/v1/namespaces/a/routes/x"
@@ -87,7 +87,7 @@ def test_an_empty_list_is_a_list() -> None:
     assert cluster.list("pods", "shop") == []
 
 
-def test_patches_say_what_kind_they_are() -> None:
+def test_each_patch_type_has_its_content_type() -> None:
     cluster, asked = client({}, {})
     cluster.patch("deployments", "django", [{"op": "remove"}], "shop", how="json")
     cluster.patch("deployments", "django", {"spec": {}}, "shop", subresource="scale")
@@ -96,7 +96,7 @@ def test_patches_say_what_kind_they_are() -> None:
     assert asked.asked[1][4] == "application/merge-patch+json"
 
 
-def test_apply_is_server_side_and_overrules() -> None:
+def test_apply_is_server_side_and_forces_conflicts() -> None:
     cluster, asked = client({})
     cluster.apply({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a", "namespace": "shop"}})
     method, path, query, _, content = asked.asked[0]
@@ -104,7 +104,7 @@ def test_apply_is_server_side_and_overrules() -> None:
     assert query == {"fieldManager": "holdfast", "force": "true"}
 
 
-def test_every_change_is_written_down_and_no_question_is() -> None:
+def test_writes_are_logged_as_mutations_and_reads_are_not() -> None:
     cluster, _ = client({}, {}, {"items": []}, {"status": {"allowed": True}})
     cluster.create("configmaps", {"metadata": {"name": "a"}}, "shop")
     cluster.delete("pods", "redis-0", "shop", grace=0)
@@ -113,7 +113,7 @@ def test_every_change_is_written_down_and_no_question_is() -> None:
     assert cluster.mutations == ["create configmaps a in shop", "delete pods redis-0 in shop"]
 
 
-def test_deleting_what_is_gone_is_no_error() -> None:
+def test_deleting_a_missing_object_is_not_an_error() -> None:
     cluster, _ = client(NotFound(404, "NotFound", "gone"), Forbidden(403, "Forbidden", "no"))
     cluster.delete("pods", "a", "shop")
     with pytest.raises(Forbidden):
@@ -124,13 +124,13 @@ def test_deleting_what_is_gone_is_no_error() -> None:
     ("status", "kind"),
     [(404, NotFound), (409, Conflict), (403, Forbidden), (500, ApiError)],
 )
-def test_every_refusal_has_its_class(status: int, kind: type[ApiError]) -> None:
+def test_each_error_status_has_its_exception_class(status: int, kind: type[ApiError]) -> None:
     error = error_for(status, "Reason", "message")
     assert type(error) is kind
     assert str(status) in str(error)
 
 
-def test_rights_are_asked_with_group_and_subresource() -> None:
+def test_an_access_review_includes_group_and_subresource() -> None:
     cluster, asked = client({"status": {"allowed": False}})
     assert cluster.allowed("create", "pods", "shop", "exec") is False
     wanted = asked.asked[0][3]["spec"]["resourceAttributes"]
@@ -138,13 +138,13 @@ def test_rights_are_asked_with_group_and_subresource() -> None:
     assert wanted == {"verb": "create", "group": "", "resource": "pods", **place}
 
 
-def test_the_proxy_gives_any_answer_of_the_pod() -> None:
+def test_the_proxy_returns_any_status_of_the_pod() -> None:
     cluster, asked = client((503, b"away"))
     assert cluster.proxy("holdfast", "observer-x", 8088, "POST", "/ask", {"a": 1}) == (503, b"away")
     assert asked.asked[0][1] == "/api/v1/namespaces/holdfast/pods/observer-x:8088/proxy/ask"
 
 
-def test_a_pod_is_asked_for_as_maintenance_does_it() -> None:
+def test_evict_uses_the_eviction_api() -> None:
     cluster, asked = client({"status": "Success"}, ApiError(429, "TooManyRequests", "budget"))
     cluster.evict("a", "shop")
     method, path, _, body, _ = asked.asked[0]
@@ -164,12 +164,12 @@ _JUDGING = [
     "holdfast/verdicts",
     "holdfast/checks",
     "holdfast/faults",
-    *(str(one.relative_to(examples_dir().parent)) for one in sorted(examples_dir().glob("*/binding"))),
+    *(str(folder.relative_to(examples_dir().parent)) for folder in sorted(examples_dir().glob("*/binding"))),
 ]
 
 
 @pytest.mark.parametrize("folder", [*_JUDGING, "holdfast/report/diagnostics.py"])
-def test_nothing_that_a_cluster_has_written_is_dated_by_the_suites_clock(folder: str) -> None:
+def test_cluster_timestamps_are_never_compared_with_the_local_clock(folder: str) -> None:
     place = examples_dir().parent / folder
     files = [place] if place.is_file() else list(place.rglob("*.py"))
     asking = [file.name for file in files if re.search(r"datetime\.now\(|\btime\.time\(", file.read_text())]
@@ -178,6 +178,6 @@ def test_nothing_that_a_cluster_has_written_is_dated_by_the_suites_clock(folder:
 
 
 @pytest.mark.parametrize(("ahead", "taken"), [(1.0, 0.0), (-1.0, 0.0), (60.0, 60.0), (-60.0, -60.0)])
-def test_the_suites_clock_counts_only_where_it_agrees_with_the_clusters(ahead: float, taken: float) -> None:
+def test_the_local_clock_is_used_only_if_it_agrees_with_the_clusters(ahead: float, taken: float) -> None:
     now = datetime.now(UTC)
     assert refined(now + timedelta(seconds=ahead)) == pytest.approx(now.timestamp() + taken, abs=0.5)

@@ -1,4 +1,4 @@
-"""From a kubeconfig to a cluster that has accepted its credentials, or to the one true cause why not."""
+"""Connecting to a cluster from a kubeconfig, and reporting the root cause when that fails."""
 
 from __future__ import annotations
 
@@ -117,7 +117,7 @@ def proxy(certificate: Path | None = None) -> Iterator[str]:
 
 
 @pytest.mark.parametrize("scheme", ["http://ann:x@", "https://ann:x@", "socks5://"])
-def test_a_proxy_leads_to_everything(
+def test_every_kind_of_call_works_through_a_proxy(
     api: SmallApi, certificate: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, scheme: str
 ) -> None:
     monkeypatch.setenv("NO_PROXY", "far.example")  # said of other proxies than the cluster's own
@@ -163,24 +163,25 @@ def test_a_team_can_load_the_same_kubeconfig_with_the_kubernetes_package(api, ce
     assert Path(configuration.ssl_ca_cert).read_bytes() == certificate.read_bytes()
 
 
-def test_this_machine_needs_no_proxy(api: SmallApi, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_localhost_bypasses_the_proxy(api: SmallApi, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HTTPS_PROXY", f"http://127.0.0.1:{free_port()}")
     Cluster.connect(api.write_kubeconfig(tmp_path, GOOD, **{"insecure-skip-tls-verify": True}), None)
 
 
 @pytest.mark.parametrize("scheme", ["http", "socks5"])
-def test_a_dead_proxy_is_the_cause(api: SmallApi, tmp_path: Path, scheme: str) -> None:
+def test_an_unreachable_proxy_is_reported(api: SmallApi, tmp_path: Path, scheme: str) -> None:
     address = {"proxy-url": f"{scheme}://127.0.0.1:{free_port()}"}
     told = refusal(api.write_kubeconfig(tmp_path, GOOD, **address))
-    assert told.sentence.startswith("The proxy does not lead to the cluster")
+    assert told.sentence.startswith("The cluster at ")
+    assert "cannot be reached through the proxy" in told.sentence
     assert "refused" in told.sentence
     assert "proxy-url" in told.remedy
 
 
-def test_another_authority_is_the_cause(api: SmallApi, tmp_path: Path) -> None:
+def test_a_certificate_from_another_ca_is_reported(api: SmallApi, tmp_path: Path) -> None:
     other = make_certificate(tmp_path, "other")
     told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": str(other)}))
-    assert "is not from the authority that is expected" in told.sentence
+    assert "is not signed by the expected CA" in told.sentence
     assert told.exit_code == ExitCode.NO_PLATFORM
 
 
@@ -240,36 +241,36 @@ def test_a_rotated_client_certificate_is_read_again(certificate: Path, tmp_path:
             cluster.list("pods", "shop")
 
 
-def test_the_password_of_a_proxy_is_in_no_refusal(api: SmallApi, tmp_path: Path) -> None:
+def test_an_error_never_shows_the_proxys_password(api: SmallApi, tmp_path: Path) -> None:
     told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"proxy-url": "http://ann:hunter22@localhost:port"}))
     assert "cannot be used" in told.sentence
     assert "hunter22" not in told.sentence
 
 
-def test_another_name_is_the_cause(api: SmallApi, certificate: Path, tmp_path: Path) -> None:
+def test_a_certificate_for_another_name_is_reported(api: SmallApi, certificate: Path, tmp_path: Path) -> None:
     told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": str(certificate)}))
-    assert "is made out to another name" in told.sentence
+    assert "was issued for another name" in told.sentence
     assert "tls-server-name" in told.remedy
 
 
-def test_only_where_nobody_is_a_cluster_is_to_be_started(tmp_path: Path) -> None:
+def test_a_refused_connection_suggests_starting_a_cluster(tmp_path: Path) -> None:
     with small_api() as api:
         api.url = f"http://127.0.0.1:{free_port()}"
         told = refusal(api.write_kubeconfig(tmp_path, GOOD))
     assert (told.remedy, told.exit_code) == (START_ONE, ExitCode.NO_PLATFORM)
-    assert told.sentence.startswith("No cluster answers at")
+    assert told.sentence.startswith("No cluster responds at")
 
 
-def test_an_unknown_name_is_the_cause(api: SmallApi, tmp_path: Path) -> None:
+def test_an_unresolvable_host_name_is_reported(api: SmallApi, tmp_path: Path) -> None:
     api.url = "https://nowhere.invalid:6443"
     assert refusal(api.write_kubeconfig(tmp_path, GOOD)).sentence.startswith("The host name nowhere.invalid cannot")
 
 
-def test_silence_is_the_cause(api: SmallApi, tmp_path: Path) -> None:
+def test_a_timeout_is_reported(api: SmallApi, tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
         api.url = f"http://127.0.0.1:{silent.getsockname()[1]}"
         told = refusal(api.write_kubeconfig(tmp_path, GOOD), within=0.3)
-    assert "did not answer in time" in told.sentence
+    assert "did not respond in time" in told.sentence
 
 
 @pytest.mark.parametrize(
@@ -279,15 +280,17 @@ def test_silence_is_the_cause(api: SmallApi, tmp_path: Path) -> None:
         ({}, "has no credentials for the cluster"),
     ],
 )
-def test_who_has_not_signed_in_is_told(api: SmallApi, tmp_path: Path, user: dict[str, Any], cause: str) -> None:
+def test_missing_or_rejected_credentials_are_reported(
+    api: SmallApi, tmp_path: Path, user: dict[str, Any], cause: str
+) -> None:
     told = refusal(api.write_kubeconfig(tmp_path, user, **{"insecure-skip-tls-verify": True}))
     assert cause in told.sentence
     assert told.exit_code == ExitCode.MISSING_RIGHT
 
 
-def test_a_context_that_cannot_be_used_is_no_stack_trace(api: SmallApi, tmp_path: Path) -> None:
+def test_an_invalid_context_causes_no_stack_trace(api: SmallApi, tmp_path: Path) -> None:
     told = refusal(api.write_kubeconfig(tmp_path, GOOD, **{"certificate-authority": "/not/there"}))
-    assert 'The context "shop" is described in a way that cannot be used (File does not exist' in told.sentence
+    assert 'The context "shop" has settings that cannot be used (File does not exist' in told.sentence
 
 
 @pytest.mark.parametrize(
@@ -295,26 +298,26 @@ def test_a_context_that_cannot_be_used_is_no_stack_trace(api: SmallApi, tmp_path
     [
         (b"a: [", "while parsing"),
         (b"\xff", "save the file as UTF-8"),
-        (b"", "it is empty or something else"),
-        (b"- a", "it is empty or something else"),
+        (b"", "it is empty or has the wrong structure"),
+        (b"- a", "it is empty or has the wrong structure"),
         (b"users: [{user: {}}]", "an entry has no name"),
-        (b"users: {name: me}", "it is empty or something else"),
+        (b"users: {name: me}", "it is empty or has the wrong structure"),
         (b"users: [{name: me, user: secret}]", "no settings below it"),
         (None, "Is a directory"),
     ],
 )
-def test_what_is_no_kubeconfig_is_named_in_one_line(tmp_path: Path, content: bytes | None, why: str) -> None:
+def test_an_invalid_kubeconfig_is_reported_in_one_line(tmp_path: Path, content: bytes | None, why: str) -> None:
     file = tmp_path
     if content is not None:
         (file := tmp_path / "config").write_bytes(content)
     told = refusal(file)
     (line,) = told.sentence.splitlines()
-    assert line.startswith(f"{file} is no kubeconfig (")
+    assert line.startswith(f"{file} is not a valid kubeconfig (")
     assert why in line
     assert told.exit_code == ExitCode.NO_PLATFORM
 
 
-def test_the_clusters_time_is_that_of_its_last_answer(tmp_path: Path) -> None:
+def test_the_clusters_time_comes_from_its_last_response(tmp_path: Path) -> None:
     with small_api() as api:
         cluster = Cluster.connect(api.write_kubeconfig(tmp_path, GOOD), None)
         for api.ahead in (0.0, 600.0):

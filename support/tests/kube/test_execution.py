@@ -1,4 +1,4 @@
-"""Commands in containers, over a real stream: read to the last byte, and never waited for longer than was said."""
+"""Commands in containers, over a real stream: all output is read, and the timeout is respected."""
 
 from __future__ import annotations
 
@@ -34,29 +34,29 @@ def run(api: SmallApi, folder: Path, stdin: bytes | None = None, within: float =
     ],
     ids=["in one piece", "in turns"],
 )
-def test_nothing_that_came_is_left_behind(api: SmallApi, tmp_path: Path, frames: list[Frame]) -> None:
+def test_all_output_is_read(api: SmallApi, tmp_path: Path, frames: list[Frame]) -> None:
     api.command = frames
     assert run(api, tmp_path) == ExecResult("all", "noise", 0)
 
 
-def test_the_exit_code_is_told(api: SmallApi, tmp_path: Path) -> None:
+def test_the_exit_code_is_returned(api: SmallApi, tmp_path: Path) -> None:
     api.command = [(1, b"no"), FAILED]
     assert run(api, tmp_path, stdin=b"text") == ExecResult("no", "", 3)
 
 
-def test_an_end_without_a_result_is_an_error_of_the_server(api: SmallApi, tmp_path: Path) -> None:
+def test_a_stream_that_ends_without_a_result_is_a_server_error(api: SmallApi, tmp_path: Path) -> None:
     api.command = [(1, b"half")]
     with pytest.raises(ApiError, match="without an exit code"):
         run(api, tmp_path)
 
 
-def test_a_command_without_end_is_said_to_be_still_running(api: SmallApi, tmp_path: Path) -> None:
+def test_a_command_that_times_out_is_reported_as_still_running(api: SmallApi, tmp_path: Path) -> None:
     api.command = [(1, b"a"), FOREVER]
     with pytest.raises(Unreachable, match=r"still running after 0\.2 s"):
         run(api, tmp_path, within=0.2)
 
 
-def test_a_refused_command_tells_the_servers_reason(api: SmallApi, tmp_path: Path) -> None:
+def test_a_rejected_command_reports_the_servers_reason(api: SmallApi, tmp_path: Path) -> None:
     cluster = Cluster.connect(api.write_kubeconfig(tmp_path, {"token": "good"}), None)
     api.accepts = set()
     with pytest.raises(ApiError, match="Unauthorized"):
@@ -101,6 +101,6 @@ def test_the_token_follows_no_redirect(api, tmp_path):
     with small_api() as other:
         answer = f"HTTP/1.1 302 Found\r\nLocation: ws://127.0.0.1:{other.port}/exec\r\nContent-Length: 0\r\n\r\n"
         api.upsets.append(lambda handler: handler.wfile.write(answer.encode()))
-        with pytest.raises(ApiError, match="opened no stream"):
+        with pytest.raises(ApiError, match="could not open a stream"):
             cluster.exec("shop", "pod", ["tell"])
         assert other.seen == []

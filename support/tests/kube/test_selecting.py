@@ -38,7 +38,7 @@ def test_a_snapshot_finds_what_the_api_server_would(text: str) -> None:
     assert snapshot.list("pods", "shop", text) == live.list("pods", "shop", text)
 
 
-def test_a_snapshot_answers_only_for_what_it_has_listed() -> None:
+def test_a_snapshot_serves_only_the_kinds_that_it_has_listed() -> None:
     api = FakeApi()
     for namespace in ("shop", "other"):
         api.put("pods", "late", namespace)
@@ -48,10 +48,10 @@ def test_a_snapshot_answers_only_for_what_it_has_listed() -> None:
         snapshot.get("pods", "late", "shop")
 
 
-def test_the_selector_of_several_has_the_pods_of_each() -> None:
+def test_a_combined_selector_matches_the_pods_of_each() -> None:
     both = of_all([{"matchLabels": labels} for labels in LABELS[:2]])
-    assert [one for one in LABELS if selects(both, one)] == LABELS[:2]
-    assert [one for one in LABELS if selected(one, as_text(both))] == LABELS[:2]
+    assert [labels for labels in LABELS if selects(both, labels)] == LABELS[:2]
+    assert [labels for labels in LABELS if selected(labels, as_text(both))] == LABELS[:2]
 
 
 def policy(*rules: Json, **spec: object) -> Json:

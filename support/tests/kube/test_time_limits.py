@@ -1,4 +1,4 @@
-"""No call waits for longer than it was told, whatever the other side does: says nothing, or never comes to an end."""
+"""Every call respects its timeout, whether the server sends nothing or never stops sending."""
 
 from __future__ import annotations
 
@@ -31,28 +31,28 @@ def soon() -> Iterator[None]:
     assert time.monotonic() - began < 6  # seconds; a polite end alone may take 3
 
 
-def test_a_server_that_takes_the_connection_and_says_nothing_is_not_waited_for(api: SmallApi, tmp_path: Path) -> None:
+def test_a_server_that_accepts_the_connection_and_sends_nothing_times_out(api: SmallApi, tmp_path: Path) -> None:
     cluster = Cluster.connect(api.write_kubeconfig(tmp_path, {"token": "good"}), None)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         cluster._transport.server = f"http://127.0.0.1:{silent.getsockname()[1]}"  # type: ignore[attr-defined]
-        with soon(), pytest.raises(Unreachable, match="opened no stream"):
+        with soon(), pytest.raises(Unreachable, match="could not open a stream"):
             cluster.exec("shop", "pod", ["tell"], within=0.3)
 
 
-def test_an_answer_without_end_is_given_up(api: SmallApi, tmp_path: Path) -> None:
+def test_an_endless_api_response_times_out(api: SmallApi, tmp_path: Path) -> None:
     cluster = Cluster.connect(api.write_kubeconfig(tmp_path, {"token": "good"}), None)
-    with soon(), pytest.raises(Unreachable, match="to the end"):
+    with soon(), pytest.raises(Unreachable, match="response was incomplete"):
         cluster.proxy("shop", "pod", 80, "GET", "drip", within=0.3)
 
 
-def test_a_page_without_end_is_given_up(api: SmallApi) -> None:
+def test_an_endless_web_page_times_out(api: SmallApi) -> None:
     api.accepts = {""}
     with soon():
         answer = IngressClient("http", f"127.0.0.1:{api.port}", "shop", "run").send("GET", "/drip", within=0.3)
-    assert (answer.status, "had not ended" in answer.error) == (0, True)
+    assert (answer.status, "still incomplete at the timeout" in answer.error) == (0, True)
 
 
-def test_the_janitor_gives_up_a_command_that_goes_on_talking(
+def test_the_janitor_times_out_a_command_with_endless_output(
     api: SmallApi, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(janitor_api, "COMMAND_S", 0.3)

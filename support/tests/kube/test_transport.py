@@ -1,4 +1,4 @@
-"""A far, busy or replaced API server is waited for, and nothing that may have had an effect is done twice."""
+"""Calls tolerate a distant, busy or replaced API server, and never retry a request that may have had an effect."""
 
 import subprocess
 import sys
@@ -74,7 +74,7 @@ def pauses(monkeypatch):
 
 
 @pytest.mark.parametrize("call", ["get", "logs", "review", "create", "exec"])
-def test_a_throttled_call_is_repeated_when_the_server_says(api, cluster, pauses, call):
+def test_a_throttled_call_is_retried_after_retry_after(api, cluster, pauses, call):
     api.upsets += [answering(429, "Retry-After: 2"), answering(429)]
     CALLS[call](cluster)
     assert (pauses, len(api.seen)) == ([2, 1], 3)
@@ -96,7 +96,7 @@ def test_an_evictions_429_and_one_beyond_the_deadline_are_raised(api, cluster, p
 
 
 @pytest.mark.parametrize("status", [429, 503, 302])
-def test_what_a_pod_answers_is_neither_repeated_nor_followed(api, cluster, status):
+def test_a_pods_response_causes_no_retry_or_redirect(api, cluster, status):
     api.upsets += [answering(status, "Retry-After: 1", "Location: /version")]
     assert (CALLS["proxied GET"](cluster), len(api.seen)) == ((status, b"later"), 1)
 
@@ -122,7 +122,7 @@ def test_a_write_that_may_have_been_applied_is_not_repeated(api, cluster, call, 
     assert len(api.seen) == 1
 
 
-def test_a_pods_answer_that_is_cut_short_is_raised(api, cluster):
+def test_a_truncated_response_from_a_pod_raises_an_error(api, cluster):
     api.upsets += [cutting]
     with pytest.raises(CutShort):
         CALLS["proxied GET"](cluster)
@@ -134,7 +134,7 @@ def test_a_server_that_throttles_the_first_call_is_called_busy(api, kubeconfig):
         Cluster.connect(kubeconfig, None)
 
 
-def test_a_far_server_is_announced_and_its_distance_added_to_each_call(api, kubeconfig, monkeypatch, capfd):
+def test_a_slow_server_is_announced_and_its_latency_added_to_each_timeout(api, kubeconfig, monkeypatch, capfd):
     def late(seconds):
         return lambda handler: time.sleep(seconds) or handler._answer(200, {})
 

@@ -47,7 +47,7 @@ def test_only_pods_that_the_workload_owns_are_its_instances(kind: str, own: list
     assert [pod["metadata"]["name"] for pod in found] == own
 
 
-def test_what_has_finished_is_no_instance_and_what_is_leaving_still_is() -> None:
+def test_finished_pods_are_excluded_and_terminating_pods_included() -> None:
     api = FakeApi()
     going = {"deletionTimestamp": "2026-01-01T00:00:00Z"}
     api.put("pods", "till-0", NS, metadata=owned("StatefulSet", "till") | going, status=READY)
@@ -68,7 +68,7 @@ def test_what_has_finished_is_no_instance_and_what_is_leaving_still_is() -> None
         ({"taints": [{"effect": "NoSchedule"}]}, "one", True),
     ],
 )
-def test_a_machine_counts_only_if_instances_can_go_there(spec: dict[str, Any], used: str, counts: bool) -> None:
+def test_only_schedulable_nodes_count(spec: dict[str, Any], used: str, counts: bool) -> None:
     cluster = shop()
     cluster.objects["nodes", None, "one"]["spec"] = spec
     for number in range(3):
@@ -78,7 +78,7 @@ def test_a_machine_counts_only_if_instances_can_go_there(spec: dict[str, Any], u
     assert lacking == ("" if counts else "needs 3 nodes, 2 are ready and neither cordoned nor tainted")
 
 
-def test_a_silent_api_server_is_no_lack_of_metrics() -> None:
+def test_an_unresponsive_api_server_is_not_reported_as_missing_metrics() -> None:
     cluster = MagicMock(get=MagicMock(side_effect=Unreachable(0, "the API server did not answer", "timed out")))
     with pytest.raises(Unreachable):
         Needs(cluster, ExistingProvider([], ""), MagicMock()).lacking(needs(["needs.metrics"]))

@@ -1,4 +1,4 @@
-"""Matchers in the words of the business. Each says, when it does not match, what was seen and why that is wrong."""
+"""Hamcrest matchers that explain a mismatch with a list of complaints: messages that each describe one problem."""
 
 from holdfast.base.matchers.base import ComplaintMatcher, Final, without_complaints
 

@@ -1,4 +1,4 @@
-"""The form that our matchers share: a list of complaints, empty when the promise is kept."""
+"""Matchers built from a function that returns complaints: one message per problem, and none if the promise is kept."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ T = TypeVar("T")
 
 
 class Final(str):
-    """A complaint that waiting cannot mend, such as one about a setting."""
+    """A complaint that waiting cannot fix, such as a wrong setting. It makes `eventually` fail immediately."""
 
     __slots__ = ()
 
@@ -36,10 +36,10 @@ class Final(str):
 
 
 class PlainDescription(StringDescription):
-    """Has hamcrest's own matchers say "was 3, 4" in place of "was <[3, 4]>"."""
+    """A description that makes Hamcrest's matchers say "was 3, 4" instead of "was <[3, 4]>"."""
 
     def append_description_of(self, value: object) -> Description:
-        """A text keeps its quotes, since it may be empty."""
+        """Append a value without Python's brackets. A string keeps its quotes, because it may be empty."""
         if isinstance(value, str) or hasattr(value, "describe_to"):
             return super().append_description_of(value)
         return self.append_text(str(value).lower() if isinstance(value, bool) else format_value(value))
@@ -55,16 +55,19 @@ class ComplaintMatcher(BaseMatcher[T], Generic[T]):
         return not self.complaints(item)
 
     def describe_to(self, description: Description) -> None:
-        """The promise in the reader's words."""
+        """Append the promise, which says what this matcher expects."""
         description.append_text(self._promise)
 
     def describe_mismatch(self, item: T, mismatch_description: Description) -> None:
         """Describe what is wrong, worst first."""
-        mismatch_description.append_text("; ".join(_counted(self.complaints(item))))
+        mismatch_description.append_text("; ".join(_count_duplicates(self.complaints(item))))
 
 
 def without_complaints(promise: str, complaints: Callable[[T], Sequence[str]]) -> ComplaintMatcher[T]:
-    """A matcher from a promise and the function that finds what speaks against it."""
+    """Return a matcher that accepts a value if `complaints(value)` returns no messages.
+
+    `promise` describes the expected state, and is shown when the value does not match.
+    """
     return ComplaintMatcher(promise, complaints)
 
 
@@ -91,14 +94,14 @@ def explain_mismatch(headline: str, matcher: Matcher[T], value: T) -> Explanatio
         complaints = [mismatch(matcher, value)]
     return Explanation(
         headline,
-        observations=_counted(complaints),
+        observations=_count_duplicates(complaints),
         findings=findings_among(complaints),
         blames_settings=starts_with_slow_settings(complaints),
         details=[promised_by(matcher)],
     )
 
 
-def _counted(complaints: Sequence[str]) -> list[str]:
+def _count_duplicates(complaints: Sequence[str]) -> list[str]:
     """Return the text of each complaint once, with a count if it is repeated."""
     counts = Counter(complaint_text(complaint) for complaint in complaints)
     return [text if count == 1 else f"{text} ({count} times)" for text, count in counts.items()]

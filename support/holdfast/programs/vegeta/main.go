@@ -1,5 +1,5 @@
-// Command vegeta asks one address at a planned rate, whatever becomes of earlier requests. It writes a JSON line for
-// each request, in the words in which the suite's observer tells its attempts.
+// Command vegeta sends requests to one URL at a planned rate, without waiting for earlier responses. It writes one
+// JSON line per request, in the format of the observer's journal.
 package main
 
 import (
@@ -16,14 +16,14 @@ import (
 
 type plan struct {
 	Target  vegeta.Target
-	Rate    int      // requests a second
-	Grows   int      // seconds at the beginning in which the rate rises evenly from nothing
-	Seconds int      // of all requests
-	Within  int      // seconds of one request
-	Holds   []string // texts that each answer must have in it
+	Rate    int      // requests per second
+	Grows   int      // seconds of linear ramp-up from zero
+	Seconds int      // total duration
+	Within  int      // timeout of one request, in seconds
+	Holds   []string // texts that each response must contain
 }
 
-// due is when a request is to begin, counted from 1 and from the beginning of all.
+// due returns the scheduled start of a request, relative to the start of the load. The first request has number 1.
 func (load plan) due(number uint64) time.Duration {
 	n, rate, grows := float64(number), float64(load.Rate), float64(load.Grows)
 	seconds := grows/2 + n/rate
@@ -33,7 +33,7 @@ func (load plan) due(number uint64) time.Duration {
 	return time.Duration(seconds * float64(time.Second))
 }
 
-// pacer keeps vegeta to the plan.
+// pacer makes vegeta follow the plan's schedule.
 type pacer struct{ plan }
 
 // Pace says how long to wait for the next request.
@@ -41,7 +41,7 @@ func (load pacer) Pace(elapsed time.Duration, hits uint64) (time.Duration, bool)
 	return max(0, load.due(hits+1)-elapsed), false
 }
 
-// Rate is for reports of vegeta's own, which nobody reads.
+// Rate is required by vegeta's Pacer interface. holdfast does not use it.
 func (load pacer) Rate(time.Duration) float64 { return float64(load.plan.Rate) }
 
 func main() {
@@ -49,42 +49,43 @@ func main() {
 	if err := json.Unmarshal([]byte(os.Getenv("LOAD_PLAN")), &load); err != nil {
 		log.Fatal(err)
 	}
-	targets, kept := vegeta.NewStaticTargeter(load.Target), int64(0) // bytes of an answer, which is read to its end
+	targets := vegeta.NewStaticTargeter(load.Target)
+	maxBody := int64(0) // bytes of each response to keep; the rest is read and discarded
 	if len(load.Holds) > 0 {
-		kept = -1 // all of them
+		maxBody = -1 // no limit
 	}
-	// An entrance that is called by its address chooses the site by the name in the handshake. Whom it trusts is not
-	// the question here.
+	// An ingress that is called by its IP address selects the site by SNI. This test does not check its certificate.
 	name, _, _ := strings.Cut(load.Target.Header.Get("Host"), ":")
 	handshake := vegeta.TLSConfig(&tls.Config{ServerName: name, InsecureSkipVerify: true})
-	attacker := vegeta.NewAttacker(vegeta.Timeout(span(load.Within)), vegeta.MaxBody(kept), handshake)
+	attacker := vegeta.NewAttacker(vegeta.Timeout(duration(load.Within)), vegeta.MaxBody(maxBody), handshake)
 	lines := json.NewEncoder(os.Stdout)
 	began := time.Now()
-	for one := range attacker.Attack(targets, pacer{load}, span(load.Seconds), "") {
+	for result := range attacker.Attack(targets, pacer{load}, duration(load.Seconds), "") {
 		for _, text := range load.Holds {
-			if one.Error == "" && !strings.Contains(string(one.Body), text) {
-				one.Error = "the page was wrong, it did not show " + text
+			if result.Error == "" && !strings.Contains(string(result.Body), text) {
+				result.Error = "the page was wrong, it did not show " + text
 			}
 		}
-		lines.Encode(attempt(one, began.Add(load.due(one.Seq+1))))
+		lines.Encode(attempt(result, began.Add(load.due(result.Seq+1))))
 	}
 }
 
-// attempt has times in seconds of the wall clock. It is ok when the answer, after redirects, is no refusal.
-func attempt(one *vegeta.Result, planned time.Time) map[string]any {
+// attempt returns a request's journal entry, with Unix times. It is "ok" if the response, after redirects, is no error.
+func attempt(result *vegeta.Result, planned time.Time) map[string]any {
 	outcome := "ok"
-	if one.Error != "" {
+	if result.Error != "" {
 		outcome = "fail"
 	}
-	// What stands before the cause of an error differs by request: addresses and ports.
-	causes := strings.Split(one.Error, ": ")
+	// Keep only the root cause: the text before it has addresses and ports, which differ between requests.
+	causes := strings.Split(result.Error, ": ")
 	return map[string]any{
-		"seq": one.Seq, "planned": seconds(planned), "start": seconds(one.Timestamp), "end": seconds(one.End()),
+		"seq": result.Seq, "planned": unixSeconds(planned),
+		"start": unixSeconds(result.Timestamp), "end": unixSeconds(result.End()),
 		"outcome": outcome, "error": causes[len(causes)-1],
-		"status": one.Code, "instance": one.Headers.Get("X-Served-By"),
+		"status": result.Code, "instance": result.Headers.Get("X-Served-By"),
 	}
 }
 
-func span(seconds int) time.Duration { return time.Duration(seconds) * time.Second }
+func duration(seconds int) time.Duration { return time.Duration(seconds) * time.Second }
 
-func seconds(moment time.Time) float64 { return float64(moment.UnixMicro()) / 1e6 }
+func unixSeconds(moment time.Time) float64 { return float64(moment.UnixMicro()) / 1e6 }
