@@ -35,7 +35,7 @@ _QUICK_INJECTION_S = 1.0  # most faults are injected within this time
 
 
 class DeniedMidway(NotAdmitted):
-    """Admission control has denied a fault that had begun, and of which a part may have taken effect."""
+    """Admission control denied an API call after injection had begun, so the fault may be partly in effect."""
 
 
 class Fault(Protocol):
@@ -45,7 +45,7 @@ class Fault(Protocol):
 
     - `pod`, `pods`, `place`, `places`, `machine`: what it hits, which the guards check. See `reach_of`.
     - `unstoppable`: why a stop condition could not end it early.
-    - `corrected_within`: for a fault without `seconds` that the system must correct, when the janitor steps in.
+    - `corrected_within`: seconds for the system to correct a fault that has no duration, before the janitor does.
     """
 
     @property
@@ -96,7 +96,7 @@ class Armed(Protocol):
 
 @runtime_checkable
 class LeavesTraces(Protocol):
-    """A fault whose preparation cannot be taken back."""
+    """A fault whose preparation cannot be undone, such as adding an ephemeral container to a pod."""
 
     def traces(self) -> list[str]:
         """Return a sentence for each thing that the preparation has left in the cluster."""
@@ -104,7 +104,9 @@ class LeavesTraces(Protocol):
 
 @runtime_checkable
 class Disarmed(Protocol):
-    """A fault whose revert takes time, and whose preparation the janitor needs for as long as the intent exists."""
+    """A fault whose preparation is removed only after its record is deleted, because the janitor needs it
+    to revert.
+    """
 
     def disarm(self, cluster: Cluster) -> None:
         """Remove what `arm` has prepared. This must be idempotent."""
@@ -112,7 +114,9 @@ class Disarmed(Protocol):
 
 @runtime_checkable
 class Rehearsed(Protocol):
-    """A fault of several API calls, of which admission control could deny a later one, or the revert."""
+    """A fault that needs a dry run first, because admission control could deny one of its later calls or
+    its revert.
+    """
 
     def rehearse(self, dry: Cluster) -> None:
         """Make the fault's API calls as dry runs, after `precheck`. Raise ApiError if one fails."""
@@ -120,7 +124,7 @@ class Rehearsed(Protocol):
 
 @runtime_checkable
 class Watched(Protocol):
-    """A fault that knows which fields it has set."""
+    """A fault that can detect that another actor, such as a GitOps controller, has reverted it."""
 
     def undone(self, cluster: Cluster) -> list[str]:
         """Return the names of the objects in which another actor has reverted a field that the fault set."""
@@ -130,7 +134,7 @@ class NothingToRevert:
     """Mixin for faults with nothing to revert, such as a deleted pod that its controller replaces."""
 
     __slots__ = ()
-    why = "nothing was lost"
+    why = "there is nothing to revert"
     seconds = 0.0
 
     def remedies(self) -> Sequence[Remedy]:
@@ -166,7 +170,7 @@ class Injection:
     before: str
     after: str
     ended: str
-    # Expiry on the suite's clock; until then only the run itself may revert the fault.
+    # When the fault expires, on the local clock. Until then only the run itself may revert it.
     until: float = field(default=0.0, compare=False, kw_only=True)
     remedies: Sequence[Remedy] = field(default=(), compare=False, kw_only=True)  # as the intent lists them
 
@@ -228,7 +232,7 @@ class FaultRunner:
             for marker in marking:
                 marker.mark(mark_before)  # no verdict is possible without this mark, so an error aborts the fault
             with self._stop.injecting(fault, self._cluster) as cluster:
-                with self._detecting_foreign_revert(fault), admitting(_title(fault)):
+                with self._detecting_foreign_revert(fault), admitting(_describe_fault(fault)):
                     fault.inject(cluster)
                 self._stop.injected(fault)
                 _mark_if_reachable(marking, mark_after)
@@ -302,11 +306,12 @@ class FaultRunner:
         try:
             return fault.precheck(self._cluster)
         except NotFound as error:
-            sentence = f"The fault's target does not exist: {fault.target}."
-            raise unsafe_target(sentence, "List the pods again.") from error
+            message = f"The fault's target does not exist: {fault.target}."
+            raise unsafe_target(message, "It may just have been replaced. Run the scenario again.") from error
 
     def _prepare(self, fault: Fault) -> None:
-        with admitting(_title(fault)):
+        """Do the fault's dry run and its `arm` step, if it has them."""
+        with admitting(_describe_fault(fault)):
             if isinstance(fault, Rehearsed):
                 with only_denials():
                     fault.rehearse(self._cluster.dry())
@@ -314,6 +319,7 @@ class FaultRunner:
                 fault.arm(self._cluster, self._image)
 
     def _make_intent(self, fault: Fault, number: int, original_state: str, duration: float) -> Intent:
+        """Build the record that tells the janitor when and how to revert the fault."""
         return Intent(
             name=intents.name_of(self._run, number, fault.namespace if self._in_worker else ""),
             run=self._run,
@@ -332,6 +338,7 @@ class FaultRunner:
         return replace(remedy, owners=metadata.get("managedFields", []))
 
     def _write_intent(self, fault: Fault, intent: Intent) -> None:
+        """Store the fault's record in the cluster. If admission control denies that, undo the fault's preparation."""
         try:
             with admitting("the record of a fault", NAMESPACE):
                 intents.write(self._cluster, intent)
@@ -342,7 +349,10 @@ class FaultRunner:
     # While the fault is in effect
 
     def _postpone_janitor(self, intent: Intent, injection_s: float) -> None:
-        """Extend the intent of a slow patch. It has no timer and lasts from now, so the janitor would be too early."""
+        """Delay the janitor's revert of a patch by the time that its injection took, if that was slow.
+
+        A patch has no timer of its own, and its duration counts from now, so the janitor would otherwise be too early.
+        """
         if injection_s > _QUICK_INJECTION_S and any(isinstance(remedy, ByPatch) for remedy in intent.remedies):
             intents.postpone(self._cluster, intent, injection_s)
 
@@ -370,6 +380,7 @@ class FaultRunner:
     # Reverting
 
     def _revert(self, fault: Fault, remedies: Sequence[Remedy]) -> None:
+        """Revert the fault, and give the patched fields back to their original field managers."""
         self._stop.revert(fault, self._cluster)
         # The fault of a team's step or plugin restores only the values, so restore the fields' owners here.
         for remedy in remedies:
@@ -377,6 +388,7 @@ class FaultRunner:
                 remedy.apply(self._cluster, values=False)
 
     def _disarm(self, fault: Fault) -> None:
+        """Remove what the fault's `arm` step prepared, if the fault supports that."""
         if isinstance(fault, Disarmed):
             fault.disarm(self._cluster)
 
@@ -402,7 +414,7 @@ def reach_of(fault: Fault) -> Reach:
     return Reach(pods, nodes, fault.seconds, fault.target)
 
 
-def _title(fault: Fault) -> str:
+def _describe_fault(fault: Fault) -> str:
     return f"the fault {fault.kind} at {fault.target}"
 
 
@@ -417,15 +429,17 @@ def _patched_fields(injections: Sequence[Injection]) -> set[tuple[str, str, str]
 
 
 def _mark_if_reachable(markers: Sequence[Marker], name: str) -> None:
+    """Record a named timestamp on each observer, skipping those that are unreachable."""
     for marker in markers:
         with contextlib.suppress(ObserverError):  # the fault itself may have cut this observer off
             marker.mark(name)
 
 
 def _reject_if_reverted(reverted_objects: Sequence[str]) -> None:
+    """Raise Refusal if the list names any object in which another actor has reverted the fault."""
     if reverted_objects:
         raise Refusal(
-            f"Not judged: somebody else has put {reverted_objects[0]} back, as GitOps does.",
+            f"Inconclusive: another actor, such as a GitOps controller, reverted the fault in {reverted_objects[0]}.",
             "Pause GitOps syncing and other changes to the system during a run.",
             ExitCode.IN_THE_WAY,
         )

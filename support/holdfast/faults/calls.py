@@ -16,11 +16,11 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import NotFound
 from holdfast.kube.rbac import Permission
 
-_NOTHING = "none"
+_NO_PLAN = "none"
 
-# Gives the proxy (control port $1) a plan ($3) for a route ($2) if there is one, and tells what it has planned there.
-# A plan for some time ($4) ends by the proxy's own clock, in whole seconds: one more makes it last long enough.
-_PLAN = """
+# Prints the fault plan of a route ($2) from the proxy's control port ($1), after setting it to $3 if that is given.
+# A plan with a duration ($4) expires by the proxy's clock. That counts whole seconds, so one is added.
+_PLAN_SCRIPT = """
 set -eu
 map=${FAULT_PROXY_RUN:-/run/fault-proxy}/faults.map
 ask() { exec 3<> "/dev/tcp/${FAULT_PROXY_ADDRESS:-127.0.0.1}/$1"; echo "$2" >&3; cat <&3; }
@@ -35,14 +35,14 @@ done
 class ProxyFault:
     """Sets a fault `plan` for one route of the proxy, such as "kind=status,arg=503"."""
 
-    proxy: Place  # is not hit itself: the calls are
+    proxy: Place  # the proxy's container, which itself is not harmed
     control: int  # the proxy's control port
     route: str  # the service's name in the proxy
     service: str  # the service's name in messages
     plan: str
     seconds: float
     kind: str = field(default="calls-disturbed", init=False)
-    id: str = field(default_factory=lambda: f"hf-{secrets.token_hex(4)}", init=False)  # of the plan, also in the log
+    id: str = field(default_factory=lambda: f"hf-{secrets.token_hex(4)}", init=False)  # marks calls in the proxy's log
     _uid: str = field(default="", init=False)
 
     @property
@@ -58,37 +58,42 @@ class ProxyFault:
 
     def precheck(self, cluster: Cluster) -> str:
         self._uid = container_state(cluster, self.proxy, must_be_ready=True).uid
-        return "passed on"
+        return "forwarded normally"
 
     def remedies(self) -> Sequence[Remedy]:
         place = self.proxy
-        return [InContainer(place.namespace, place.pod, self._uid, place.container, self._command(_NOTHING))]
+        return [InContainer(place.namespace, place.pod, self._uid, place.container, self._plan_command(_NO_PLAN))]
 
     def inject(self, cluster: Cluster) -> None:
-        self._planned(cluster, f"id={self.id},{self.plan}", f"{self.seconds:.0f}")
+        self._run_plan_command(cluster, f"id={self.id},{self.plan}", f"{self.seconds:.0f}")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The proxy has the plan; which calls it has met is in its log afterwards."""
+        """Wait until the proxy reports the fault plan. Its log later shows which calls were affected."""
         plan = f"id={self.id},{self.plan}"
-        seen(lambda _: self._planned(cluster), equal_to(plan), within, f"{self.target} must be disturbed")
-        return f"planned for {self.target}: {plan}"
+        expectation = f"The proxy must apply the fault to {self.target}"
+        seen(lambda _: self._run_plan_command(cluster), equal_to(plan), within, expectation)
+        return f"the proxy applies this fault to {self.target}: {plan}"
 
     def revert(self, cluster: Cluster) -> None:
-        """Clears the plan; a deleted proxy pod has lost it anyway."""
+        """Clear the fault plan in the proxy. If its pod was deleted, the plan is already gone."""
         with contextlib.suppress(NotFound):
-            self._planned(cluster, _NOTHING)
+            self._run_plan_command(cluster, _NO_PLAN)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         with contextlib.suppress(NotFound):
-            seen(lambda _: self._planned(cluster), equal_to(_NOTHING), within, f"{self.target} must be passed on again")
-        return f"nothing is planned for {self.target}"
+            expectation = f"The proxy must forward {self.target} normally again"
+            seen(lambda _: self._run_plan_command(cluster), equal_to(_NO_PLAN), within, expectation)
+        return f"the proxy no longer applies a fault to {self.target}"
 
-    def _planned(self, cluster: Cluster, plan: str = "", seconds: str = "") -> str:
-        """Sets `plan` if given, and returns the current one."""
-        answer = execute(cluster, self.proxy, self._command(plan, seconds))
-        if answer.code:
-            raise FaultFailed(f"{self.proxy} could not be told about {self.target}: {answer.stderr.strip()}")
-        return answer.stdout.strip()
+    def _run_plan_command(self, cluster: Cluster, plan: str = "", seconds: str = "") -> str:
+        """Return the route's current fault plan in the proxy, after setting it to `plan` if that is given."""
+        result = execute(cluster, self.proxy, self._plan_command(plan, seconds))
+        if result.code:
+            raise FaultFailed(
+                f"could not configure the fault proxy {self.proxy} for {self.target}: {result.stderr.strip()}"
+            )
+        return result.stdout.strip()
 
-    def _command(self, plan: str, seconds: str = "") -> list[str]:
-        return ["bash", "-c", _PLAN, "plan", str(self.control), self.route, plan, seconds]
+    def _plan_command(self, plan: str, seconds: str = "") -> list[str]:
+        """Return the command that sets and prints the route's fault plan inside the proxy's container."""
+        return ["bash", "-c", _PLAN_SCRIPT, "plan", str(self.control), self.route, plan, seconds]

@@ -1,4 +1,4 @@
-"""A fault's change of one part of somebody else's object: how it is recorded, watched and taken back."""
+"""Records, applies, monitors and reverts a fault's change to the spec of one of the team's objects."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from holdfast.kube import ApiError, Json
 from holdfast.kube.admission import admitting, denial, not_admitted
 from holdfast.kube.client import Cluster
 
-Leaves = dict[tuple[str, ...], Any]
-_REVERTING = "this account and the ServiceAccount holdfast/janitor"
+Leaves = dict[tuple[str, ...], Any]  # the values of a nested structure, by path
+_REVERTING_ACCOUNTS = "this account and the ServiceAccount holdfast/janitor"
 
 
 @dataclass(slots=True)
 class Change:
-    """Made in `precheck`, from the object as it is then."""
+    """A change to one key of an object's `spec`. A fault creates it in `precheck`, from the object's current state."""
 
     namespace: str
     kind: str  # as the cluster client calls it, such as deployments
@@ -33,77 +33,111 @@ class Change:
 
     @property
     def original(self) -> Any:
+        """The value of the changed key before the fault."""
         return self.before["spec"][self.part]
 
     @property
     def remedy(self) -> ByPatch:
-        metadata, back = self.before["metadata"], [{"op": "replace", "path": self._path, "value": self.original}]
+        """The instructions with which the janitor restores the original value."""
+        metadata = self.before["metadata"]
+        patch = [{"op": "replace", "path": self._json_pointer, "value": self.original}]
         owners = metadata.get("managedFields", [])
-        return ByPatch(self.namespace, self.kind, self.name, metadata["uid"], back, owners=owners, sets=self.sets)
+        return ByPatch(self.namespace, self.kind, self.name, metadata["uid"], patch, owners=owners, sets=self.sets)
 
-    def make(self, cluster: Cluster, how: Literal["merge", "strategic"] = "merge", subresource: str = "") -> None:
-        """Only the patch response distinguishes a no-op from a change that is reverted at once."""
+    def make(
+        self, cluster: Cluster, patch_type: Literal["merge", "strategic"] = "merge", subresource: str = ""
+    ) -> None:
+        """Patch the object, and record which fields have changed.
+
+        They are read from the response, because a later read could not tell a no-op from a change that was reverted at
+        once.
+        """
         body = {"spec": {self.part: self.sets}}
-        answer = cluster.patch(self.kind, self.name, body, self.namespace, how=how, subresource=subresource)
-        old, new = _leaves(self.original), _leaves(value_at(answer, self._path))
+        response = cluster.patch(self.kind, self.name, body, self.namespace, how=patch_type, subresource=subresource)
+        old, new = _flatten(self.original), _flatten(value_at(response, self._json_pointer))
         self.made = {path: new.get(path) for path in old | new if old.get(path) != new.get(path)}
 
-    def rehearse(self, dry: Cluster, how: Literal["merge", "strategic"] = "merge", subresource: str = "") -> None:
-        """The change and its revert: a policy that is younger than the object may deny the object as it is."""
-        what, sets = f"this change of {self.name}, or its revert", {self.part: self.sets}
-        with admitting(what, whom=_REVERTING):
-            answer = dry.patch(self.kind, self.name, {"spec": sets}, self.namespace, how=how, subresource=subresource)
-            dry.patch(self.kind, self.name, {"spec": {self.part: self.original}}, self.namespace)
-        # Kyverno admits an old violation until a change mends it, as a digest does `:latest`, and then denies it.
-        words = self._denial_if_new(dry, {}) if dry.allowed("create", self.kind, self.namespace) else ""
-        if words and words != self._denial_if_new(dry, sets if subresource else answer["spec"]):
-            raise not_admitted(what, words, whom=_REVERTING)
+    def rehearse(
+        self, dry: Cluster, patch_type: Literal["merge", "strategic"] = "merge", subresource: str = ""
+    ) -> None:
+        """Try the change and its revert as dry runs. Raise NotAdmitted if admission control would deny either.
 
-    def _denial_if_new(self, dry: Cluster, changed: Json) -> str:
-        """Of the object with these parts of its spec. Admission comes before the server finds that it exists."""
+        A policy that is newer than the object may deny the object's original state.
+        """
+        description = f"this change of {self.name}, or its revert"
+        new_spec = {self.part: self.sets}
+        with admitting(description, whom=_REVERTING_ACCOUNTS):
+            response = dry.patch(
+                self.kind, self.name, {"spec": new_spec}, self.namespace, how=patch_type, subresource=subresource
+            )
+            dry.patch(self.kind, self.name, {"spec": {self.part: self.original}}, self.namespace)
+        # Kyverno tolerates an existing violation, such as `:latest`, until a change fixes it. Then a revert is denied.
+        if not dry.allowed("create", self.kind, self.namespace):
+            return
+        original_denial = self._denial_on_create(dry, {})
+        if original_denial:
+            changed_spec = new_spec if subresource else response["spec"]
+            if original_denial != self._denial_on_create(dry, changed_spec):
+                raise not_admitted(description, original_denial, whom=_REVERTING_ACCOUNTS)
+
+    def _denial_on_create(self, dry: Cluster, spec_overrides: Json) -> str:
+        """Return the message with which admission control would deny creating this object, or "" if it would not.
+
+        This works for an existing object, because admission runs before the API server notices the duplicate.
+        """
         metadata = {
-            key: one for key, one in self.before["metadata"].items() if key in ("name", "labels", "annotations")
+            key: value for key, value in self.before["metadata"].items() if key in ("name", "labels", "annotations")
         }
         try:
-            dry.create(self.kind, {"metadata": metadata, "spec": self.before["spec"] | changed}, self.namespace)
+            dry.create(self.kind, {"metadata": metadata, "spec": self.before["spec"] | spec_overrides}, self.namespace)
         except ApiError as error:
             return denial(error)
         return ""
 
     def read(self, cluster: Cluster) -> Json:
+        """Fetch the current state of the changed object."""
         return cluster.get(self.kind, self.name, self.namespace)
 
     def is_in(self, replica_set: Json, cluster: Cluster) -> bool:
-        """Whether a ReplicaSet has something of the change that its Deployment does not have."""
-        return bool(self._left_in(replica_set).keys() - self._left_in(self.read(cluster)).keys())
+        """Return whether a ReplicaSet still has values from the fault that its Deployment no longer has."""
+        return bool(
+            self._fields_with_fault_values(replica_set).keys()
+            - self._fields_with_fault_values(self.read(cluster)).keys()
+        )
 
-    def _left_in(self, body: Json) -> Leaves:
-        """The changed fields that this object, or a ReplicaSet of it, has as the fault set them."""
-        now = _leaves(value_at(body, self._path))
-        return {path: value for path, value in (self.made or {}).items() if now.get(path) == value}
+    def _fields_with_fault_values(self, body: Json) -> Leaves:
+        """Return the fields of the object, or of one of its ReplicaSets, that still have the fault's values."""
+        current = _flatten(value_at(body, self._json_pointer))
+        return {path: value for path, value in (self.made or {}).items() if current.get(path) == value}
 
     def is_undone(self, body: Json) -> bool:
-        """Whether any field has lost the value that the fault gave it."""
-        return bool(self.made) and self._left_in(body) != self.made
+        """Return whether any field of the object has lost the value that the fault gave it."""
+        return bool(self.made) and self._fields_with_fault_values(body) != self.made
 
     def revert(self, cluster: Cluster) -> None:
-        """Idempotent. What another manager has changed meanwhile stays."""
+        """Restore the original values, keeping what other field managers have changed since. This is idempotent."""
         self.remedy.apply(cluster)
 
     @property
-    def _path(self) -> str:
+    def _json_pointer(self) -> str:
         return f"/spec/{self.part}"
 
 
 def undone(changes: Iterable[Change], cluster: Cluster) -> list[str]:
-    """The names of the objects whose change somebody else has taken back, also in part."""
-    return [one.name for one in changes if one.is_undone(one.read(cluster))]
+    """Return the names of the objects in which another actor has fully or partly reverted the change."""
+    return [change.name for change in changes if change.is_undone(change.read(cluster))]
 
 
-def _leaves(value: Any, path: tuple[str, ...] = ()) -> Leaves:
-    """Containers, variables and the like go by their names; any other list is one value."""
-    if isinstance(value, list) and value and all(isinstance(one, dict) and "name" in one for one in value):
-        value = {one["name"]: one for one in value}
+def _flatten(value: Any, path: tuple[str, ...] = ()) -> Leaves:
+    """Flatten a nested JSON value into a mapping from paths to values.
+
+    Lists of named items, such as containers, are keyed by name. Any other list counts as a single value.
+    """
+    if isinstance(value, list) and value and all(isinstance(item, dict) and "name" in item for item in value):
+        value = {item["name"]: item for item in value}
     if not isinstance(value, dict):
         return {path: value}
-    return {below: leaf for key, one in value.items() for below, leaf in _leaves(one, (*path, key)).items()}
+    fields: Leaves = {}
+    for key, child in value.items():
+        fields.update(_flatten(child, (*path, key)))
+    return fields

@@ -1,4 +1,4 @@
-"""Drains a node as an upgrade does: cordons it, and asks for each eviction until it is granted."""
+"""Drains a node as an upgrade does: cordons it, and retries each eviction until it succeeds."""
 
 from __future__ import annotations
 
@@ -30,16 +30,16 @@ from holdfast.kube.workloads import is_finished, is_schedulable
 from holdfast.observer.install import NAMESPACE, RESTRICTED
 from holdfast.profiles import Profile
 
-_ACCOUNT = "uncordon"
-_AGAIN_S = 2.0  # seconds between two requests for an eviction that was refused
-_LIFT_S = 10.0
-_TRIES = 5  # of a cordon that other writes to the node overtake
+_SERVICE_ACCOUNT = "uncordon"
+_AGAIN_S = 2.0
+_UNCORDON_TIMEOUT_S = 10.0
+_CORDON_ATTEMPTS = 5  # the patch can conflict with other writes to the node
 
 Named = tuple[str, str]  # namespace and name
 
 
 def rights_of(namespace: str | None) -> list[Permission]:
-    """To evict the pods of this namespace, or of all."""
+    """Return the RBAC permissions for a drain that evicts the pods of a namespace, or of all if it is None."""
     return [
         *(Permission(verb, "nodes") for verb in ("get", "patch")),
         Permission("list", "pods", namespace),
@@ -49,42 +49,50 @@ def rights_of(namespace: str | None) -> list[Permission]:
 
 
 def why_no_drain(cluster: Cluster, profile: Profile) -> str:
-    """Why no node may be drained; empty when one may."""
-    if told := profile.lacking("evict") or profile.lacking("destructive"):
-        return told
-    rights = rights_of(None if profile.allow.drain else profile.cluster.namespace)
-    if why := why_not_allowed(rights, profile.allow):
-        return why
-    if missing := lacking(cluster, rights):
-        return f"for a drain this account may not {missing[0]}: `holdfast rights` prints the roles to grant"
+    """Return why the profile or the account's RBAC permissions rule out a drain, or "" if they allow it."""
+    if limitation := profile.lacking("evict") or profile.lacking("destructive"):
+        return limitation
+    permissions = rights_of(None if profile.allow.drain else profile.cluster.namespace)
+    if missing_opt_in := why_not_allowed(permissions, profile.allow):
+        return missing_opt_in
+    if missing := lacking(cluster, permissions):
+        return f"this account may not {missing[0]}, which a drain needs: `holdfast rights` prints the roles to grant"
     return ""
 
 
 def account() -> list[Json]:
-    """The ServiceAccount of the Job that uncordons, with its role."""
+    """Return the manifests of the ServiceAccount and RBAC objects for the Job that uncordons the node."""
     return list(yaml.safe_load_all((Path(__file__).parent / "manifests/uncordon.yaml").read_text(encoding="utf-8")))
 
 
-def to_evict(cluster: Cluster, node: str, namespace: str, own: Collection[str], *, everybody: bool) -> list[Json]:
-    """The `own` pods on a node; with `everybody`, all that a controller would make anew, but for holdfast's."""
+def to_evict(
+    cluster: Cluster, node: str, namespace: str, system_pods: Collection[str], *, everybody: bool
+) -> list[Json]:
+    """Return the pods that a drain of the node evicts: those in `namespace` that `system_pods` names.
 
-    def is_meant(pod: Json) -> bool:
+    With `everybody`, also return every other pod that a controller would recreate, except holdfast's own.
+    """
+
+    def should_evict(pod: Json) -> bool:
         metadata = pod["metadata"]
-        controllers = {one["kind"] for one in metadata.get("ownerReferences", []) if one.get("controller")}
+        controllers = {owner["kind"] for owner in metadata.get("ownerReferences", []) if owner.get("controller")}
         if is_finished(pod) or controllers & {"DaemonSet", "Node"}:  # Node: a static pod
             return False
-        home = metadata.get("namespace", namespace)
-        return (home == namespace and metadata["name"] in own) or (
-            everybody and bool(controllers) and home != NAMESPACE
-        )
+        pod_namespace = metadata.get("namespace", namespace)
+        if pod_namespace == namespace and metadata["name"] in system_pods:
+            return True
+        return everybody and bool(controllers) and pod_namespace != NAMESPACE
 
     pods = cluster.list("pods", None if everybody else namespace, fields=f"spec.nodeName={node}")
-    return [pod for pod in pods if pod["spec"].get("nodeName") == node and is_meant(pod)]
+    return [pod for pod in pods if pod["spec"].get("nodeName") == node and should_evict(pod)]
 
 
 @dataclass
 class NodeDrained:
-    """For at most `seconds`. `pods` are the system's own on the node; `everybody`: other teams' pods go, too."""
+    """Cordons a node for at most `seconds`, and evicts `pods`, which belong to the system under test.
+
+    With `everybody`, it evicts the pods of other teams too.
+    """
 
     settings: JobSettings
     machine: str
@@ -93,13 +101,13 @@ class NodeDrained:
     seconds: float
     everybody: bool = False
     kind: str = field(default="node-drained", init=False)
-    refused: dict[Named, ApiError] = field(default_factory=dict, init=False)  # the last answer, of those that stay
-    emptied: float = field(default=0.0, init=False)  # when the last own pod was seen gone, on the suite's clock
-    vanished: bool = field(default=False, init=False)  # whether the node was seen to be deleted or replaced
-    _uid: str = field(default="", init=False)  # of the node
-    _left: dict[Named, str] = field(default_factory=dict, init=False)  # -> uid
-    _granted: set[Named] = field(default_factory=set, init=False)
-    _over: threading.Event = field(default_factory=threading.Event, init=False, compare=False)
+    refused: dict[Named, ApiError] = field(default_factory=dict, init=False)  # the latest error of each failed eviction
+    emptied: float = field(default=0.0, init=False)  # when the last of `pods` was gone, on the local clock
+    vanished: bool = field(default=False, init=False)  # whether the node was deleted or replaced
+    _node_uid: str = field(default="", init=False)
+    _left: dict[Named, str] = field(default_factory=dict, init=False)
+    _evicted: set[Named] = field(default_factory=set, init=False)
+    _reverting: threading.Event = field(default_factory=threading.Event, init=False, compare=False)
     _job: ArmedJob = field(init=False)
 
     def __post_init__(self) -> None:
@@ -107,14 +115,16 @@ class NodeDrained:
 
     @property
     def target(self) -> str:
-        return f"node {self.machine} with {self.namespace}/{', '.join(self.pods)}{' and all else' * self.everybody}"
+        others = " and all else" if self.everybody else ""
+        return f"node {self.machine} with {self.namespace}/{', '.join(self.pods)}{others}"
 
     @property
     def staying(self) -> list[Named]:
-        """The pods that are still there, of any team."""
+        """The namespace and name of each pod, of any team, that has yet to leave the node."""
         return sorted(self._left.copy())
 
     def is_own(self, pod: Named) -> bool:
+        """Return whether a (namespace, name) pair is a pod of the system under test."""
         return pod[0] == self.namespace and pod[1] in self.pods
 
     def rights(self) -> Sequence[Permission]:
@@ -122,21 +132,25 @@ class NodeDrained:
 
     def precheck(self, cluster: Cluster) -> str:
         node = cluster.get("nodes", self.machine)
-        self._uid = node["metadata"].get("uid", "")
+        self._node_uid = node["metadata"].get("uid", "")
         if not is_schedulable(node):
-            sentence = f"The node {self.machine} is not ready already, or cordoned."
-            raise unsafe_target(sentence, "Wait until it is Ready and schedulable: kubectl get nodes")
-        found = to_evict(cluster, self.machine, self.namespace, self.pods, everybody=self.everybody)
-        self._left = {(one["metadata"]["namespace"], one["metadata"]["name"]): one["metadata"]["uid"] for one in found}
+            message = f"The node {self.machine} is already NotReady or cordoned."
+            raise unsafe_target(message, "Wait until it is Ready and schedulable: kubectl get nodes")
+        pods = to_evict(cluster, self.machine, self.namespace, self.pods, everybody=self.everybody)
+        self._left = {(pod["metadata"]["namespace"], pod["metadata"]["name"]): pod["metadata"]["uid"] for pod in pods}
         if not any(map(self.is_own, self._left)):
-            raise Skipped(f"a drain leaves {', '.join(self.pods)} alone, as it does every pod of a DaemonSet")
-        return f"schedulable, with {', '.join('/'.join(one) for one in self.staying)}"
+            raise Skipped(f"a drain would not evict {', '.join(self.pods)}: it skips the pods of a DaemonSet")
+        names = ", ".join("/".join(pod) for pod in self.staying)
+        return f"schedulable, with {names}"
 
     def remedies(self) -> Sequence[Remedy]:
         return [self._job.remedy]
 
     def rehearse(self, dry: Cluster) -> None:
-        """Another team's pod that may not be evicted only stays."""
+        """Try the cordon and the eviction of the system's pods as dry runs.
+
+        Other teams' pods are not tried, because one that cannot be evicted simply stays on the node.
+        """
         with only_denials():
             dry.patch("nodes", self.machine, cordoning(dry.get("nodes", self.machine), self._job.name))
         for name in self.pods:
@@ -144,14 +158,15 @@ class NodeDrained:
                 dry.evict(name, self.namespace)
 
     def job(self) -> Json:
-        """The Job that uncordons."""
-        return self._job.body(*self._orders())
+        """Return the manifest of the Job that uncordons the node if the run does not."""
+        return self._job.body(*self._job_parameters())
 
-    def _orders(self) -> tuple[Json, Json, Json]:
-        elsewhere = {"matchFields": [{"key": "metadata.name", "operator": "NotIn", "values": [self.machine]}]}
-        preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": elsewhere}]}
+    def _job_parameters(self) -> tuple[Json, Json, Json]:
+        """Return the uncordon Job's program arguments, pod spec fields and container security context."""
+        other_nodes = {"matchFields": [{"key": "metadata.name", "operator": "NotIn", "values": [self.machine]}]}
+        preferred = {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 100, "preference": other_nodes}]}
         pod = {
-            "serviceAccountName": _ACCOUNT,
+            "serviceAccountName": _SERVICE_ACCOUNT,
             "securityContext": self.settings.source.security(),
             "nodeSelector": {"kubernetes.io/os": "linux"},
             "affinity": {"nodeAffinity": preferred},
@@ -159,103 +174,119 @@ class NodeDrained:
         return {"node": self.machine, "seconds": self.seconds}, pod, RESTRICTED
 
     def arm(self, cluster: Cluster, image: str) -> None:
+        """Start the Job that will uncordon the node even if this run dies."""
         del image
-        if may_do_anything(cluster):  # any other account has it from `holdfast rights`
+        if may_do_anything(cluster):  # for other accounts, an administrator applies these from `holdfast rights`
             for body in account():
                 apply_owned(cluster, body)
         try:
-            self._job.start(cluster, *self._orders())
+            self._job.start(cluster, *self._job_parameters())
         except BaseException as error:
-            with contextlib.suppress(ApiError):  # then it gives up by itself
+            with contextlib.suppress(ApiError):  # a Job that cannot be deleted times out by itself
                 self._job.remove(cluster)
             if isinstance(error, Skipped):
-                raise Skipped(error.explanation.prefixed("nothing could be armed to lift the cordon: ")) from error
+                prefix = "the Job that would uncordon the node could not be started: "
+                raise Skipped(error.explanation.prefixed(prefix)) from error
             raise
 
     def inject(self, cluster: Cluster) -> None:
-        """The evictions go on beside the scenario."""
+        """Cordon the node and request the evictions. Refused ones are retried in a background thread."""
         self._cordon(cluster)
-        ends = SYSTEM_CLOCK.now() + self.seconds
-        self._ask(cluster)
-        threading.Thread(target=self._keep_asking, args=(cluster, ends), name="drain", daemon=True).start()
+        deadline = SYSTEM_CLOCK.now() + self.seconds
+        self._request_evictions(cluster)
+        threading.Thread(target=self._retry_evictions, args=(cluster, deadline), name="drain", daemon=True).start()
 
     def _cordon(self, cluster: Cluster) -> None:
-        for _ in range(_TRIES):
+        """Cordon the node, retrying on write conflicts. Raise FaultFailed if it is already cordoned."""
+        for _ in range(_CORDON_ATTEMPTS):
             node = cluster.get("nodes", self.machine)
-            if node["spec"].get("unschedulable"):  # while the Job was armed
-                raise FaultFailed(f"somebody else has cordoned the node {self.machine} meanwhile")
+            if node["spec"].get("unschedulable"):
+                raise FaultFailed(f"somebody else cordoned the node {self.machine} while the drain was being prepared")
             with contextlib.suppress(Conflict):
                 cluster.patch("nodes", self.machine, cordoning(node, self._job.name))
                 return
-        raise FaultFailed(f"the node {self.machine} was changed by others each time that it was to be cordoned")
+        raise FaultFailed(f"could not cordon the node {self.machine}: every attempt conflicted with another update")
 
     @property
     def is_over(self) -> bool:
-        return self._over.is_set()
+        """Whether the revert has begun, so that no more evictions are requested."""
+        return self._reverting.is_set()
 
     def node(self, cluster: Cluster) -> Json | None:
-        """The node of that name, if there is one; notes when it is not the one that was chosen. Raises ApiError."""
-        found = find(cluster, "nodes", self.machine) or None
-        if found is None or self._uid not in ("", found["metadata"].get("uid")):
-            self.vanished = True
-        return found
+        """Fetch the drained node, or None if it is gone. Set `vanished` if it was deleted or replaced.
 
-    def _lifting(self, cluster: Cluster) -> Json | None:
+        Raise ApiError if it cannot be read.
+        """
+        node = find(cluster, "nodes", self.machine) or None
+        if node is None or self._node_uid not in ("", node["metadata"].get("uid")):
+            self.vanished = True
+        return node
+
+    def _uncordon_patch(self, cluster: Cluster) -> Json | None:
+        """Return the patch that uncordons the node, or None if it is gone or no longer has this fault's cordon."""
         node = self.node(cluster)
         return lifting(node, self._job.name) if node else None
 
-    def _keep_asking(self, cluster: Cluster, ends: float) -> None:
-        asked = SYSTEM_CLOCK.now()
-        while self._left and not self._over.wait(_AGAIN_S / 4) and SYSTEM_CLOCK.now() < ends:
+    def _retry_evictions(self, cluster: Cluster, deadline: float) -> None:
+        """Retry the evictions until all pods are gone, the fault is reverted or the deadline has passed."""
+        last_request = SYSTEM_CLOCK.now()
+        while self._left and not self._reverting.wait(_AGAIN_S / 4) and SYSTEM_CLOCK.now() < deadline:
             with contextlib.suppress(ApiError, Stopped):  # after a stop condition, `revert` follows at once
-                self._look(cluster)
-                if SYSTEM_CLOCK.now() - asked >= _AGAIN_S:
-                    asked = SYSTEM_CLOCK.now()
-                    if not self._lifting(cluster):  # by `holdfast halt`, or the node is gone
+                self._refresh_remaining_pods(cluster)
+                if SYSTEM_CLOCK.now() - last_request >= _AGAIN_S:
+                    last_request = SYSTEM_CLOCK.now()
+                    if not self._uncordon_patch(cluster):  # `holdfast halt` has uncordoned the node, or it is gone
                         return
-                    self._ask(cluster)
+                    self._request_evictions(cluster)
 
-    def _look(self, cluster: Cluster) -> None:
-        there = cluster.list("pods", None if self.everybody else self.namespace, fields=f"spec.nodeName={self.machine}")
-        uids = {pod["metadata"]["uid"] for pod in there}
+    def _refresh_remaining_pods(self, cluster: Cluster) -> None:
+        """Update which pods are still on the node, and record when the last of the system's pods has left."""
+        pods = cluster.list("pods", None if self.everybody else self.namespace, fields=f"spec.nodeName={self.machine}")
+        uids = {pod["metadata"]["uid"] for pod in pods}
         self._left = {pod: uid for pod, uid in self._left.items() if uid in uids}
         if not (self.emptied or any(map(self.is_own, self._left))):
             self.emptied = SYSTEM_CLOCK.now()
 
-    def _ask(self, cluster: Cluster) -> None:
-        for pod in (one for one in self.staying if one not in self._granted):
-            if self._over.is_set():
+    def _request_evictions(self, cluster: Cluster) -> None:
+        """Request the eviction of each remaining pod that is not yet evicted, and record the outcome."""
+        for pod in self.staying:
+            if pod in self._evicted:
+                continue
+            namespace, name = pod
+            if self._reverting.is_set():
                 return
             try:
                 with contextlib.suppress(NotFound):
-                    cluster.evict(pod[1], pod[0], self._left[pod])
+                    cluster.evict(name, namespace, self._left[pod])
             except ApiError as error:
                 self.refused[pod] = error
             else:
-                self._granted.add(pod)
+                self._evicted.add(pod)
                 self.refused.pop(pod, None)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         del within
         if not cluster.get("nodes", self.machine)["spec"].get("unschedulable"):
             raise FaultFailed(f"the node {self.machine} is schedulable although it was cordoned")
-        granted, refused = (", ".join(name for _, name in sorted(one.copy())) for one in (self._granted, self.refused))
-        return f"{self.machine} is cordoned; evicted: {granted or 'none'}; refused at first: {refused or 'none'}"
+        # Copy both collections, because the background thread changes them.
+        evicted = ", ".join(name for _, name in sorted(self._evicted.copy())) or "none"
+        refused = ", ".join(name for _, name in sorted(self.refused.copy())) or "none"
+        return f"{self.machine} is cordoned; evicted: {evicted}; refused at first: {refused}"
 
     def revert(self, cluster: Cluster) -> None:
-        """Thread-safe. A cordon of somebody else stays."""
-        self._over.set()
+        """Stop evicting and uncordon the node, unless the cordon is somebody else's. This is thread-safe."""
+        self._reverting.set()
 
-        def lift(_: Deadline) -> bool:
-            if patch := self._lifting(cluster):
+        def uncordon(_: Deadline) -> bool:
+            if patch := self._uncordon_patch(cluster):
                 cluster.patch("nodes", self.machine, patch)
             return True
 
-        seen(lift, equal_to(True), _LIFT_S, f"The node {self.machine} must be uncordoned")
+        seen(uncordon, equal_to(True), _UNCORDON_TIMEOUT_S, f"The node {self.machine} must be uncordoned")
         self._job.remove(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         del within
-        if self._lifting(cluster):
+        if self._uncordon_patch(cluster):
             raise FaultFailed(f"the node {self.machine} is still cordoned")
-        return f"the cordon of {self.machine} is lifted"
+        return f"holdfast's cordon of {self.machine} is removed"

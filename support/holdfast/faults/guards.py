@@ -1,4 +1,4 @@
-"""Safety checks before any fault. Each refusal is one sentence and a remedy."""
+"""Safety checks that run before every fault. A failed check raises Refusal with a reason and a remedy."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
+from itertools import chain
 
 from holdfast.base.errors import ExitCode, Refusal, Skipped, unsafe_target
 from holdfast.faults import intents
@@ -29,10 +30,10 @@ from holdfast.observer.placement import CONTROL_PLANE
 from holdfast.profiles.differences import Allow
 
 LONGEST_S = 600.0  # longest fault: twice what any shipped scenario needs
-_MOST_OPEN = 4  # concurrent faults of one run; no shipped scenario needs more
-_AT_ONCE = 8  # concurrent questions: the sooner the last is answered, the fresher the first is at the fault
+_MAX_ACTIVE_FAULTS = 4  # concurrent faults of one run; no shipped scenario needs more
+_CONCURRENT_CHECKS = 8  # the sooner the last check finishes, the fresher the result of the first is at injection
 RUSH = "rush"  # the fault kind of generated load
-_WORKLOADS = ("deployments", "statefulsets")
+_WORKLOAD_KINDS = ("deployments", "statefulsets")
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,7 +43,7 @@ class Reach:
     pods: Sequence[tuple[str, str]] = ()  # namespace and name
     machines: Sequence[str] = ()
     seconds: float = 0.0
-    target: str = ""  # in words
+    target: str = ""  # a description for messages
 
 
 _BOOKKEEPING = (
@@ -69,88 +70,98 @@ class Guards:
     _protected: tuple[str, ...] = field(default=("default", NAMESPACE), repr=False)
 
     def check(
-        self, namespace: str, rights: Sequence[Permission], *, alongside: bool = False, reach: Reach | None = None
+        self, namespace: str, permissions: Sequence[Permission], *, alongside: bool = False, reach: Reach | None = None
     ) -> None:
-        """Raises Refusal unless a fault in this namespace (empty: of a node) is allowed now.
+        """Raise Refusal unless a fault is allowed in this namespace now. The namespace is empty for a node fault.
 
-        `alongside` allows a second fault of the same run, and a degraded system. Raises Skipped without a consent
-        that these permissions need.
+        `alongside` allows a second fault of the same run, and a degraded system. Raise Skipped if the fault's
+        permissions need an opt-in that the profile lacks.
         """
-        if why := why_not_allowed(rights, self.allow):
-            raise Skipped(why)
+        if missing_opt_in := why_not_allowed(permissions, self.allow):
+            raise Skipped(missing_opt_in)
         try:
-            self._ask(namespace, rights, alongside, reach or Reach())
+            self._run_checks(namespace, permissions, alongside, reach or Reach())
         except ApiError as error:
             raise Refusal(
                 f"The safety checks could not be completed ({error}).",
-                "Grant the account this RBAC permission, or wait until the API server answers.",
+                "Grant the account this RBAC permission, or wait until the API server responds.",
                 ExitCode.MISSING_RIGHT if error.status in (401, 403) else ExitCode.UNSAFE_TARGET,
             ) from error
 
     def check_place(self, namespace: str) -> None:
-        """The checks that must pass before even the janitor is installed."""
+        """Raise Refusal unless faults may be injected and recorded in this cluster and namespace.
+
+        These checks must pass before even the janitor is installed.
+        """
         try:
-            self._right_cluster()
-            self._right_namespace(namespace)
-            self._rights(_BOOKKEEPING)
+            self._check_cluster()
+            self._check_namespace(namespace)
+            self._check_permissions(_BOOKKEEPING)
         except ApiError as error:
             raise unsafe_target(f"The cluster and namespace could not be verified ({error}).", "") from error
 
-    def _ask(self, namespace: str, rights: Sequence[Permission], alongside: bool, reach: Reach) -> None:
-        self._right_cluster()
-        for one in dict.fromkeys([namespace, *(place for place, _ in reach.pods)]):
-            if one:
-                self._right_namespace(one)
-        self._bounded(reach)
-        home = namespace or self.system  # what is on a node is looked at where the system lives
-        with ThreadPoolExecutor(_AT_ONCE) as pool:
+    def _run_checks(self, namespace: str, permissions: Sequence[Permission], alongside: bool, reach: Reach) -> None:
+        """Run every safety check for a fault, and raise the Refusal of the first that fails."""
+        self._check_cluster()
+        pod_namespaces = [pod_namespace for pod_namespace, _ in reach.pods]
+        for affected_namespace in dict.fromkeys([namespace, *pod_namespaces]):
+            if affected_namespace:
+                self._check_namespace(affected_namespace)
+        self._check_duration_and_duplicates(reach)
+        system_namespace = namespace or self.system  # a node fault has no namespace
+        with ThreadPoolExecutor(_CONCURRENT_CHECKS) as pool:
 
-            def demand(*checks: Callable[[], object]) -> None:
-                """All at once; the first in this order that refuses is told."""
+            def run_concurrently(*checks: Callable[[], object]) -> None:
+                """Run the checks in parallel. If several fail, raise the error of the first in argument order."""
                 list(pool.map(lambda check: check(), checks))
 
-            asked = {word: pool.submit(instances, self.cluster, home, part) for word, part in self.parts.items()}
-            demand(
-                lambda: self._rights([*_BOOKKEEPING, *rights]),
-                lambda: self._nothing_open(namespace, alongside, reach),
-                lambda: self._janitor_ready(alongside),
+            pod_futures = {
+                name: pool.submit(instances, self.cluster, system_namespace, part) for name, part in self.parts.items()
+            }
+            run_concurrently(
+                lambda: self._check_permissions([*_BOOKKEEPING, *permissions]),
+                lambda: self._check_active_faults(namespace, alongside, reach),
+                lambda: self._check_janitor(alongside),
             )
-            own = {word: pods.result() for word, pods in asked.items()}
-            hit = _hit(own, reach) if reach.pods or not reach.target else own
-            demand(
-                lambda: self._no_terminating_claims(home),
-                lambda: self._nothing_paused(home, list(hit)),
-                lambda: self._not_cordoned([pod for pods in hit.values() for pod in pods]),
-                lambda: self._healthy(namespace, own) if namespace and not alongside else None,
+            pods_by_part = {name: future.result() for name, future in pod_futures.items()}
+            # A fault that has a target but names no pods may hit any of them.
+            targeted = _targeted_pods_by_part(pods_by_part, reach) if reach.pods or not reach.target else pods_by_part
+            run_concurrently(
+                lambda: self._reject_terminating_claims(system_namespace),
+                lambda: self._reject_paused_deployments(system_namespace, list(targeted)),
+                lambda: self._reject_cordoned_nodes(list(chain.from_iterable(targeted.values()))),
+                lambda: self._check_system_health(namespace, pods_by_part) if namespace and not alongside else None,
             )
-        self._blast_radius(reach, own)
+        self._check_blast_radius(reach, pods_by_part)
 
-    def _right_cluster(self) -> None:
+    def _check_cluster(self) -> None:
+        """Raise Refusal unless the kubeconfig context and the cluster's fingerprint match the profile."""
         if self.context and self.cluster.context != self.context:
             raise Refusal(
-                f"The profile allows faults under the context {self.context} only, this is {self.cluster.context}.",
-                f"Choose it with HOLDFAST_CONTEXT={self.context}, or name this one in the profile (cluster.context).",
+                f"The profile allows faults only in the context {self.context}, but this is {self.cluster.context}.",
+                f"Set HOLDFAST_CONTEXT={self.context}, or change cluster.context in the profile.",
                 ExitCode.WRONG_CONTEXT,
             )
         if not self.fingerprint:
             return
-        found = self.cluster.get("namespaces", "kube-system")["metadata"]["uid"]
-        if found != self.fingerprint:
+        uid = self.cluster.get("namespaces", "kube-system")["metadata"]["uid"]
+        if uid != self.fingerprint:
             raise unsafe_target(
-                f"This is another cluster than the profile was written for (its kube-system has uid {found}).",
+                f"This is not the cluster that the profile was written for (its kube-system has uid {uid}).",
                 "Check the kubeconfig, or correct cluster.fingerprint in the profile.",
             )
 
-    def _right_namespace(self, namespace: str) -> None:
+    def _check_namespace(self, namespace: str) -> None:
+        """Raise Refusal unless this is the profile's namespace, is not protected, and has the opt-in label."""
         if namespace in self._protected or namespace.startswith("kube-"):
             raise unsafe_target(
-                f"Nothing is ever broken in the namespace {namespace}.",
-                "Let the system under test live in a namespace of its own.",
+                f"holdfast never injects faults in the namespace {namespace}.",
+                "Deploy the system under test in a namespace of its own.",
             )
         if self.system and namespace != self.system:
             raise unsafe_target(
-                f"The system under test lives in {self.system}, not in {namespace}.",
-                "Correct cluster.namespace in the profile, or leave the other namespace alone.",
+                f"The fault targets the namespace {namespace}, but the system under test is in {self.system}.",
+                "Correct cluster.namespace in the profile, or choose a target in that namespace.",
             )
         label, _, value = self.opt_in.partition("=")
         try:
@@ -158,54 +169,64 @@ class Guards:
         except NotFound as error:
             raise unsafe_target(
                 f"There is no namespace {namespace}.",
-                "Deliver the system first, or correct cluster.namespace in the profile.",
+                "Deploy the system first, or correct cluster.namespace in the profile.",
             ) from error
         if "deletionTimestamp" in body["metadata"]:
-            raise unsafe_target(f"The namespace {namespace} is being removed.", "Deliver the system first.")
+            raise unsafe_target(f"The namespace {namespace} is being removed.", "Deploy the system first.")
         if not label or body["metadata"].get("labels", {}).get(label) != value:
             raise unsafe_target(
-                f"The namespace {namespace} has not agreed to faults.",
+                f"The namespace {namespace} has not opted in to faults.",
                 f"If it is meant for tests: kubectl label namespace {namespace} {self.opt_in}",
             )
 
-    def _rights(self, rights: Sequence[Permission]) -> None:
-        missing = lacking(self.cluster, rights)
+    def _check_permissions(self, permissions: Sequence[Permission]) -> None:
+        """Raise Refusal if the account lacks any of these RBAC permissions."""
+        missing = lacking(self.cluster, permissions)
         if missing:
             raise Refusal(
-                f"This account may not {', '.join(str(right) for right in missing)}.",
-                "Grant it (`holdfast rights` prints what the suite needs), or run nothing that breaks things.",
+                f"This account may not {', '.join(str(permission) for permission in missing)}.",
+                "Grant the RBAC permissions that `holdfast rights` prints, or run only scenarios without faults.",
                 ExitCode.MISSING_RIGHT,
             )
 
-    def _bounded(self, reach: Reach) -> None:
-        """Limits the duration, and rejects duplicate targets."""
+    def _check_duration_and_duplicates(self, reach: Reach) -> None:
+        """Raise Refusal if the fault's duration is out of range, or if it lists a pod twice."""
         if not (math.isfinite(reach.seconds) and 0 <= reach.seconds <= LONGEST_S):
             raise unsafe_target(
                 f"A fault of {reach.seconds:g} s at {reach.target} is not allowed.",
-                f"Let it end after {LONGEST_S:g} s at most.",
+                f"Use a duration of at most {LONGEST_S:g} s.",
             )
         if (reach.machines or len(reach.pods) > 1) and len(set(reach.pods)) != len(reach.pods):
-            raise unsafe_target(f"An instance is named twice in {reach.target}.", "Name each of them once.")
+            raise unsafe_target(f"A pod is named twice in the fault's target, {reach.target}.", "Name each pod once.")
 
-    def _nothing_open(self, namespace: str, alongside: bool, reach: Reach) -> None:
-        """A fault of a node, which has no namespace, meets all others."""
-        found = intents.read_all(self.cluster)
-        found = [one for one in found if not (namespace and intents.is_elsewhere(one, self.run, namespace))]
-        for intent in found:
-            if alongside and intent.run == self.run and not (reach.target and intent.target == reach.target):
+    def _check_active_faults(self, namespace: str, alongside: bool, reach: Reach) -> None:
+        """Raise Refusal if an active fault conflicts with the new one, or if too many are active.
+
+        A node fault has no namespace, so it conflicts with the faults in every namespace.
+        """
+        active = intents.read_all(self.cluster)
+        if namespace:
+            active = [intent for intent in active if not intents.is_elsewhere(intent, self.run, namespace)]
+        for intent in active:
+            same_target = reach.target and intent.target == reach.target
+            if alongside and intent.run == self.run and not same_target:
                 continue
             raise Refusal(
-                f"A fault is still open: {intent.kind} at {intent.target}, of run {intent.run}.",
+                f"Another fault is still active: {intent.kind} at {intent.target}, from run {intent.run}.",
                 "Wait until it is over, or end it now: holdfast halt",
                 ExitCode.IN_THE_WAY,
             )
         # Stepped load counts as one fault, however many steps it has.
-        count = len({intent.kind if intent.kind == RUSH else intent.name for intent in found})
-        if count >= _MOST_OPEN:
-            raise Refusal(f"{count} faults are open already.", "End some of them first.", ExitCode.IN_THE_WAY)
+        count = len({intent.kind if intent.kind == RUSH else intent.name for intent in active})
+        if count >= _MAX_ACTIVE_FAULTS:
+            raise Refusal(
+                f"{count} faults are already active, and no more are allowed at once.",
+                "End some of them first.",
+                ExitCode.IN_THE_WAY,
+            )
 
-    def _janitor_ready(self, alongside: bool) -> None:
-        """The janitor must be able to revert the fault if this process dies."""
+    def _check_janitor(self, alongside: bool) -> None:
+        """Raise Refusal unless the janitor could revert the fault if this process died."""
         if not self.watched:
             return
         try:
@@ -219,140 +240,172 @@ class Guards:
         if not ready and not alongside:
             raise unsafe_target(
                 "The janitor, which reverts the faults of a dead run, is not ready.",
-                f"Look at it first: kubectl -n {NAMESPACE} describe deployment {janitor}",
+                f"Find out why: kubectl -n {NAMESPACE} describe deployment {janitor}",
             )
 
-    def _no_terminating_claims(self, namespace: str) -> None:
-        """A terminating PVC is deleted, with its data, as soon as its pod ends."""
+    def _reject_terminating_claims(self, namespace: str) -> None:
+        """Raise Refusal if a pod uses a terminating PVC, which is deleted with its data as soon as the pod ends."""
         claims = self.cluster.list("persistentvolumeclaims", namespace)
-        going = {body["metadata"]["name"] for body in claims if "deletionTimestamp" in body["metadata"]}
-        pods = self.cluster.list("pods", namespace) if going else ()
-        for pod in (pod for pod in pods if not is_finished(pod)):  # no fault ends one that has ended
-            for claim in going.intersection(claims_of(pod).values()):
+        terminating = {body["metadata"]["name"] for body in claims if "deletionTimestamp" in body["metadata"]}
+        pods = self.cluster.list("pods", namespace) if terminating else ()
+        for pod in pods:
+            if is_finished(pod):  # a fault cannot affect it any more
+                continue
+            for claim in terminating.intersection(claims_of(pod).values()):
                 raise unsafe_target(
-                    f"The claim {claim} is being removed: its data would go with the pod {pod['metadata']['name']}.",
-                    f"Save the data and make a new claim for it: kubectl -n {namespace} describe pvc {claim}",
+                    f"The PVC {claim} is being deleted: its data would be lost "
+                    f"as soon as the pod {pod['metadata']['name']} ends.",
+                    f"Back up the data and move it to a new PVC. See: kubectl -n {namespace} describe pvc {claim}",
                 )
 
-    def _nothing_paused(self, namespace: str, words: Sequence[str]) -> None:
-        names = {name for word in words for name in self.parts[word].names}
-        for body in self.cluster.list("deployments", namespace) if names else ():
+    def _reject_paused_deployments(self, namespace: str, part_names: Sequence[str]) -> None:
+        """Raise Refusal if a Deployment of one of these parts of the profile is paused."""
+        names: set[str] = set()
+        for part_name in part_names:
+            names.update(self.parts[part_name].names)
+        if not names:
+            return
+        for body in self.cluster.list("deployments", namespace):
             if body["metadata"]["name"] in names:
                 refuse_paused(body, namespace)
 
-    def _not_cordoned(self, pods: Sequence[Json]) -> None:
-        """A pod lost on a cordoned node may stay Pending: it cannot return there, and may fit nowhere else."""
+    def _reject_cordoned_nodes(self, pods: Sequence[Json]) -> None:
+        """Raise Refusal if one of the pods is on a cordoned node, because its replacement may fit nowhere else."""
         nodes = self.cluster.list("nodes") if pods else ()
         cordoned = {node["metadata"]["name"] for node in nodes if node.get("spec", {}).get("unschedulable")}
         for pod in pods:
-            machine = pod.get("spec", {}).get("nodeName")
-            if machine in cordoned:
+            node_name = pod.get("spec", {}).get("nodeName")
+            if node_name in cordoned:
                 raise unsafe_target(
-                    f"The node {machine} is cordoned, so {pod['metadata']['name']} might not come back.",
-                    f"End its maintenance first: kubectl uncordon {machine}",
+                    f"The node {node_name} is cordoned, so {pod['metadata']['name']} might not come back.",
+                    f"End its maintenance first: kubectl uncordon {node_name}",
                 )
 
-    def _healthy(self, namespace: str, own: Mapping[str, Sequence[Json]]) -> None:
-        """The system must be healthy, or earlier damage would be attributed to this fault.
+    def _check_system_health(self, namespace: str, pods_by_part: Mapping[str, Sequence[Json]]) -> None:
+        """Raise Refusal unless all pods and workloads that the profile names are ready.
 
-        Other workloads in the namespace are ignored.
+        Otherwise earlier damage would be attributed to this fault. Other workloads in the namespace are ignored.
         """
-        if self.parts and not any(own.values()):
-            raise unsafe_target(f"There is nothing in {namespace}.", "Deliver the system first.")
-        for pod in (pod for pods in own.values() for pod in pods if not is_ready(pod)):
-            name, leaving = pod["metadata"]["name"], "deletionTimestamp" in pod["metadata"]
+        if self.parts and not any(pods_by_part.values()):
+            raise unsafe_target(f"The profile's workloads have no pods in {namespace}.", "Deploy the system first.")
+        for pod in chain.from_iterable(pods_by_part.values()):
+            if is_ready(pod):
+                continue
+            name = pod["metadata"]["name"]
+            if "deletionTimestamp" in pod["metadata"]:
+                raise unsafe_target(
+                    f"The pod {name} in {namespace} is still terminating.",
+                    f"Wait until it is gone: kubectl -n {namespace} wait --for=delete pod/{name}",
+                )
             raise unsafe_target(
-                f"The pod {name} in {namespace} is {'still on its way out' if leaving else 'not ready already'}.",
-                f"Wait until it is gone: kubectl -n {namespace} wait --for=delete pod/{name}"
-                if leaving
-                else f"Look at it first: kubectl -n {namespace} describe pod {name}",
+                f"The pod {name} in {namespace} is not ready, even before the fault.",
+                f"Find out why: kubectl -n {namespace} describe pod {name}",
             )
-        names = {name for part in self.parts.values() for name in part.names}
-        for kind in _WORKLOADS:
+        names: set[str] = set()
+        for part in self.parts.values():
+            names.update(part.names)
+        for kind in _WORKLOAD_KINDS:
             for workload in self.cluster.list(kind, namespace):
                 if workload["metadata"]["name"] in names:
-                    self._complete(kind, workload, namespace)
+                    self._check_workload_ready(kind, workload, namespace)
 
-    def _complete(self, kind: str, workload: Json, namespace: str) -> None:
-        """Refuses a workload with missing replicas or an unobserved spec change."""
-        wanted, status = workload.get("spec", {}).get("replicas", 1), workload.get("status", {})
-        behind = status.get("observedGeneration", 0) < workload["metadata"].get("generation", 0)
-        if status.get("readyReplicas", 0) < wanted or behind:
+    def _check_workload_ready(self, kind: str, workload: Json, namespace: str) -> None:
+        """Raise Refusal if a workload lacks ready replicas, or its controller has not yet observed its latest spec."""
+        desired = workload.get("spec", {}).get("replicas", 1)
+        status = workload.get("status", {})
+        ready = status.get("readyReplicas", 0)
+        change_pending = status.get("observedGeneration", 0) < workload["metadata"].get("generation", 0)
+        if ready < desired or change_pending:
             name = workload["metadata"]["name"]
+            suffix = ", and a change is under way" if change_pending else ""
             raise unsafe_target(
-                f"{name} in {namespace} has {status.get('readyReplicas', 0)} of {wanted} replicas"
-                f"{', and a change is under way' if behind else ''}.",
-                f"Look at it first: kubectl -n {namespace} describe {kind} {name}",
+                f"{name} in {namespace} has {ready} of {desired} replicas ready{suffix}.",
+                f"Find out why: kubectl -n {namespace} describe {kind} {name}",
             )
 
-    def _blast_radius(self, reach: Reach, own: Mapping[str, Sequence[Json]]) -> None:
-        """Only pods of the profile's workloads may be hit, and all pods of one only if `destructive`."""
+    def _check_blast_radius(self, reach: Reach, pods_by_part: Mapping[str, Sequence[Json]]) -> None:
+        """Raise Refusal if the fault hits more than the profile allows.
+
+        It may hit only pods of the profile's workloads. A node, or all pods of a workload, also need `destructive`.
+        """
         if reach.machines and not self.destructive:
             raise unsafe_target(
                 f"The profile does not allow node faults ({', '.join(reach.machines)}).",
-                "Leave out lacks.destructive in the profile where the cluster is for tests.",
+                "If this is a test cluster, remove lacks.destructive from the profile.",
             )
         if reach.target and not (reach.machines or reach.pods or self.destructive):
             raise unsafe_target(
-                f"The fault names no pods: {reach.target}; and the profile forbids destructive faults.",
-                "Leave out lacks.destructive in the profile where the system is for tests.",
+                f"The fault at {reach.target} names no pods, so it counts as destructive, which the profile forbids.",
+                "If this is a test system, remove lacks.destructive from the profile.",
             )
-        known = {pod["metadata"]["name"] for pods in own.values() for pod in pods}
-        for namespace, name in reach.pods if self.parts else ():
-            if name not in known:
-                self._refuse_foreign_pod(namespace, name)
-        for word in () if self.destructive else _hit(own, reach):
-            if not any(self._is_stable(pod) and not _is_hit(pod, reach) for pod in own[word]):
+        system_pods = {pod["metadata"]["name"] for pod in chain.from_iterable(pods_by_part.values())}
+        if self.parts:
+            for namespace, name in reach.pods:
+                if name not in system_pods:
+                    self._reject_foreign_pod(namespace, name)
+        if self.destructive:
+            return
+        for part_name in _targeted_pods_by_part(pods_by_part, reach):
+            if not any(self._is_stable(pod) and not _is_targeted(pod, reach) for pod in pods_by_part[part_name]):
                 raise unsafe_target(
-                    f"Nothing of the part {word} would be left, and the profile does not allow that.",
-                    "Leave out lacks.destructive in the profile where the system is for tests.",
+                    f"The fault would leave {part_name} without a healthy pod, and the profile does not allow that.",
+                    "If this is a test system, remove lacks.destructive from the profile.",
                 )
 
     def _is_stable(self, pod: Json) -> bool:
-        """A crash-looping pod is Ready for moments only, and does not count."""
-        return is_ready(pod) and all(one.until <= self.cluster.now() for one in crash_looping(pod["status"]))
+        """Return whether the pod is Ready and not in a crash loop, in which it would be Ready only for moments."""
+        return is_ready(pod) and all(
+            crash_loop.until <= self.cluster.now() for crash_loop in crash_looping(pod["status"])
+        )
 
-    def _refuse_foreign_pod(self, namespace: str, name: str) -> None:
+    def _reject_foreign_pod(self, namespace: str, name: str) -> None:
+        """Raise Refusal for a target pod outside the profile's workloads, saying whether it exists at all."""
         try:
             self.cluster.get("pods", name, namespace)
         except NotFound as error:
-            raise unsafe_target(f"There is no pod {name} in {namespace}.", "List the pods again.") from error
+            raise unsafe_target(
+                f"There is no pod {name} in {namespace}.", "It may just have been replaced. Run the scenario again."
+            ) from error
         raise unsafe_target(
-            f"The pod {name} in {namespace} belongs to no part of the system.",
-            "Name its workload in the profile, or leave the pod alone.",
+            f"The pod {name} in {namespace} belongs to none of the profile's workloads.",
+            "Add its workload to the profile, or target another pod.",
         )
 
 
-def _hit(own: Mapping[str, Sequence[Json]], reach: Reach) -> dict[str, list[Json]]:
-    found = {word: [pod for pod in pods if _is_hit(pod, reach)] for word, pods in own.items()}
-    return {word: pods for word, pods in found.items() if pods}
+def _targeted_pods_by_part(pods_by_part: Mapping[str, Sequence[Json]], reach: Reach) -> dict[str, list[Json]]:
+    """Return the pods that the fault targets, by part of the profile. Parts without any are omitted."""
+    targeted: dict[str, list[Json]] = {}
+    for part_name, pods in pods_by_part.items():
+        if targeted_pods := [pod for pod in pods if _is_targeted(pod, reach)]:
+            targeted[part_name] = targeted_pods
+    return targeted
 
 
-def _is_hit(pod: Json, reach: Reach) -> bool:
+def _is_targeted(pod: Json, reach: Reach) -> bool:
     return pod["metadata"]["name"] in {name for _, name in reach.pods}
 
 
 def refuse_paused(deployment: Json, namespace: str) -> None:
-    """Raises Refusal for a paused Deployment, which would never roll out a change."""
+    """Raise Refusal if the Deployment is paused, because it would never roll out a change."""
     name = deployment["metadata"]["name"]
     if deployment["spec"].get("paused"):
         raise unsafe_target(f"{name} is paused.", f"Resume it: kubectl -n {namespace} rollout resume deployment/{name}")
 
 
-def refuse_control_plane(cluster: Cluster, machine: str) -> None:
-    """Raises Refusal unless a node exists, is Ready, carries no control plane, and is not the last one."""
+def refuse_control_plane(cluster: Cluster, node_name: str) -> None:
+    """Raise Refusal unless the node exists, is not a control plane node, and all nodes are Ready and schedulable."""
     nodes = {node["metadata"]["name"]: node for node in cluster.list("nodes")}
-    remedy = f"There are {', '.join(sorted(nodes))}."
-    if machine not in nodes:
-        raise unsafe_target(f"There is no node {machine}.", remedy)
-    if CONTROL_PLANE in nodes[machine]["metadata"].get("labels", {}):
+    remedy = f"Choose one of the cluster's nodes: {', '.join(sorted(nodes))}."
+    if node_name not in nodes:
+        raise unsafe_target(f"There is no node {node_name}.", remedy)
+    if CONTROL_PLANE in nodes[node_name]["metadata"].get("labels", {}):
         raise unsafe_target(
-            f"The node {machine} carries the control plane: with it gone, nothing could be observed or reverted.",
-            "Move what is to be hit to another node first.",
+            f"The node {node_name} runs the control plane: if it failed, nothing could be observed or reverted.",
+            "Move the target pods to another node first.",
         )
-    away = [name for name, node in nodes.items() if not is_schedulable(node)]
-    if away:
+    unavailable = [name for name, node in nodes.items() if not is_schedulable(node)]
+    if unavailable:
         raise unsafe_target(
-            f"The node {away[0]} is not ready already, or cordoned.",
+            f"The node {unavailable[0]} is already NotReady or cordoned.",
             "Wait until all nodes are Ready and schedulable: kubectl get nodes",
         )

@@ -24,78 +24,91 @@ from holdfast.kube.client import Cluster
 from holdfast.kube.errors import ApiError
 from holdfast.kube.lookups import uid_of
 
-_COMMAND_S = 10.0  # seconds for one command in a container
-_OBSERVED_S = 1.0  # until a controller knows its restored template, and makes no more pods of the other
-_REMOVAL_S = 60.0  # until the pods and claims of a copy are gone
-_ENDS = ("power_on", "reconnect", "unfreeze")  # NodeFaults methods that an intent may name
+_COMMAND_TIMEOUT_S = 10.0
+_CONTROLLER_DELAY_S = 1.0  # time for a controller to see its restored template and stop creating defective pods
+_REMOVAL_TIMEOUT_S = 60.0  # for the pods and PVCs of a restored backup
+_NODE_REVERT_METHODS = ("power_on", "reconnect", "unfreeze")  # NodeFaults methods that an intent may name
 
 
 def halt(cluster: Cluster, platform: ClusterProvider, only: Sequence[Intent] | None = None) -> list[str]:
-    """Reverts all open faults, or `only` those; returns a line for each. Only a failed revert keeps its intent."""
-    chosen = intents.read_all(cluster) if only is None else only
-    return [_revert(cluster, platform.node_faults, one) for one in sorted(chosen, key=lambda one: last_first(one.name))]
+    """Revert all active faults, or those in `only`, and return one line of output for each.
+
+    A fault's record is deleted unless its revert fails.
+    """
+    selected = intents.read_all(cluster) if only is None else only
+    latest_first = sorted(selected, key=lambda intent: last_first(intent.name))
+    return [_revert_fault(cluster, platform.node_faults, intent) for intent in latest_first]
 
 
-def _revert(cluster: Cluster, node_faults: NodeFaults | None, intent: Intent) -> str:
-    what = f"{intent.kind} at {intent.target} (run {intent.run})"
+def _revert_fault(cluster: Cluster, node_faults: NodeFaults | None, intent: Intent) -> str:
+    """Revert one recorded fault, delete its record on success, and return a line that describes the outcome."""
+    title = f"{intent.kind} at {intent.target} (run {intent.run})"
     try:
-        done = [_apply(cluster, node_faults, remedy) for remedy in intent.remedies]
+        results = [_apply_remedy(cluster, node_faults, remedy) for remedy in intent.remedies]
     except (ApiError, Refusal, OSError) as error:
-        return f"{what}: could not be ended: {error}"
-    left = [sentence for ok, sentence in done if not ok]
-    if left:
-        return f"{what}: {'; '.join(left)}"
+        return f"{title}: could not be ended: {error}"
+    failures = [message for succeeded, message in results if not succeeded]
+    if failures:
+        return f"{title}: {'; '.join(failures)}"
     intents.remove(cluster, intent.name)
-    for removal in (one for one in intent.remedies if isinstance(one, ByRemoval)):
-        removal.release(cluster)
-    return f"{what}: {'; '.join(sentence for _, sentence in done) or 'nothing to revert'}"
+    for remedy in intent.remedies:
+        if isinstance(remedy, ByRemoval):
+            remedy.release(cluster)
+    summary = "; ".join(message for _, message in results) or "nothing to revert"
+    return f"{title}: {summary}"
 
 
-def _apply(cluster: Cluster, node_faults: NodeFaults | None, remedy: Remedy) -> tuple[bool, str]:
+def _apply_remedy(cluster: Cluster, node_faults: NodeFaults | None, remedy: Remedy) -> tuple[bool, str]:
+    """Carry out one step of a fault's revert. Return whether it succeeded, and a message."""
     if isinstance(remedy, ByItself):
         return True, remedy.why
     if isinstance(remedy, ByPlatform):
-        if node_faults is None or remedy.end not in _ENDS:
-            return False, f"this platform has no command {remedy.end} for {remedy.machine}"
+        if node_faults is None or remedy.end not in _NODE_REVERT_METHODS:
+            return False, f"this cluster's provider cannot run {remedy.end} for the node {remedy.machine}"
         getattr(node_faults, remedy.end)(remedy.machine)
         return True, f"{remedy.end} {remedy.machine}"
     if isinstance(remedy, ByPatch):
-        return _patch(cluster, remedy)
+        return _restore_object(cluster, remedy)
     if isinstance(remedy, ByRemoval):
-        return _remove(cluster, remedy)
+        return _remove_restored_copy(cluster, remedy)
     if isinstance(remedy, ByJob):
         cluster.delete("jobs", remedy.name, remedy.namespace)
-        return True, f"the Job {remedy.name} is deleted, and ends it as it stops"
+        return True, f"deleted the Job {remedy.name}, which reverts the fault as it terminates"
     if isinstance(remedy, ByDeletion):
-        SYSTEM_CLOCK.sleep(_OBSERVED_S)
+        SYSTEM_CLOCK.sleep(_CONTROLLER_DELAY_S)
         remedy.apply(cluster)
-        return True, f"the defective pods with {remedy.among or remedy.labels} are deleted"
-    return _command(cluster, remedy)
+        return True, f"deleted the defective pods with the labels {remedy.among or remedy.labels}"
+    return _run_revert_command(cluster, remedy)
 
 
-def _remove(cluster: Cluster, remedy: ByRemoval) -> tuple[bool, str]:
-    deadline = Deadline(_REMOVAL_S)
-    while left := remedy.sweep(cluster):
+def _remove_restored_copy(cluster: Cluster, remedy: ByRemoval) -> tuple[bool, str]:
+    """Delete the objects of a restored backup and wait for that. Return whether they are gone, and a message."""
+    deadline = Deadline(_REMOVAL_TIMEOUT_S)
+    while remaining := remedy.sweep(cluster):
         if deadline.over:
-            return False, f"still in {remedy.namespace}: {', '.join(left)}"
-        SYSTEM_CLOCK.sleep(_OBSERVED_S)
-    return True, f"nothing of it is left in {remedy.namespace}"
+            return False, f"not yet deleted from {remedy.namespace}: {', '.join(remaining)}"
+        SYSTEM_CLOCK.sleep(_CONTROLLER_DELAY_S)
+    return True, f"deleted the restored copy from {remedy.namespace}"
 
 
-def _command(cluster: Cluster, remedy: InContainer) -> tuple[bool, str]:
-    found = uid_of(cluster, "pods", remedy.pod, remedy.namespace)
-    if remedy.uid and found != remedy.uid:
-        return True, f"pod {remedy.pod} was replaced meanwhile"
-    if not found:
-        return False, f"pod {remedy.pod} is missing, and the fault outlives it"
-    answer = cluster.exec(remedy.namespace, remedy.pod, remedy.command, container=remedy.container, within=_COMMAND_S)
-    if answer.code:
-        return False, f"the command in {remedy.pod} ended with {answer.code}: {answer.stderr.strip()}"
-    return True, f"{remedy.pod} goes on"
+def _run_revert_command(cluster: Cluster, remedy: InContainer) -> tuple[bool, str]:
+    """Run the revert command in its container. Return whether the fault is over, and a message."""
+    uid = uid_of(cluster, "pods", remedy.pod, remedy.namespace)
+    if remedy.uid and uid != remedy.uid:
+        return True, f"pod {remedy.pod} was replaced, so there is nothing to revert"
+    if not uid:
+        return False, f"pod {remedy.pod} is missing, and the fault cannot be reverted until it is back"
+    result = cluster.exec(
+        remedy.namespace, remedy.pod, remedy.command, container=remedy.container, within=_COMMAND_TIMEOUT_S
+    )
+    if result.code:
+        return False, f"the revert command in {remedy.pod} exited with code {result.code}: {result.stderr.strip()}"
+    return True, f"reverted in the pod {remedy.pod}"
 
 
-def _patch(cluster: Cluster, remedy: ByPatch) -> tuple[bool, str]:
+def _restore_object(cluster: Cluster, remedy: ByPatch) -> tuple[bool, str]:
+    """Restore a patched object, unless it was replaced. Return True and a message."""
     if uid_of(cluster, remedy.kind, remedy.name, remedy.namespace) != remedy.uid:
-        return True, f"{remedy.kind} {remedy.name} was replaced meanwhile"
+        return True, f"{remedy.kind} {remedy.name} was replaced, so there is nothing to revert"
     remedy.apply(cluster)
-    return True, f"{remedy.kind} {remedy.name} is as it was"
+    return True, f"restored {remedy.kind} {remedy.name}"

@@ -1,6 +1,6 @@
 """Recent faults, so that the restarts they caused are not blamed on the system later.
 
-Unlike intents, these entries stay for a day, in a ConfigMap in the suite's namespace. Each names its run until that run
+Unlike intents, these entries stay for a day, in a ConfigMap in holdfast's namespace. Each names its run until that run
 has cleaned up, so that a later run can remove what a dead one left.
 """
 
@@ -17,8 +17,8 @@ from holdfast.observer.install import NAMESPACE
 
 __all__ = ["Span", "ended_well", "remember", "spans", "unfinished_runs"]
 
-_BEFORE_S = 30.0  # tolerated clock skew between nodes
-_AFTER_S = 180.0  # how long after a fault a restart may still be its effect: full recovery and a margin
+_CLOCK_SKEW_S = 30.0  # tolerated clock skew between nodes
+_AFTERMATH_S = 180.0  # how long after a fault a restart may still be its effect: full recovery and a margin
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,24 +29,24 @@ class Span:
     end: float
 
     def covers(self, moment: datetime) -> bool:
-        """Whether the fault may have caused a termination at that moment."""
-        return self.begin - _BEFORE_S <= moment.timestamp() <= self.end + _AFTER_S
+        """Return whether the fault may have caused a container to terminate at that moment."""
+        return self.begin - _CLOCK_SKEW_S <= moment.timestamp() <= self.end + _AFTERMATH_S
 
 
 def spans(cluster: Cluster) -> Sequence[Span]:
-    """The faults of the last day."""
-    lengths = {float(key): json.loads(text)["seconds"] for key, text in (entries(cluster) or {}).items()}
-    return [Span(begin, begin + float(seconds)) for begin, seconds in lengths.items() if seconds is not None]
+    """Return the time spans of the faults that were injected in the last day."""
+    durations = {float(key): json.loads(text)["seconds"] for key, text in (entries(cluster) or {}).items()}
+    return [Span(begin, begin + float(seconds)) for begin, seconds in durations.items() if seconds is not None]
 
 
 def ended_well(cluster: Cluster, run: str) -> None:
-    """Notes that a run has cleaned up after itself."""
-    told = {key: json.loads(text) for key, text in (entries(cluster) or {}).items()}
-    notes = {key: json.dumps({**note, "run": ""}) for key, note in told.items() if note.get("run") == run}
-    if notes:
-        cluster.patch("configmaps", CONFIG_MAP, {"data": notes}, NAMESPACE)
+    """Record in the fault history that a run has cleaned up after itself."""
+    records = {key: json.loads(text) for key, text in (entries(cluster) or {}).items()}
+    updates = {key: json.dumps({**record, "run": ""}) for key, record in records.items() if record.get("run") == run}
+    if updates:
+        cluster.patch("configmaps", CONFIG_MAP, {"data": updates}, NAMESPACE)
 
 
 def unfinished_runs(cluster: Cluster) -> set[str]:
-    """Runs of the last day that have not cleaned up, whether dead or still running."""
+    """Return the ids of the last day's runs that have not cleaned up, whether they are dead or still running."""
     return {str(json.loads(text).get("run", "")) for text in (entries(cluster) or {}).values()} - {""}

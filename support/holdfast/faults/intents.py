@@ -22,14 +22,14 @@ from holdfast.observer.install import NAMESPACE, OLD_JANITOR
 
 INTENT = "holdfast.dev/intent"
 RUN = "holdfast.dev/run"
-LABELS = INTENT  # with any value
+LABELS = INTENT  # a selector that matches any value of the label
 
 
 @dataclass(frozen=True, slots=True)
 class InContainer:
-    """Reverted by a command in a container, unless the pod has been replaced.
+    """A revert step that runs a command in a container, unless the pod has been replaced.
 
-    With an empty uid any pod of that name will do: the fault outlives the pod, as a full volume does.
+    With an empty `uid` it runs in any pod of that name, for faults that outlive the pod, such as a full volume.
     """
 
     namespace: str
@@ -39,33 +39,36 @@ class InContainer:
     command: Sequence[str]
 
     def data(self) -> Json:
+        """Return this revert step as it is stored in the fault's record."""
         return {"by": "command", **asdict(self)}
 
 
 @dataclass(frozen=True, slots=True)
 class ByPlatform:
-    """Reverted by the cluster provider, which has set a timer for that before the fault."""
+    """A revert step that the cluster provider carries out. It has set a timer for that before the fault."""
 
     end: str  # a method of the platform's node faults: power_on, reconnect, unfreeze
     machine: str
 
     def data(self) -> Json:
+        """Return this revert step as it is stored in the fault's record."""
         return {"by": "platform", "end": self.end, "machine": self.machine}
 
 
 @dataclass(frozen=True, slots=True)
 class ByItself:
-    """Nothing to revert: the system replaces what was lost."""
+    """A placeholder for a fault that needs no revert. `why` gives the reason."""
 
     why: str
 
     def data(self) -> Json:
+        """Return this revert step as it is stored in the fault's record."""
         return {"by": "itself", "why": self.why}
 
 
 @dataclass(frozen=True, slots=True)
 class ByPatch:
-    """Reverted by a JSON patch, unless the object has been replaced; its fields then return to their managers."""
+    """A revert step that restores an object's values and field managers, unless the object has been replaced."""
 
     namespace: str
     kind: str  # as the cluster client calls it, such as deployments
@@ -74,25 +77,31 @@ class ByPatch:
     patch: Sequence[Json]  # a JSON patch
     # The object's managedFields before the fault; FaultRunner reads them if the fault has not.
     owners: Sequence[Json] | None = field(default=None, kw_only=True)
-    sets: Any = field(default=None, kw_only=True)  # what the fault asks for at the patch's path
+    sets: Any = field(default=None, kw_only=True)  # the value that the fault writes at the patch's path
 
     def is_done(self, cluster: Cluster) -> bool:
-        """Whether the object is in its original state already. Raises ApiError."""
+        """Fetch the object, and return whether it already has its original values. May raise ApiError."""
         body = cluster.get(self.kind, self.name, self.namespace)
-        as_before = all(restoring.value_at(body, one["path"]) == one.get("value") for one in self.patch)
-        return as_before and bool(body["metadata"]["uid"] == self.uid)
+        has_original_values = all(
+            restoring.value_at(body, operation["path"]) == operation.get("value") for operation in self.patch
+        )
+        return has_original_values and bool(body["metadata"]["uid"] == self.uid)
 
     def is_restored(self, body: Json) -> bool:
-        """Whether this object has no value left that `apply` would take back."""
+        """Return whether the given object has no value left that `apply` would revert."""
         return not restoring.values_back(body, asdict(self))
 
     def apply(self, cluster: Cluster, *, values: bool = True) -> None:
-        """Without `values`, only hands the fields back. Idempotent. Raises ApiError."""
+        """Restore the object's values and field managers, or only the managers if `values` is false.
+
+        This is idempotent, and may raise ApiError.
+        """
 
         def read() -> Json | None:
             return find(cluster, self.kind, self.name, self.namespace) or None
 
         def write(patch: list[Json]) -> str:
+            """Send the JSON patch. Return the message of a conflict, or "" on success."""
             try:
                 cluster.patch(self.kind, self.name, patch, self.namespace, how="json")
             except Conflict as error:
@@ -103,67 +112,78 @@ class ByPatch:
             raise Conflict(409, "Conflict", problem)
 
     def data(self) -> Json:
+        """Return this revert step as it is stored in the fault's record."""
         return {"by": "patch", **asdict(self), "path": kind_of(self.kind).path(self.namespace, self.name)}
 
 
 @dataclass(frozen=True, slots=True)
 class ByDeletion:
-    """Reverted by deleting the pods that the fault has brought, after the remedies before it."""
+    """A revert step that deletes the defective pods of a rollout, after earlier steps have restored the template."""
 
     namespace: str
     labels: str
-    marks: Sequence[str] = field(default=(), kw_only=True)  # values that only the spec of such a pod has
-    # A selector in place of `labels`. Earlier releases know no marks, and delete every pod that `labels` selects.
+    marks: Sequence[str] = field(default=(), kw_only=True)  # values that occur only in the spec of a defective pod
+    # A selector that overrides `labels`. Earlier releases ignore `marks`, and delete every pod that `labels` selects.
     among: str = field(default="", kw_only=True)
 
     def pods(self, cluster: Cluster) -> list[Json]:
+        """List the defective pods that the fault has created."""
         selected = cluster.list("pods", self.namespace, self.among or self.labels)
         return [pod for pod in selected if restoring.is_defective(pod, asdict(self))]
 
     def apply(self, cluster: Cluster) -> None:
+        """Delete the defective pods that are not already terminating."""
         for pod in self.pods(cluster):
-            if "deletionTimestamp" not in pod["metadata"]:  # else its name may be its successor's by now
+            if "deletionTimestamp" not in pod["metadata"]:  # otherwise its replacement may have that name by now
                 cluster.delete("pods", pod["metadata"]["name"], self.namespace)
 
     def data(self) -> Json:
+        """Return this revert step as it is stored in the fault's record."""
         return {"by": "deletion", **asdict(self)}
 
 
 @dataclass(frozen=True, slots=True)
 class ByJob:
-    """Reverted by deleting a Job that was armed before the fault, and that ends it in time by itself, too."""
+    """A revert step that deletes a Job, which then ends the fault. The Job also does so when the fault expires."""
 
     namespace: str
     name: str
 
     def data(self) -> Json:
+        """Return this revert step as it is stored in the fault's record."""
         return {"by": "job", **asdict(self)}
 
 
 @dataclass(frozen=True, slots=True)
 class ByRemoval:
-    """Reverted by deleting the objects of a restored copy, with a Role that the janitor has only for this."""
+    """A revert step that deletes the objects of a restored backup. The janitor gets a temporary Role for it."""
 
     namespace: str
     objects: Sequence[tuple[str, str]]  # "<group>/<version>/<plural>" and name
-    derived: bool = field(kw_only=True)  # also every pod and claim with the copy's label
+    derived: bool = field(kw_only=True)  # whether to also delete every pod and PVC with the copy's label
 
     def sweep(self, cluster: Cluster) -> list[str]:
-        """Deletes what is left, and returns it. Raises ApiError."""
-        return removing.sweep(asdict(self), _Objects(cluster, self.namespace))
+        """Request the deletion of the copy's remaining objects, and return their names. May raise ApiError."""
+        return removing.sweep(asdict(self), _NamespaceClient(cluster, self.namespace))
 
     def release(self, cluster: Cluster) -> None:
-        """Deletes the janitor's Role. Only after the intent: without the Role the janitor could never close it."""
+        """Delete the janitor's temporary Role.
+
+        Call this only after the fault's record is deleted: without the Role, the janitor could never finish the revert.
+        """
         delete_owned(cluster, "roles", removing.ROLE, self.namespace)
 
     def data(self) -> Json:
+        """Return this revert step as it is stored in the fault's record."""
         # Earlier releases drop an intent whose remedy they do not know. They keep one that waits for a missing pod.
         waiting = InContainer(self.namespace, "copy-for-a-newer-holdfast", "", "none", ["true"])
         return waiting.data() | {"removal": asdict(self)}
 
 
 @dataclass(frozen=True, slots=True)
-class _Objects:
+class _NamespaceClient:
+    """Adapts a `Cluster` to the interface that `removing.sweep` needs, for one namespace."""
+
     cluster: Cluster
     namespace: str
 
@@ -182,17 +202,18 @@ Remedy = InContainer | ByPlatform | ByPatch | ByDeletion | ByJob | ByRemoval | B
 
 @dataclass(frozen=True, slots=True)
 class Intent:
-    """The record of one open fault."""
+    """The record of one active fault, with the steps that revert it."""
 
     name: str
     run: str
     kind: str
     target: str
-    original: str  # what it was like before, in words
+    original: str  # a description of the target before the fault
     seconds: float  # the janitor reverts it this long after creation, by the API server's clock
     remedies: Sequence[Remedy]
 
     def body(self) -> Json:
+        """Return the manifest of the ConfigMap that stores this record."""
         return {
             "apiVersion": "v1",
             "kind": "ConfigMap",
@@ -208,17 +229,21 @@ class Intent:
 
 
 def name_of(run: str, number: int, namespace: str = "") -> str:
-    """The name of an intent. With a namespace, its fault may overlap with those of the run in other namespaces."""
-    return ".".join(filter(None, (f"intent-{run}-{number}", namespace)))
+    """Return the ConfigMap name for a run's nth fault.
+
+    A namespace in the name lets the fault overlap with the run's faults in other namespaces.
+    """
+    name = f"intent-{run}-{number}"
+    return f"{name}.{namespace}" if namespace else name
 
 
 def is_elsewhere(intent: Intent, run: str, namespace: str) -> bool:
-    """Whether it is one of this run that its name confines to another namespace."""
+    """Return whether the recorded fault belongs to this run and is confined to another namespace."""
     return intent.run == run and intent.name.partition(".")[2] not in ("", namespace)
 
 
 def write(cluster: Cluster, intent: Intent) -> None:
-    """Creates the ConfigMap; the fault must not be injected if this raises."""
+    """Create the ConfigMap that records a fault. The fault must not be injected if this raises."""
     body = intent.body()
     with contextlib.suppress(NotFound):
         # An earlier release's janitor takes every intent with the value "true", and would revert it a second time.
@@ -228,22 +253,23 @@ def write(cluster: Cluster, intent: Intent) -> None:
 
 
 def postpone(cluster: Cluster, intent: Intent, seconds: float) -> None:
-    """Extends the intent's expiry by `seconds`."""
+    """Delay the janitor's revert of a recorded fault by `seconds`."""
     cluster.patch("configmaps", intent.name, {"data": {"seconds": f"{intent.seconds + seconds:.0f}"}}, NAMESPACE)
 
 
 def remove(cluster: Cluster, name: str) -> None:
-    """Deletes the intent of a fault whose revert was verified."""
+    """Delete the record of a fault whose revert has been verified."""
     cluster.delete("configmaps", name, NAMESPACE)
 
 
 def read_all(cluster: Cluster) -> list[Intent]:
-    """All open faults, of any run."""
-    return [_from(body) for body in cluster.list("configmaps", NAMESPACE, labels=LABELS)]
+    """Return the records of all active faults, of any run."""
+    return [_parse_intent(body) for body in cluster.list("configmaps", NAMESPACE, labels=LABELS)]
 
 
-def _from(body: Json) -> Intent:
-    data, metadata = body.get("data", {}), body["metadata"]
+def _parse_intent(config_map: Json) -> Intent:
+    """Parse the ConfigMap that records a fault."""
+    data, metadata = config_map.get("data", {}), config_map["metadata"]
     return Intent(
         name=metadata["name"],
         run=metadata.get("labels", {}).get(RUN, ""),
@@ -251,24 +277,25 @@ def _from(body: Json) -> Intent:
         target=data.get("target", ""),
         original=data.get("original", ""),
         seconds=float(data.get("seconds", 0)),
-        remedies=[_remedy(told) for told in json.loads(data.get("revert", "[]"))],
+        remedies=[_parse_remedy(step) for step in json.loads(data.get("revert", "[]"))],
     )
 
 
-def _remedy(told: Json) -> Remedy:
-    if removal := told.get("removal"):
+def _parse_remedy(step: Json) -> Remedy:
+    """Parse one revert step from the JSON in a fault's record."""
+    if removal := step.get("removal"):
         objects = [(kind, name) for kind, name in removal["objects"]]
         return ByRemoval(removal["namespace"], objects, derived=removal["derived"])
-    if told["by"] == "command":
-        return InContainer(told["namespace"], told["pod"], told["uid"], told["container"], told["command"])
-    if told["by"] == "platform":
-        return ByPlatform(told["end"], told["machine"])
-    if told["by"] == "patch":
-        more = {key: told.get(key) for key in ("owners", "sets")}
-        return ByPatch(told["namespace"], told["kind"], told["name"], told["uid"], told["patch"], **more)
-    if told["by"] == "deletion":
-        marks, among = tuple(told.get("marks", ())), told.get("among", "")
-        return ByDeletion(told["namespace"], told["labels"], marks=marks, among=among)
-    if told["by"] == "job":
-        return ByJob(told["namespace"], told["name"])
-    return ByItself(told.get("why", ""))
+    if step["by"] == "command":
+        return InContainer(step["namespace"], step["pod"], step["uid"], step["container"], step["command"])
+    if step["by"] == "platform":
+        return ByPlatform(step["end"], step["machine"])
+    if step["by"] == "patch":
+        optional_fields = {key: step.get(key) for key in ("owners", "sets")}
+        return ByPatch(step["namespace"], step["kind"], step["name"], step["uid"], step["patch"], **optional_fields)
+    if step["by"] == "deletion":
+        marks, among = tuple(step.get("marks", ())), step.get("among", "")
+        return ByDeletion(step["namespace"], step["labels"], marks=marks, among=among)
+    if step["by"] == "job":
+        return ByJob(step["namespace"], step["name"])
+    return ByItself(step.get("why", ""))

@@ -25,7 +25,7 @@ from holdfast.profiles.observer import Source
 
 _HERE = Path(__file__).parent
 ROLE_NAME = "holdfast-janitor"
-_POLL_FAILED = "could not look: "  # as the agent logs it
+_POLL_FAILED = "could not poll the API server: "  # must match what the janitor logs
 _PACKAGES = ("websocket-client",)  # runs commands in containers
 _CODE = sorted((_HERE / "janitor_agent").glob("*.py"))
 WORKLOAD = OwnWorkload("deployments", "janitor", _HERE / "manifests/janitor.yaml", _CODE, _PACKAGES)
@@ -40,106 +40,132 @@ def ensure(
     machines: bool = False,
     released: Collection[str] = (),
 ) -> str:
-    """Installs the janitor if need be, gives it its narrow role in the system's namespace, waits until it is ready.
+    """Install the janitor if necessary, wait until it is ready, and grant it a Role in the system's namespace.
 
-    `machines`: node faults are possible, so it may also read nodes. `released`: the kinds that may be rolled out.
-    Returns its name. Raises NotInstalled when it does not become ready, Skipped when it is not admitted,
-    ApiError when the cluster refuses.
+    Set `machines` if node faults are possible, so that it may also read nodes. `released` lists the workload kinds that
+    may be rolled out.
+
+    Return the name of its Deployment. Raise NotInstalled if it does not become ready, Skipped if admission control
+    denies it, and ApiError if another request fails.
     """
     name = WORKLOAD.name_for(source)
 
-    def has_work() -> bool:  # one that is not ready may recover, and must then revert
+    def has_active_faults() -> bool:  # an unready janitor may recover, and must then revert them
         return bool(intents.read_all(cluster))
 
-    placed = partial(prefer_control_plane, cluster)
-    with WORKLOAD.installing(cluster, name, source, [system_namespace], prepare=placed, needed=has_work) as made:
-        made.instance.join({system_namespace: ()}, shrink=False)
+    set_affinity = partial(prefer_control_plane, cluster)
+    with WORKLOAD.installing(
+        cluster, name, source, [system_namespace], prepare=set_affinity, needed=has_active_faults
+    ) as installation:
+        installation.instance.join({system_namespace: ()}, shrink=False)
         try:
-            _await(made.instance, within)
+            _wait_until_ready(installation.instance, within)
         except NoRoom:
-            if not janitor_tolerations.extend(made.instance, system_namespace):
+            if not janitor_tolerations.extend(installation.instance, system_namespace):
                 raise
-            _await(made.instance, within)
+            _wait_until_ready(installation.instance, within)
     with admitting("the janitor's Role"):
-        _grant(cluster, _role(system_namespace, released))
-    with contextlib.suppress(Forbidden):  # a run that makes nodes fail has demanded this permission
-        _grant(cluster, _node_reader() if machines else [])
+        _apply_rbac(cluster, _role(system_namespace, released))
+    with contextlib.suppress(Forbidden):  # a run with node faults has already checked this permission
+        _apply_rbac(cluster, _node_reader() if machines else [])
     return name
 
 
 def lend(cluster: Cluster, removal: intents.ByRemoval) -> None:
-    """Lets the janitor remove one copy, and then this Role, which takes its binding with it."""
-    rules = [
-        {"apiGroups": [kind.group], "resources": [kind.plural], "verbs": [right.verb]}
-        | ({"resourceNames": [right.name]} if right.name else {})
-        for right in _to_remove(removal)
-        for kind in [kind_of(right.kind)]
-    ]
-    role, binding = _granted("Role", rules, namespace=removal.namespace, name=removing.ROLE)
+    """Grant the janitor a temporary Role to delete one restored backup, and then the Role itself.
+
+    The Role owns its RoleBinding, so both are deleted together.
+    """
+    rules: list[dict[str, list[str]]] = []
+    for permission in _removal_permissions(removal):
+        kind = kind_of(permission.kind)
+        rule = {"apiGroups": [kind.group], "resources": [kind.plural], "verbs": [permission.verb]}
+        if permission.name:
+            rule["resourceNames"] = [permission.name]
+        rules.append(rule)
+    role, binding = _role_with_binding("Role", rules, namespace=removal.namespace, name=removing.ROLE)
     uid = apply_owned(cluster, role)["metadata"]["uid"]
     owner = {"apiVersion": role["apiVersion"], "kind": "Role", "name": removing.ROLE, "uid": uid}
     apply_owned(cluster, binding | {"metadata": binding["metadata"] | {"ownerReferences": [owner]}})
 
 
 def rights_to_lend(removal: intents.ByRemoval) -> list[Permission]:
-    """Nobody can give away what he has not."""
-    granting = [(verb, kind) for verb in ("create", "patch") for kind in ("roles", "rolebindings")]
-    return [*_to_remove(removal), *(Permission(verb, kind, removal.namespace) for verb, kind in granting)]
+    """Return the RBAC permissions that an account needs to let the janitor delete a restored backup.
+
+    They include the granted permissions, because RBAC lets an account grant only what it has.
+    """
+    permissions = _removal_permissions(removal)
+    for verb in ("create", "patch"):
+        permissions.extend(Permission(verb, kind, removal.namespace) for kind in ("roles", "rolebindings"))
+    return permissions
 
 
-def _to_remove(removal: intents.ByRemoval) -> list[Permission]:
-    home, derived = removal.namespace, (removing.PODS, removing.CLAIMS) if removal.derived else ()
-    return [
-        *(Permission(verb, kind, home, name=name) for kind, name in removal.objects for verb in ("get", "delete")),
-        *(Permission(verb, kind, home) for kind in derived for verb in ("list", "delete")),
-        Permission("delete", "roles", home, name=removing.ROLE),
-    ]
+def _removal_permissions(removal: intents.ByRemoval) -> list[Permission]:
+    """Return the RBAC permissions to delete a restored backup's objects and the janitor's temporary Role."""
+    namespace = removal.namespace
+    permissions: list[Permission] = []
+    for kind, name in removal.objects:
+        permissions.extend(Permission(verb, kind, namespace, name=name) for verb in ("get", "delete"))
+    if removal.derived:
+        for kind in (removing.PODS, removing.CLAIMS):
+            permissions.extend(Permission(verb, kind, namespace) for verb in ("list", "delete"))
+    permissions.append(Permission("delete", "roles", namespace, name=removing.ROLE))
+    return permissions
 
 
 def prefer_control_plane(cluster: Cluster, workload: dict[str, Any]) -> None:
-    """No fault hits those nodes. Only where there are any: GKE Autopilot denies an affinity with that key."""
+    """Give the workload an affinity for control plane nodes, which node faults do not target.
+
+    Do so only if the cluster has such nodes, because GKE Autopilot denies an affinity with that key.
+    """
     if Placement.of(cluster, ()).control_plane:
         term = {"weight": 100, "preference": {"matchExpressions": [{"key": CONTROL_PLANE, "operator": "Exists"}]}}
         affinity = {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [term]}}
         workload["spec"]["template"]["spec"]["affinity"] = affinity
 
 
-def _grant(cluster: Cluster, bodies: list[dict[str, Any]]) -> None:
-    for body in bodies:
-        if not _there(cluster, body):
-            apply_owned(cluster, body)
+def _apply_rbac(cluster: Cluster, manifests: list[dict[str, Any]]) -> None:
+    """Apply the RBAC manifests that the cluster does not already have."""
+    for manifest in manifests:
+        if not _is_up_to_date(cluster, manifest):
+            apply_owned(cluster, manifest)
 
 
-def _await(instance: Instance, within: float) -> None:
+def _wait_until_ready(instance: Instance, within: float) -> None:
+    """Wait until the janitor is ready. Otherwise raise NotInstalled, with the error from its log if there is one."""
     try:
         await_ready(instance, WORKLOAD.role, within)
     except NotInstalled as error:
-        if blind := _poll_error(instance):
+        if poll_error := _poll_error(instance):
             raise NotInstalled(
-                f"The suite's janitor cannot read from the API server, so it could revert nothing ({blind}). "
-                f"Let the pods of the namespace {NAMESPACE} reach the API server: look at its NetworkPolicies and RBAC."
+                f"holdfast's janitor cannot read from the API server, so it could not revert faults ({poll_error}). "
+                f"Check that NetworkPolicies and RBAC let the pods of the namespace {NAMESPACE} reach the API server."
             ) from error
         raise
 
 
 def _poll_error(instance: Instance) -> str:
-    """The error in the janitor's last log line, if its last poll failed."""
+    """Return the error that the janitor logged if its latest poll of the API server failed, or else ""."""
     with contextlib.suppress(ApiError):
         for pod in instance.pods():
-            last = instance.cluster.logs(NAMESPACE, pod["metadata"]["name"], "janitor", tail=1).strip()
-            if last.startswith(_POLL_FAILED):
-                return last.removeprefix(_POLL_FAILED)
+            last_line = instance.cluster.logs(NAMESPACE, pod["metadata"]["name"], "janitor", tail=1).strip()
+            if last_line.startswith(_POLL_FAILED):
+                return last_line.removeprefix(_POLL_FAILED)
     return ""
 
 
-def _there(cluster: Cluster, body: dict[str, Any]) -> bool:
-    kind = f"{body['kind'].lower()}s"
-    found = cluster.list(kind, body["metadata"].get("namespace", ""), fields=f"metadata.name={ROLE_NAME}")
-    return any(one.get("rules") == body.get("rules") and one.get("subjects") == body.get("subjects") for one in found)
+def _is_up_to_date(cluster: Cluster, manifest: dict[str, Any]) -> bool:
+    """Return whether the janitor's role or binding already exists with the same rules and subjects."""
+    kind = f"{manifest['kind'].lower()}s"
+    matches = cluster.list(kind, manifest["metadata"].get("namespace", ""), fields=f"metadata.name={ROLE_NAME}")
+    return any(
+        existing.get("rules") == manifest.get("rules") and existing.get("subjects") == manifest.get("subjects")
+        for existing in matches
+    )
 
 
-def _role(namespace: str, released: Collection[str] = ()) -> list[dict[str, Any]]:
-    """Role and RoleBinding to read and exec into pods and to patch workloads and NetworkPolicies."""
+def _role(namespace: str, rollout_kinds: Collection[str] = ()) -> list[dict[str, Any]]:
+    """Return the Role and RoleBinding that let the janitor exec into pods, and patch workloads and NetworkPolicies."""
     rules = [
         {"apiGroups": [""], "resources": ["pods"], "verbs": ["get", "list"]},
         # A command over a websocket is a GET for older API servers and needs "create" in newer ones.
@@ -149,21 +175,21 @@ def _role(namespace: str, released: Collection[str] = ()) -> list[dict[str, Any]
         # To end network partitions.
         {"apiGroups": ["networking.k8s.io"], "resources": ["networkpolicies"], "verbs": ["get", "patch"]},
     ]
-    if "StatefulSet" in released:  # which never replaces a pod that cannot start
+    if "StatefulSet" in rollout_kinds:  # which never replaces a pod that cannot start
         rules.append({"apiGroups": [""], "resources": ["pods"], "verbs": ["delete"]})
-    if "DaemonSet" in released:
+    if "DaemonSet" in rollout_kinds:
         rules.append({"apiGroups": ["apps"], "resources": ["daemonsets"], "verbs": ["get", "patch"]})
-    return _granted("Role", rules, namespace=namespace)
+    return _role_with_binding("Role", rules, namespace=namespace)
 
 
 def _node_reader() -> list[dict[str, Any]]:
-    """ClusterRole and binding to read nodes: a node fault's intent is deleted when the node is Ready again."""
-    return _granted("ClusterRole", [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]}])
+    """Return the ClusterRole and binding that let the janitor see whether a failed node is Ready again."""
+    return _role_with_binding("ClusterRole", [{"apiGroups": [""], "resources": ["nodes"], "verbs": ["get"]}])
 
 
-def _granted(kind: str, rules: list[dict[str, list[str]]], **where: str) -> list[dict[str, Any]]:
-    """A Role or ClusterRole, and its binding to the janitor's service account."""
-    metadata = {"name": ROLE_NAME, **where, "labels": MANAGED}
+def _role_with_binding(kind: str, rules: list[dict[str, list[str]]], **extra_metadata: str) -> list[dict[str, Any]]:
+    """Return a Role or ClusterRole with these rules, and its binding to the janitor's ServiceAccount."""
+    metadata = {"name": ROLE_NAME, **extra_metadata, "labels": MANAGED}
     api = "rbac.authorization.k8s.io"
     binding = {
         "apiVersion": f"{api}/v1",

@@ -6,30 +6,33 @@ from holdfast.kube import Json
 from holdfast.observer.install import NAMESPACE
 from holdfast.observer.instances import Instance
 
-# Of a node that is cordoned or in trouble. Every pod tolerates some for a while, and a DaemonSet's pod all of them.
-_PASSING = "node.kubernetes.io/"
+# Taints of a cordoned or unhealthy node. Every pod tolerates some for a while, and a DaemonSet's pod all of them.
+_TRANSIENT_TAINT_PREFIX = "node.kubernetes.io/"
 
 
 def extend(janitor: Instance, namespace: str) -> bool:
-    """Tolerates the taints of their nodes that a namespace's pods tolerate by name; whether any is new.
+    """Add tolerations that let the janitor run on the same nodes as a namespace's pods. Return whether any is new.
 
-    A taint that empties a node is none of those, so an evicted janitor does not return there. Raises ApiError.
+    Only taints that those pods tolerate by key are added. A taint that drains a node is not among them, so an evicted
+    janitor does not return there. May raise ApiError.
     """
     cluster = janitor.cluster
     taints = {node["metadata"]["name"]: node.get("spec", {}).get("taints") or [] for node in cluster.list("nodes")}
-    found = cluster.get(janitor.kind, janitor.name, NAMESPACE)
-    before = found["spec"]["template"]["spec"]["tolerations"]
+    deployment = cluster.get(janitor.kind, janitor.name, NAMESPACE)
+    before = deployment["spec"]["template"]["spec"]["tolerations"]
     after = list(before)
-    for spec in (pod["spec"] for pod in cluster.list("pods", namespace)):
-        named = {one.get("key") for one in spec.get("tolerations") or []}
-        for taint in taints.get(spec.get("nodeName"), []):
-            if taint["key"] in named and not taint["key"].startswith(_PASSING) and _toleration(taint) not in after:
-                after.append(_toleration(taint))
+    for pod in cluster.list("pods", namespace):
+        tolerated_keys = {toleration.get("key") for toleration in pod["spec"].get("tolerations") or []}
+        for taint in taints.get(pod["spec"].get("nodeName"), []):
+            if taint["key"] not in tolerated_keys or taint["key"].startswith(_TRANSIENT_TAINT_PREFIX):
+                continue
+            if _toleration_for(taint) not in after:
+                after.append(_toleration_for(taint))
     if after != before:
         cluster.patch(janitor.kind, janitor.name, {"spec": {"template": {"spec": {"tolerations": after}}}}, NAMESPACE)
     return bool(after != before)
 
 
-def _toleration(taint: Json) -> Json:
+def _toleration_for(taint: Json) -> Json:
     value = {"operator": "Equal", "value": taint["value"]} if taint.get("value") else {"operator": "Exists"}
     return {"key": taint["key"], **value, "effect": taint["effect"]}

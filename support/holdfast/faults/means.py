@@ -87,6 +87,7 @@ BY_PLATFORM = (POWER, CUT_NODE)  # the cluster's provider takes down a node with
 
 
 def _kinds_in_this_module() -> frozenset[str]:
+    """Return the fault kinds of all the built-in mechanisms."""
     kinds: set[str] = set()
     for value in globals().values():
         if isinstance(value, Means):

@@ -27,7 +27,9 @@ class NodeFailure(FaultChoice):
 
 
 @dataclass(frozen=True, slots=True)
-class _Calls:
+class _ProviderCalls:
+    """The cluster provider's functions that start, end and check one kind of node failure."""
+
     begin: Callable[..., None]
     end: Callable[[str], None]
     end_name: str
@@ -60,58 +62,60 @@ class NodeFault:
         return [Permission("list", "nodes")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """All nodes are ready, and this one carries no control plane."""
+        """Raise Refusal unless all nodes are Ready and the target is not a control plane node."""
         refuse_control_plane(cluster, self.machine)
         return "powered, connected, ready"
 
     def remedies(self) -> Sequence[Remedy]:
-        return [ByPlatform(self._calls().end_name, self.machine)]
+        return [ByPlatform(self._provider_calls().end_name, self.machine)]
 
     def inject(self, cluster: Cluster) -> None:
         del cluster
-        self._calls().begin(self.machine, back_after=self.seconds)
+        self._provider_calls().begin(self.machine, back_after=self.seconds)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The provider reports the fault; Kubernetes notices it later (see `noticed`)."""
+        """Check that the cluster provider reports the node as failed. Kubernetes only notices that later."""
         del cluster, within
-        if self._calls().is_healthy(self.machine):
-            raise FaultFailed(f"node {self.machine} is well although its {self.way} was asked for")
-        return f"node {self.machine}: {self.way} seen by the platform"
+        if self._provider_calls().is_healthy(self.machine):
+            raise FaultFailed(f"node {self.machine} is still healthy although its {self.way} was requested")
+        return f"node {self.machine}: {self.way} confirmed by the cluster provider"
 
     def revert(self, cluster: Cluster) -> None:
-        """Idempotent."""
+        """Power on, reconnect or unfreeze the node. This is idempotent."""
         del cluster
-        self._calls().end(self.machine)
+        self._provider_calls().end(self.machine)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """The platform and Kubernetes both see the node well."""
-        if not self._calls().is_healthy(self.machine):
-            raise FaultFailed(f"node {self.machine} is still away")
+        """Check that the cluster provider reports the node as healthy, and wait until it is Ready."""
+        if not self._provider_calls().is_healthy(self.machine):
+            raise FaultFailed(f"node {self.machine} is still down after the fault was reverted")
         noticed(cluster, self.machine, ready=True, within=within)
         return f"node {self.machine} is back and ready"
 
-    def _calls(self) -> _Calls:
+    def _provider_calls(self) -> _ProviderCalls:
         """Return the provider's functions for this failure."""
         provider = self.node_faults
         failure = NodeFailure.parse(self.way)
         match failure:
             case NodeFailure.POWER_OFF:
-                return _Calls(provider.power_off, provider.power_on, "power_on", provider.is_powered)
+                return _ProviderCalls(provider.power_off, provider.power_on, "power_on", provider.is_powered)
             case NodeFailure.CUT_OFF:
-                return _Calls(provider.cut_off, provider.reconnect, "reconnect", provider.is_connected)
+                return _ProviderCalls(provider.cut_off, provider.reconnect, "reconnect", provider.is_connected)
             case NodeFailure.FREEZE:
-                return _Calls(provider.freeze, provider.unfreeze, "unfreeze", lambda node: not provider.is_frozen(node))
+                return _ProviderCalls(
+                    provider.freeze, provider.unfreeze, "unfreeze", lambda node: not provider.is_frozen(node)
+                )
 
 
-def noticed(cluster: Cluster, machine: str, *, ready: bool, within: float) -> None:
-    """Waits until the node's Ready condition equals `ready`. Raises FaultFailed."""
+def noticed(cluster: Cluster, node_name: str, *, ready: bool, within: float) -> None:
+    """Wait until the node's Ready condition equals `ready`. Raise FaultFailed after `within` seconds."""
 
-    def look(_: Deadline) -> bool:
-        conditions = cluster.get("nodes", machine).get("status", {}).get("conditions", [])
-        return any(one["type"] == "Ready" and one["status"] == "True" for one in conditions)
+    def is_node_ready(_: Deadline) -> bool:
+        conditions = cluster.get("nodes", node_name).get("status", {}).get("conditions", [])
+        return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
-    word = "ready" if ready else "not ready"
-    seen(look, equal_to(ready), within, f"Kubernetes must report the node {machine} {word}")
+    state = "ready" if ready else "not ready"
+    seen(is_node_ready, equal_to(ready), within, f"Kubernetes must report the node {node_name} {state}")
 
 
 @dataclass(slots=True)
@@ -125,26 +129,27 @@ class ClusterPowerOff:
     seconds: float
     namespace: str = field(default="", init=False)
     kind: str = field(default="cluster-power-off", init=False)
-    unstoppable = "without any node, no observer is left to read the conditions"
-    _machines: list[str] = field(default_factory=list, init=False)
+    unstoppable = "with all nodes powered off, no observer is left to check the stop conditions"
+    _node_names: list[str] = field(default_factory=list, init=False)
 
     @property
     def target(self) -> str:
-        return f"all nodes ({', '.join(self._machines)})"
+        return f"all nodes ({', '.join(self._node_names)})"
 
     def rights(self) -> Sequence[Permission]:
         return [Permission("list", "nodes")]
 
     def precheck(self, cluster: Cluster) -> str:
         nodes = cluster.list("nodes")
-        away = [node["metadata"]["name"] for node in nodes if not is_ready(node)]
-        if away or not nodes:
-            raise FaultFailed(f"not every node is ready before the fault: {', '.join(away) or 'there is none'}")
-        self._machines = sorted(node["metadata"]["name"] for node in nodes)
+        unready = [node["metadata"]["name"] for node in nodes if not is_ready(node)]
+        if unready or not nodes:
+            names = ", ".join(unready) or "the cluster has no nodes"
+            raise FaultFailed(f"not every node is ready before the fault: {names}")
+        self._node_names = sorted(node["metadata"]["name"] for node in nodes)
         return "powered and ready"
 
     def remedies(self) -> Sequence[Remedy]:
-        return [ByPlatform("power_on", machine) for machine in self._machines]
+        return [ByPlatform("power_on", node_name) for node_name in self._node_names]
 
     def inject(self, cluster: Cluster) -> None:
         del cluster
@@ -152,19 +157,19 @@ class ClusterPowerOff:
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         del cluster, within
-        running = [machine for machine in self._machines if self.node_faults.is_powered(machine)]
+        running = [node_name for node_name in self._node_names if self.node_faults.is_powered(node_name)]
         if running:
-            raise FaultFailed(f"{', '.join(running)} still has its power")
-        return f"{len(self._machines)} nodes without power"
+            raise FaultFailed(f"these nodes are still running after the power-off: {', '.join(running)}")
+        return f"{len(self._node_names)} nodes without power"
 
     def revert(self, cluster: Cluster) -> None:
-        """Idempotent."""
+        """Power on all nodes. This is idempotent."""
         del cluster
         self.node_faults.power_on_all()
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """The API server answers again and calls every node ready."""
-        for machine in self._machines:
-            noticed(cluster, machine, ready=True, within=within)
-        count = len(self._machines)
+        """Wait until the API server responds again and reports every node as Ready."""
+        for node_name in self._node_names:
+            noticed(cluster, node_name, ready=True, within=within)
+        count = len(self._node_names)
         return "1 node is back and ready" if count == 1 else f"{count} nodes are back and ready"

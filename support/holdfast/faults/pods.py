@@ -30,7 +30,7 @@ class PodDeleted(NothingToRevert):
     pod: str
     by_force: bool = False
     kind: str = field(default="pod-deleted", init=False)
-    why: str = field(default="the pod's controller makes another one", init=False)
+    why: str = field(default="the pod's controller creates a replacement", init=False)
     _uid: str = field(default="", init=False)
 
     @property
@@ -50,22 +50,22 @@ class PodDeleted(NothingToRevert):
         cluster.delete("pods", self.pod, self.namespace, grace=BY_FORCE if self.by_force else None)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        def look(_: Deadline) -> bool:
+        def pod_exists(_: Deadline) -> bool:
             return uid_of(cluster, "pods", self.pod, self.namespace) == self._uid
 
-        seen(look, equal_to(False), within, f"The pod {self.pod} must be gone")
+        seen(pod_exists, equal_to(False), within, f"The pod {self.pod} must be gone")
         return f"pod {self.pod} with uid {self._uid} is gone"
 
 
 @dataclass(slots=True)
 class PodsDeleted(NothingToRevert):
-    """Deletes several pods back to back, each with its grace period: the rest may turn unready when the first goes."""
+    """Deletes several pods gracefully as one fault, because the others may become unready once the first is gone."""
 
     namespace: str
     pods: Sequence[str]
     kind: str = field(default="pods-deleted", init=False)
-    why: str = field(default="the controllers of the pods make others", init=False)
-    _each: Sequence[PodDeleted] = field(default=(), init=False)
+    why: str = field(default="the pods' controllers create replacements", init=False)
+    _deletions: Sequence[PodDeleted] = field(default=(), init=False)
 
     @property
     def target(self) -> str:
@@ -75,39 +75,39 @@ class PodsDeleted(NothingToRevert):
         return [Permission("delete", "pods", self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
-        self._each = [PodDeleted(self.namespace, name) for name in self.pods]
-        return ", ".join(f"{one.pod} {one.precheck(cluster)}" for one in self._each)
+        self._deletions = [PodDeleted(self.namespace, name) for name in self.pods]
+        return ", ".join(f"{deletion.pod} {deletion.precheck(cluster)}" for deletion in self._deletions)
 
     def rehearse(self, dry: Cluster) -> None:
-        for one in self._each:
-            one.inject(dry)
+        for deletion in self._deletions:
+            deletion.inject(dry)
 
     def inject(self, cluster: Cluster) -> None:
-        for one in self._each:
-            one.inject(cluster)
+        for deletion in self._deletions:
+            deletion.inject(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        return "; ".join(one.verify_injected(cluster, within) for one in self._each)
+        return "; ".join(deletion.verify_injected(cluster, within) for deletion in self._deletions)
 
 
 _TOO_MANY_REQUESTS = 429  # from a disruption budget, but also from API Priority and Fairness or a proxy
-_BUDGET = "DisruptionBudget"  # the cause that tells them apart
-_UNDECIDED = "still being processed"  # with that cause, while the budget's status is behind its spec
-_THROTTLED_S = 15.0  # seconds for which an eviction is repeated; the API server asks for pauses of up to 10
+_BUDGET_CAUSE = "DisruptionBudget"  # the cause that identifies a 429 from a PodDisruptionBudget
+_BUDGET_PENDING = "still being processed"  # in that cause's message while the budget's status lags behind its spec
+_EVICTION_RETRY_TIMEOUT_S = 15.0  # the API server asks for pauses of up to 10 s
 
 
 @dataclass(slots=True)
 class PodsEvicted(NothingToRevert):
     """Evicts several pods back to back, before any can be replaced.
 
-    A PodDisruptionBudget's refusal is no failure: `refused` records it, by pod. Any other 429 is repeated, and
-    `delayed` has the pods for which that was needed.
+    A refusal by a PodDisruptionBudget is not an error: `refused` records its message, by pod. Any other 429 is
+    retried, and `delayed` lists those pods.
     """
 
     namespace: str
     pods: Sequence[str]
     kind: str = field(default="pods-evicted", init=False)
-    why: str = field(default="the controllers of the pods make others", init=False)
+    why: str = field(default="the pods' controllers create replacements", init=False)
     refused: dict[str, str] = field(default_factory=dict, init=False)
     delayed: set[str] = field(default_factory=set, init=False)
     _uids: dict[str, str] = field(default_factory=dict, init=False)
@@ -132,38 +132,41 @@ class PodsEvicted(NothingToRevert):
                 dry.evict(name, self.namespace)
 
     def inject(self, cluster: Cluster) -> None:
-        """Evicts them in order. Raises FaultFailed if the API server keeps throttling."""
+        """Evict the pods in order. Raise FaultFailed if the API server keeps throttling the requests."""
         for name in self.pods:
             if self._evict(cluster, name):
-                self._repeat(cluster, name)
+                self._retry_throttled_eviction(cluster, name)
 
     def _evict(self, cluster: Cluster, name: str) -> str:
-        """The message of a 429 to retry; empty if the eviction was granted or refused by a PodDisruptionBudget."""
+        """Request a pod's eviction once, and return the error message if it must be retried.
+
+        Return "" if the eviction succeeded or a PodDisruptionBudget refused it.
+        """
         try:
             cluster.evict(name, self.namespace)
         except ApiError as error:
             if error.status != _TOO_MANY_REQUESTS:
                 raise
-            if _BUDGET not in error.causes or _UNDECIDED in error.causes[_BUDGET]:
-                return error.causes.get(_BUDGET) or str(error)
+            if _BUDGET_CAUSE not in error.causes or _BUDGET_PENDING in error.causes[_BUDGET_CAUSE]:
+                return error.causes.get(_BUDGET_CAUSE) or str(error)
             self.refused[name] = error.message
         return ""
 
-    def _repeat(self, cluster: Cluster, name: str) -> None:
+    def _retry_throttled_eviction(self, cluster: Cluster, name: str) -> None:
         self.delayed.add(name)
         reason = (
-            f"The eviction of {name} is answered with 429, but not refused by a disruption budget. "
+            f"The eviction of {name} keeps returning HTTP 429, although no PodDisruptionBudget has refused it. "
             "Run it again when the API server is less busy, or give this account a FlowSchema of higher priority"
         )
-        seen(lambda _: self._evict(cluster, name), equal_to(""), _THROTTLED_S, reason)
+        seen(lambda _: self._evict(cluster, name), equal_to(""), _EVICTION_RETRY_TIMEOUT_S, reason)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """No pod that was granted exists any more, and those that were refused are still there."""
+        """Wait until the evicted pods are gone. Return a summary of the granted and the refused evictions."""
 
-        def look(_: Deadline) -> list[str]:
+        def list_terminating_pods(_: Deadline) -> list[str]:
             granted = {name: uid for name, uid in self._uids.items() if name not in self.refused}
             return [name for name, uid in granted.items() if uid_of(cluster, "pods", name, self.namespace) == uid]
 
-        seen(look, equal_to([]), within, f"The granted ones of {self.target} must be gone")
+        seen(list_terminating_pods, equal_to([]), within, f"The evicted pods among {self.target} must be gone")
         granted = [name for name in self.pods if name not in self.refused]
-        return f"granted: {', '.join(granted) or 'none'}; refused: {', '.join(self.refused) or 'none'}"
+        return f"evictions granted: {', '.join(granted) or 'none'}; refused: {', '.join(self.refused) or 'none'}"

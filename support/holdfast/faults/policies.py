@@ -19,13 +19,13 @@ from holdfast.kube.rbac import Permission
 from holdfast.kube.selectors import selects
 
 _KIND = "networkpolicies"
-_CONNECT_S = 2.0  # seconds for one new connection inside the cluster, which takes milliseconds
-_CLOSED_S = 15.0  # seconds until a changed policy holds everywhere; two are promised by the embedded platform
+_CONNECT_TIMEOUT_S = 2.0  # a connection inside the cluster takes milliseconds
+_ENFORCEMENT_TIMEOUT_S = 15.0  # until a changed policy is enforced everywhere; the lab's cluster needs at most 2 s
 
 
 @dataclass(frozen=True, slots=True)
 class ConnectionKill:
-    """A command in a container of the other part that ends the connections which are there."""
+    """A command that kills established connections, and the container of the destination in which it runs."""
 
     place: Place
     command: Sequence[str]
@@ -49,7 +49,7 @@ class PolicyPartition:
 
     @property
     def target(self) -> str:
-        return f"{_selector(self.who)} from {_selector(self.to_whom)} in {self.namespace}"
+        return f"{_format_selector(self.who)} from {_format_selector(self.to_whom)} in {self.namespace}"
 
     @property
     def namespace(self) -> str:
@@ -59,24 +59,27 @@ class PolicyPartition:
         return [Permission("patch", _KIND, self.namespace), Permission("create", "pods", self.namespace, "exec")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """A NetworkPolicy admits them and all targets are reachable. Saves the original rules."""
-        found = [body for body in cluster.list(_KIND, self.namespace) if self._concerned(body)]
-        policies = [self._change(body) for body in found if body["spec"].get("ingress")]
-        self._policies = [one for one in policies if one.original != one.sets]
+        """Check that a NetworkPolicy admits the traffic and that all targets are reachable. Save the
+        original rules.
+        """
+        applicable = [body for body in cluster.list(_KIND, self.namespace) if self._applies_to_destination(body)]
+        policies = [self._partition_change(body) for body in applicable if body["spec"].get("ingress")]
+        self._policies = [policy for policy in policies if policy.original != policy.sets]
         if not self._policies:
             raise unsafe_target(
-                f"No NetworkPolicy has an ingress rule from {_selector(self.who)} to {_selector(self.to_whom)}.",
+                f"No NetworkPolicy has an ingress rule {self._direction}.",
                 "This fault needs a NetworkPolicy that admits the traffic by podSelector.",
             )
-        closed = self._closed(cluster, try_all=True)
-        if closed:
-            raise FaultFailed(f"cut off already: {', '.join(closed)}")
-        return f"let in by {', '.join(one.name for one in self._policies)}"
+        blocked = self._blocked_paths(cluster, check_protocol=True)
+        if blocked:
+            raise FaultFailed(f"these connections are already blocked before the fault: {', '.join(blocked)}")
+        return f"allowed by {', '.join(policy.name for policy in self._policies)}"
 
     def remedies(self) -> Sequence[Remedy]:
-        return [one.remedy for one in self._policies]
+        return [policy.remedy for policy in self._policies]
 
     def undone(self, cluster: Cluster) -> list[str]:
+        """Return the names of the NetworkPolicies in which another actor has reverted the fault."""
         return undone(self._policies, cluster)
 
     def rehearse(self, dry: Cluster) -> None:
@@ -84,53 +87,72 @@ class PolicyPartition:
             policy.rehearse(dry)
 
     def inject(self, cluster: Cluster) -> None:
-        """Patches the policies, waits until they are enforced, and kills established connections."""
+        """Patch the NetworkPolicies, wait until they are enforced, and kill established connections."""
         for policy in self._policies:
             policy.make(cluster)
-        everywhere = equal_to(len(self.places) * len(self.ways))
-        seen(lambda _: len(self._closed(cluster)), everywhere, _CLOSED_S, f"{self.target}: every way must be closed")
-        for one in self.severing:
-            done = execute(cluster, one.place, one.command)
-            if done.code:
-                raise FaultFailed(f"{one.place}: connections could not be ended: {done.stderr.strip()}")
+        all_paths = equal_to(len(self.places) * len(self.ways))
+        expectation = f"{self.target}: every connection must be blocked"
+        seen(lambda _: len(self._blocked_paths(cluster)), all_paths, _ENFORCEMENT_TIMEOUT_S, expectation)
+        for kill in self.severing:
+            result = execute(cluster, kill.place, kill.command)
+            if result.code:
+                raise FaultFailed(f"could not kill the open connections in {kill.place}: {result.stderr.strip()}")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        everywhere = len(self.places) * len(self.ways)
-        seen(lambda _: len(self._closed(cluster)), equal_to(everywhere), within, "Every way must be closed")
-        return f"none of {everywhere} ways from {_selector(self.who)} to {_selector(self.to_whom)} is open"
+        path_count = len(self.places) * len(self.ways)
+        seen(
+            lambda _: len(self._blocked_paths(cluster)),
+            equal_to(path_count),
+            within,
+            "Every connection must be blocked",
+        )
+        return f"all {path_count} connection paths {self._direction} are blocked"
 
     def revert(self, cluster: Cluster) -> None:
-        """Restores the policies. Idempotent."""
+        """Restore the NetworkPolicies. This is idempotent."""
         for policy in self._policies:
             policy.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        reason = f"{self.target}: every way must be open again"
-        seen(lambda _: self._closed(cluster, try_all=True), equal_to([]), within, reason)
-        return f"{_selector(self.who)} is let in again"
+        reason = f"{self.target}: every connection must succeed again"
+        seen(lambda _: self._blocked_paths(cluster, check_protocol=True), equal_to([]), within, reason)
+        return f"{_format_selector(self.who)} can connect again"
 
-    def _change(self, body: Json) -> Change:
-        rules = [without(rule, self.who) for rule in body["spec"]["ingress"]]
-        return Change(self.namespace, _KIND, body, "ingress", rules)
+    @property
+    def _direction(self) -> str:
+        """The blocked traffic for messages, such as "from app=web to app=db"."""
+        return f"from {_format_selector(self.who)} to {_format_selector(self.to_whom)}"
 
-    def _concerned(self, body: Json) -> bool:
-        types = body["spec"].get("policyTypes") or ["Ingress"]
-        return "Ingress" in types and selects(body["spec"].get("podSelector") or {}, self.to_whom)
+    def _partition_change(self, policy: Json) -> Change:
+        """Return the change that removes the source pods from a NetworkPolicy's ingress rules."""
+        rules = [without(rule, self.who) for rule in policy["spec"]["ingress"]]
+        return Change(self.namespace, _KIND, policy, "ingress", rules)
 
-    def _closed(self, cluster: Cluster, *, try_all: bool = False) -> list[str]:
-        """The blocked targets; with `try_all`, a target is open only if it answers in its own protocol."""
-        trying, found = try_targets if try_all else knock, []
+    def _applies_to_destination(self, policy: Json) -> bool:
+        """Return whether a NetworkPolicy controls ingress to the destination pods."""
+        types = policy["spec"].get("policyTypes") or ["Ingress"]
+        return "Ingress" in types and selects(policy["spec"].get("podSelector") or {}, self.to_whom)
+
+    def _blocked_paths(self, cluster: Cluster, *, check_protocol: bool = False) -> list[str]:
+        """Try to connect from each source pod to each target, and return "<pod> to <target>" for each that is blocked.
+
+        With `check_protocol`, a target counts as reachable only if it responds in its own protocol.
+        """
+        connect = try_targets if check_protocol else knock
+        blocked: list[str] = []
         for place in self.places:
-            tried = trying(cluster, place.namespace, place.pod, place.container, self.ways, _CONNECT_S)
-            invalid = [one for one in tried if one.outcome is Outcome.INVALID]
+            attempts = connect(cluster, place.namespace, place.pod, place.container, self.ways, _CONNECT_TIMEOUT_S)
+            invalid = [attempt for attempt in attempts if attempt.outcome is Outcome.INVALID]
             if invalid:
                 raise FaultFailed(f"{place}: {invalid[0]}")
-            found += [f"{place.pod} to {one.way.name}" for one in tried if one.outcome is Outcome.BLOCKED]
-        return found
+            blocked += [
+                f"{place.pod} to {attempt.way.name}" for attempt in attempts if attempt.outcome is Outcome.BLOCKED
+            ]
+        return blocked
 
 
-def without(rule: Json, who: Mapping[str, str]) -> Json:
-    """The ingress rule, excluding pods of its namespace that have all the labels `who`.
+def without(rule: Json, pod_labels: Mapping[str, str]) -> Json:
+    """Return the ingress rule, changed to exclude the pods in its namespace that have all of `pod_labels`.
 
     A pod that lacks any of the labels is still admitted: one peer per label. namespaceSelector and ipBlock peers and
     allow-all rules are unchanged, since changing them would cut off unrelated pods.
@@ -138,21 +160,21 @@ def without(rule: Json, who: Mapping[str, str]) -> Json:
     peers: list[Json] = []
     for peer in rule.get("from") or []:
         selector = peer.get("podSelector")
-        if selector is None or "namespaceSelector" in peer or not _may_mean(selector, who):
+        if selector is None or "namespaceSelector" in peer or not _may_match(selector, pod_labels):
             peers.append(peer)
             continue
-        for key, value in who.items():
+        for key, value in pod_labels.items():
             terms = [*(selector.get("matchExpressions") or []), {"key": key, "operator": "NotIn", "values": [value]}]
             peers.append({"podSelector": {**selector, "matchExpressions": terms}})
     return {**rule, "from": peers} if peers else rule
 
 
-def _may_mean(selector: Json, who: Mapping[str, str]) -> bool:
-    """Whether the selector may match pods with these labels; their other labels are unknown."""
-    labels = {key: value for key, value in (selector.get("matchLabels") or {}).items() if key in who}
-    terms = [term for term in selector.get("matchExpressions") or [] if term["key"] in who]
-    return selects({"matchLabels": labels, "matchExpressions": terms}, who)
+def _may_match(selector: Json, pod_labels: Mapping[str, str]) -> bool:
+    """Return whether the selector could match pods that have these labels and unknown others."""
+    labels = {key: value for key, value in (selector.get("matchLabels") or {}).items() if key in pod_labels}
+    terms = [term for term in selector.get("matchExpressions") or [] if term["key"] in pod_labels]
+    return selects({"matchLabels": labels, "matchExpressions": terms}, pod_labels)
 
 
-def _selector(labels: Mapping[str, str]) -> str:
+def _format_selector(labels: Mapping[str, str]) -> str:
     return ",".join(f"{name}={value}" for name, value in labels.items())

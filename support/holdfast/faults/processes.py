@@ -22,12 +22,12 @@ from holdfast.kube.execution import ExecResult
 from holdfast.kube.rbac import Permission
 from holdfast.kube.workloads import is_ready
 
-_COMMAND_S = 10.0  # seconds for one command in a container; they do their work in milliseconds
-_TOLD = 2000  # characters of an error in the reason for a skip
-_NOT_RUN = 500  # the status with which the runtime says that it could not start a command
+_COMMAND_TIMEOUT_S = 10.0  # the commands take milliseconds
+_MAX_ERROR_CHARS = 2000
+_EXEC_FAILED_STATUS = 500  # the container runtime could not start the command
 _STOPPED = "T"  # the state that /proc shows for a stopped process
 # Exited meanwhile: the child of a stopped process stays a zombie.
-_ENDED = {"gone", "Z"}
+_EXITED_STATES = {"gone", "Z"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,7 @@ class Place:
     namespace: str
     pod: str
     container: str
-    port: int = field(default=0, compare=False)  # on which its server listens; 0: unknown
+    port: int = field(default=0, compare=False)  # the port of its server, or 0 if unknown
 
     def __str__(self) -> str:
         return f"{self.namespace}/{self.pod}"
@@ -100,105 +100,117 @@ class ProcessesFrozen:
         ]
 
     def arm(self, cluster: Cluster, image: str) -> None:
+        """Call `timing`, which waits for the right moment to freeze the processes."""
         del cluster, image
         self.timing()
 
     def inject(self, cluster: Cluster) -> None:
         for place in self.places:
-            told = output_of(cluster, place, scripts.freeze(self.which, self.seconds, place.port))
-            self._pids[place] = [int(word) for word in told.split()]
+            output = output_of(cluster, place, scripts.freeze(self.which, self.seconds, place.port))
+            self._pids[place] = [int(pid) for pid in output.split()]
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Every process that still exists is stopped, and there is at least one in each pod."""
+        """Wait until each pod has a stopped process, and all targeted processes that still exist are stopped."""
         for place, pids in self._pids.items():
-            seen(self._states(cluster, place, pids), equal_to({_STOPPED}), within, f"{place} must stand still")
-        return ", ".join(f"{place}: {len(pids)} processes in state T" for place, pids in self._pids.items())
+            expectation = f"The processes in {place} must be frozen"
+            seen(self._state_reader(cluster, place, pids), equal_to({_STOPPED}), within, expectation)
+        return ", ".join(f"{place}: {len(pids)} processes in state T (stopped)" for place, pids in self._pids.items())
 
     def revert(self, cluster: Cluster) -> None:
-        """Sends SIGCONT, in the pods that still exist."""
+        """Send SIGCONT to the stopped processes, in the pods that still exist."""
         for place in self.places:
             with contextlib.suppress(NotFound):
                 output_of(cluster, place, scripts.resume())
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
         for place, pids in self._pids.items():
-            look = self._states(cluster, place, pids)
-            seen(look, not_(equal_to({_STOPPED})), within, f"{place} must go on")
+            read_states = self._state_reader(cluster, place, pids)
+            seen(read_states, not_(equal_to({_STOPPED})), within, f"The processes in {place} must resume")
         return "no process is stopped"
 
-    def _states(self, cluster: Cluster, place: Place, pids: Sequence[int]) -> Callable[[Deadline], set[str]]:
-        def look(_: Deadline) -> set[str]:
+    def _state_reader(self, cluster: Cluster, place: Place, pids: Sequence[int]) -> Callable[[Deadline], set[str]]:
+        """Return a function that reads the states of these processes from /proc.
+
+        It returns {"T"} if all that are alive are stopped, and otherwise the other states that occur.
+        """
+
+        def read_states(_: Deadline) -> set[str]:
             lines = output_of(cluster, place, scripts.states(pids)).splitlines()
-            found = {line.split()[1] for line in lines}
-            return {_STOPPED} if found - _ENDED == {_STOPPED} else found - {_STOPPED}
+            states = {line.split()[1] for line in lines}
+            return {_STOPPED} if states - _EXITED_STATES == {_STOPPED} else states - {_STOPPED}
 
-        return look
+        return read_states
 
 
-def out_of_reach(cluster: Cluster, place: Place, which: Sequence[Processes], *, remedy_for_process_1: str = "") -> str:
+def out_of_reach(
+    cluster: Cluster, place: Place, processes: Sequence[Processes], *, remedy_for_process_1: str = ""
+) -> str:
     """Return why a shell in the container cannot signal these processes, or an empty string if it can."""
     try:
-        answer = execute(cluster, place, scripts.find(which, place.port))
+        result = execute(cluster, place, scripts.find(processes, place.port))
     except ApiError as error:
-        if error.status != _NOT_RUN:
+        if error.status != _EXEC_FAILED_STATUS:
             raise
-        return (
-            f"the image of {place} has no shell"
-            if '"sh"' in str(error)
-            else f"no command runs in {place}: {_briefly(error)}"
-        )
-    if answer.code == scripts.PROCESS_1:
-        reason = f"process 1 of {place} does the work itself, and nothing in its container can stop it"
+        if '"sh"' in str(error):
+            return f"the image of {place} has no shell"
+        return f"cannot run commands in {place}: {_shorten_error(error)}"
+    if result.code == scripts.PROCESS_1:
+        reason = f"the server in {place} runs as PID 1, which cannot be stopped or killed from inside its container"
         return f"{reason} ({remedy_for_process_1})" if remedy_for_process_1 else reason
-    if answer.code in (scripts.NO_PROCESS, scripts.FORBIDDEN):
-        return f"its processes are out of reach in {place} ({answer.stderr.strip()})"
-    if not answer.code:
+    if result.code in (scripts.NO_PROCESS, scripts.FORBIDDEN):
+        return f"the processes in {place} cannot be signalled ({result.stderr.strip()})"
+    if not result.code:
         return ""
-    if missing := dict.fromkeys(re.findall(r"(\w+): (?:command )?not found", answer.stderr)):
-        return f"the image of {place} lacks {' and '.join(f'`{one}`' for one in missing)}"
-    told = " ".join(answer.stderr.split())[:_TOLD] or f"exit code {answer.code}"
-    return f"a script of sh, awk, grep and sort fails in {place} ({told})"
+    if missing := dict.fromkeys(re.findall(r"(\w+): (?:command )?not found", result.stderr)):
+        programs = " and ".join(f"`{program}`" for program in missing)
+        return f"the image of {place} lacks {programs}"
+    detail = " ".join(result.stderr.split())[:_MAX_ERROR_CHARS] or f"exit code {result.code}"
+    return f"the script that finds processes with sh, awk, grep and sort failed in {place} ({detail})"
 
 
-def unstoppable(cluster: Cluster, place: Place, which: Sequence[Processes]) -> str:
-    """Why these processes of a container cannot be frozen, with the remedy if there is one; empty when they can."""
-    remedy = "an init process before it, or shareProcessNamespace in its pod, allows it"
+def unstoppable(cluster: Cluster, place: Place, processes: Sequence[Processes]) -> str:
+    """Return why these processes of a container cannot be frozen, with a remedy if any, or "" if they can."""
+    remedy = "start it with an init process, or set shareProcessNamespace in its pod"
     try:
-        return out_of_reach(cluster, place, which, remedy_for_process_1=remedy)
+        return out_of_reach(cluster, place, processes, remedy_for_process_1=remedy)
     except ApiError as error:
-        return f"no command can be run in {place}: {_briefly(error)}"
+        return f"cannot run commands in {place}: {_shorten_error(error)}"
 
 
-def _briefly(error: ApiError) -> str:
-    """Without the query of a URL, which holds the whole script."""
-    return re.sub(r"\?command=[^\s\"]*", "", str(error))[:_TOLD]
+def _shorten_error(error: ApiError) -> str:
+    """Return the error's text, truncated and without the exec URL's query, which holds the whole script."""
+    return re.sub(r"\?command=[^\s\"]*", "", str(error))[:_MAX_ERROR_CHARS]
 
 
 def demand_ready(name: str, pod: Json) -> None:
-    """Raises Refusal unless the pod is Ready."""
+    """Raise Refusal unless the pod is Ready."""
     if not is_ready(pod):
-        raise unsafe_target(f"The pod {name} is not ready already.", "Wait until the system is whole.")
+        raise unsafe_target(f"The pod {name} is not ready, even before the fault.", "Wait until the system is healthy.")
 
 
 def container_state(cluster: Cluster, place: Place, *, must_be_ready: bool = False) -> ContainerState:
-    """Raises NotFound, or Refusal if `must_be_ready` and the pod is not Ready."""
+    """Fetch the pod's uid, and the id and restart count of its container.
+
+    Raise NotFound if the pod is missing, and Refusal if `must_be_ready` is set and it is not Ready.
+    """
     pod = cluster.get("pods", place.pod, place.namespace)
     if must_be_ready:
         demand_ready(place.pod, pod)
     statuses = pod.get("status", {}).get("containerStatuses", [])
-    status: Json = next((one for one in statuses if one["name"] == place.container), {})
+    status: Json = next((entry for entry in statuses if entry["name"] == place.container), {})
     running = "running" in status.get("state", {})
-    started = str(status.get("containerID", "")) if running else ""
-    return ContainerState(pod["metadata"]["uid"], started, int(status.get("restartCount", 0)))
+    container_id = str(status.get("containerID", "")) if running else ""
+    return ContainerState(pod["metadata"]["uid"], container_id, int(status.get("restartCount", 0)))
 
 
 def output_of(cluster: Cluster, place: Place, command: Sequence[str]) -> str:
-    """The stdout of a short command in the container. Raises FaultFailed if it fails."""
-    answer = execute(cluster, place, command)
-    if answer.code:
-        raise FaultFailed(f"a command in {place} ended with {answer.code}: {answer.stderr.strip()}")
-    return answer.stdout
+    """Run a short command in the container and return its stdout. Raise FaultFailed if it fails."""
+    result = execute(cluster, place, command)
+    if result.code:
+        raise FaultFailed(f"a command in {place} exited with code {result.code}: {result.stderr.strip()}")
+    return result.stdout
 
 
 def execute(cluster: Cluster, place: Place, command: Sequence[str]) -> ExecResult:
-    return cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
+    """Run a short command in the container, and return its exit code and output."""
+    return cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_TIMEOUT_S)

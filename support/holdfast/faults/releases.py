@@ -1,4 +1,4 @@
-"""A rollout as a fault: patches a workload's pod template, and takes that back."""
+"""A rollout as a fault: patches a workload's pod template, and later restores it."""
 
 from __future__ import annotations
 
@@ -23,8 +23,14 @@ from holdfast.kube.workloads import desired_of
 
 DEFECTIVE = {"holdfast.dev/defective": "true"}  # a label in `change` that means the same as `defective`
 _DEPLOYMENTS, _REPLICA_SETS = "deployments", "replicasets"
-# Why a container waits when its image cannot be had; a pull that is still under way is ContainerCreating.
-_NO_IMAGE = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "ImageInspectError", "RegistryUnavailable")
+# Waiting reasons of a container whose image cannot be pulled. During a pull, the reason is ContainerCreating.
+_IMAGE_PULL_FAILURES = (
+    "ErrImagePull",
+    "ImagePullBackOff",
+    "ErrImageNeverPull",
+    "ImageInspectError",
+    "RegistryUnavailable",
+)
 
 
 @dataclass(slots=True)
@@ -33,171 +39,199 @@ class Released:
 
     namespace: str
     deployment: str
-    change: Json  # of the template
-    what: str  # in words, such as "version 2.0.0"
+    change: Json  # the patch for the pod template
+    what: str  # a description for messages, such as "version 2.0.0"
     seconds: float
-    workload: str = field(default=_DEPLOYMENTS, kw_only=True)  # its kind
-    others: Sequence[str] = field(default=(), kw_only=True)  # of that kind, which are released with it
-    # It is not meant to start. A label would say so too, but GitOps leaves one behind and rolls all pods over to it.
+    workload: str = field(default=_DEPLOYMENTS, kw_only=True)  # the kind of the workload
+    others: Sequence[str] = field(default=(), kw_only=True)  # more workloads of that kind to roll out together
+    # Whether the version is meant to fail. A label is worse: GitOps leaves it behind, and so replaces all the pods.
     defective: bool = field(default=False, kw_only=True)
     kind: str = field(default="released", init=False)
     _changes: Sequence[Change] = field(default=(), init=False)  # one for each object
-    _history: Sequence[str] = field(default=(), init=False)  # the ReplicaSets of before
+    _earlier_replica_sets: Sequence[str] = field(default=(), init=False)
 
     def __post_init__(self) -> None:
-        self.defective |= self._is_labelled
+        self.defective |= self._has_defective_label
 
     @property
     def target(self) -> str:
-        return f"{self.namespace}/{self._names} ({self.what})"
+        return f"{self.namespace}/{self._workload_names} ({self.what})"
 
     def rights(self) -> Sequence[Permission]:
-        left = _REPLICA_SETS if self.workload == _DEPLOYMENTS else "pods"
-        return [Permission("patch", self.workload, self.namespace), Permission("delete", left, self.namespace)]
+        leftover_kind = _REPLICA_SETS if self.workload == _DEPLOYMENTS else "pods"
+        return [Permission("patch", self.workload, self.namespace), Permission("delete", leftover_kind, self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
-        """None is paused or mid-rollout. Saves the templates."""
+        """Raise Refusal if a workload is paused or mid-rollout. Save the pod templates and return the revision."""
         bodies = {name: cluster.get(self.workload, name, self.namespace) for name in (self.deployment, *self.others)}
-        self._changes = [Change(self.namespace, self.workload, one, "template", self.change) for one in bodies.values()]
+        self._changes = [
+            Change(self.namespace, self.workload, body, "template", self.change) for body in bodies.values()
+        ]
         for name, body in bodies.items():
             refuse_paused(body, self.namespace)
             if not rolled_out(body):
                 raise unsafe_target(
-                    f"A release of {name} is under way already.",
+                    f"A rollout of {name} is already in progress.",
                     f"Wait for it: kubectl -n {self.namespace} rollout status {self.workload[:-1]}/{name}",
                 )
-        self._history = [one["metadata"]["name"] for one in self._replica_sets(cluster)]
+        self._earlier_replica_sets = [replica_set["metadata"]["name"] for replica_set in self._replica_sets(cluster)]
         metadata = bodies[self.deployment]["metadata"]
         return f"revision {metadata.get('annotations', {}).get('deployment.kubernetes.io/revision', '?')}"
 
     def remedies(self) -> Sequence[Remedy]:
-        return [*(one.remedy for one in self._changes), *self._stuck]
+        return [*(change.remedy for change in self._changes), *self._stuck_pod_deletions]
 
     def undone(self, cluster: Cluster) -> list[str]:
+        """Return the names of the workloads in which another actor has reverted the pod template."""
         return undone(self._changes, cluster)
 
     def rehearse(self, dry: Cluster) -> None:
-        for one in self._changes:
-            one.rehearse(dry, "strategic")
+        for change in self._changes:
+            change.rehearse(dry, "strategic")
 
     def inject(self, cluster: Cluster) -> None:
-        """May be called again with another `change`."""
-        for one in self._changes:
-            one.sets = self.change
-            one.make(cluster, "strategic")
-            if not one.made:
+        """Patch the pod templates. This may be called again after `change` is set to another patch."""
+        for change in self._changes:
+            change.sets = self.change
+            change.make(cluster, "strategic")
+            if not change.made:
                 raise unsafe_target(
-                    f"Not judged: {one.name} is described as before, although {self.what} was released.",
-                    "Let it run its usual version, and let no webhook take changes back.",
+                    f"Inconclusive: releasing {self.what} did not change the pod template of {change.name}.",
+                    "Check that it does not already run that version, and that no mutating webhook reverts the change.",
                 )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """The cluster has begun to roll the change out. Of a defective version, a pod shows the defect."""
+        """Wait until the rollout has begun and, for a defective version, until a pod shows the defect."""
 
-        def begun(_: Deadline) -> bool:
-            bodies = [(one, one.read(cluster)) for one in self._changes]
-            return all(_is_observed(body) and not one.is_undone(body) for one, body in bodies)
+        def rollout_has_begun(_: Deadline) -> bool:
+            bodies = [(change, change.read(cluster)) for change in self._changes]
+            return all(_is_observed(body) and not change.is_undone(body) for change, body in bodies)
 
-        seen(begun, equal_to(True), within, f"{self.target} must be rolled out")
-        proof = f"{self.what} is being rolled out in {self._names}"
-        return f"{proof}; {self._show_defect(cluster, within)}" if self.defective else proof
+        seen(rollout_has_begun, equal_to(True), within, f"{self.target} must be rolled out")
+        proof = f"{self.what} is being rolled out in {self._workload_names}"
+        return f"{proof}; {self._wait_for_defect(cluster, within)}" if self.defective else proof
 
-    def _show_defect(self, cluster: Cluster, within: float) -> str:
-        """Old pods may have to stop first."""
-        pulled = [one["name"] for one in self._containers if "image" in one]
+    def _wait_for_defect(self, cluster: Cluster, within: float) -> str:
+        """Wait until a new pod shows the intended defect, and return a description of it.
 
-        def look(_: Deadline) -> list[str]:
+        The timeout is extended by the grace period, because old pods may have to stop first.
+        """
+        unpullable = [container["name"] for container in self._patched_containers if "image" in container]
+
+        def list_defects(_: Deadline) -> list[str]:
             if names := self.undone(cluster):
-                raise FaultFailed(f"{names[0]} no longer has {self.what}")
-            told = (one for change in self._changes for one in change.read(cluster)["status"].get("conditions", []))
-            for words in filter(None, (denial(one.get("message", ""), sizes=False) for one in told)):
-                raise not_admitted(f"a pod of {self.target}", words, self.namespace)
-            pods = [pod for one in self._defective_pods for pod in one.pods(cluster)]
-            return list(filter(None, (_defect_of(pod, pulled) for pod in pods)))
+                raise FaultFailed(f"the release of {self.what} was reverted in {names[0]}")
+            self._reject_denied_pods(cluster)
+            defects: list[str] = []
+            for deletion in self._defective_pod_deletions:
+                defects.extend(_describe_defect(pod, unpullable) for pod in deletion.pods(cluster))
+            return [defect for defect in defects if defect]
 
-        grace = max(one.original["spec"].get("terminationGracePeriodSeconds", 0) for one in self._changes)
-        wanted = "wait for its image" if pulled else "be made"
-        some: Matcher[list[str]] = is_not(equal_to([]))
-        return seen(look, some, within + grace, f"A pod of {self.target} must {wanted}")[0]
+        grace_s = max(change.original["spec"].get("terminationGracePeriodSeconds", 0) for change in self._changes)
+        expected = "fail to pull its image" if unpullable else "be created"
+        not_empty: Matcher[list[str]] = is_not(equal_to([]))
+        return seen(list_defects, not_empty, within + grace_s, f"A pod of {self.target} must {expected}")[0]
+
+    def _reject_denied_pods(self, cluster: Cluster) -> None:
+        """Raise NotAdmitted if a workload's conditions show that admission control has denied its new pods."""
+        for change in self._changes:
+            for condition in change.read(cluster)["status"].get("conditions", []):
+                if message := denial(condition.get("message", ""), sizes=False):
+                    raise not_admitted(f"a pod of {self.target}", message, self.namespace)
 
     def revert(self, cluster: Cluster) -> None:
-        """Restores the template, but for what others have changed in it meanwhile. Idempotent."""
-        for one in self._changes:
-            one.revert(cluster)
+        """Restore the pod templates, keeping what others have changed in them since. This is idempotent."""
+        for change in self._changes:
+            change.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """The template is restored and its rollout has begun.
+        """Wait until the pod templates are restored and their rollout has begun, then clean up.
 
-        Then deletes the fault's ReplicaSet if it has no Ready pods, or `kubectl rollout undo` would lead to it. Any
-        sooner, the controller would recreate it.
+        The fault's ReplicaSet is deleted if it has no Ready pods, so that `kubectl rollout undo` cannot return to it.
+        If that were done sooner, the controller would recreate it.
         """
 
-        def back(_: Deadline) -> bool:
-            bodies = [(one, one.read(cluster)) for one in self._changes]
-            return all(_is_observed(body) and one.remedy.is_restored(body) for one, body in bodies)
+        def is_restored(_: Deadline) -> bool:
+            bodies = [(change, change.read(cluster)) for change in self._changes]
+            return all(_is_observed(body) and change.remedy.is_restored(body) for change, body in bodies)
 
-        seen(back, equal_to(True), within, f"{self.target} must be taken back")
-        for one in self._replica_sets(cluster):
-            is_new = one["metadata"]["name"] not in self._history and not one.get("status", {}).get("readyReplicas")
-            if is_new and any(change.is_in(one, cluster) for change in self._changes):
-                cluster.delete(_REPLICA_SETS, one["metadata"]["name"], self.namespace)
-        for remedy in self._stuck:
+        seen(is_restored, equal_to(True), within, f"{self.target} must be rolled back")
+        for replica_set in self._replica_sets(cluster):
+            name = replica_set["metadata"]["name"]
+            if name in self._earlier_replica_sets or replica_set.get("status", {}).get("readyReplicas"):
+                continue
+            if any(change.is_in(replica_set, cluster) for change in self._changes):
+                cluster.delete(_REPLICA_SETS, name, self.namespace)
+        for remedy in self._stuck_pod_deletions:
             remedy.apply(cluster)
-        return f"{self._names} is described as before"
+        return f"the pod template of {self._workload_names} is restored"
 
     @property
-    def _names(self) -> str:
+    def _workload_names(self) -> str:
         return " + ".join((self.deployment, *self.others))
 
     @property
-    def _is_labelled(self) -> bool:
+    def _has_defective_label(self) -> bool:
         return bool(DEFECTIVE.items() <= self.change.get("metadata", {}).get("labels", {}).items())
 
     @property
-    def _containers(self) -> list[Json]:
+    def _patched_containers(self) -> list[Json]:
         return list(self.change.get("spec", {}).get("containers", []))
 
     @property
-    def _defective_pods(self) -> list[ByDeletion]:
-        """They are known by the images and variables that the change sets; of an image, by its digest if it has one."""
-        images = [one["image"].rpartition("@")[2] for one in self._containers if one.get("image")]
-        values = [one["value"] for each in self._containers for one in each.get("env", []) if one.get("value")]
+    def _defective_pod_deletions(self) -> list[ByDeletion]:
+        """The revert steps that find and delete the defective pods.
+
+        They recognise a pod by the images (or their digests) and environment values that the patch sets.
+        """
+        images: list[str] = []
+        values: list[str] = []
+        for container in self._patched_containers:
+            if container.get("image"):
+                images.append(container["image"].rpartition("@")[2])
+            values.extend(variable["value"] for variable in container.get("env", []) if variable.get("value"))
         labelled = ByDeletion(self.namespace, as_text({"matchLabels": DEFECTIVE}), marks=(*images, *values))
-        if self._is_labelled or not labelled.marks:
+        if self._has_defective_label or not labelled.marks:
             return [labelled]
-        return [replace(labelled, among=as_text(one.before["spec"]["selector"])) for one in self._changes]
+        return [replace(labelled, among=as_text(change.before["spec"]["selector"])) for change in self._changes]
 
     @property
-    def _stuck(self) -> list[ByDeletion]:
-        """A StatefulSet waits for a pod that cannot start for ever, also after its template was restored."""
-        return self._defective_pods if self.workload == "statefulsets" and self.defective else []
+    def _stuck_pod_deletions(self) -> list[ByDeletion]:
+        """The revert steps that delete a StatefulSet's defective pods; empty for other workloads.
+
+        A StatefulSet waits forever for a pod that cannot start, even after its template is restored.
+        """
+        return self._defective_pod_deletions if self.workload == "statefulsets" and self.defective else []
 
     def _replica_sets(self, cluster: Cluster) -> list[Json]:
-        uids = {one.before["metadata"]["uid"] for one in self._changes}
+        """List the ReplicaSets that the patched workloads own."""
+        uids = {change.before["metadata"]["uid"] for change in self._changes}
         return [
-            one
-            for one in cluster.list(_REPLICA_SETS, self.namespace)
-            if any(owner.get("uid") in uids for owner in one["metadata"].get("ownerReferences", []))
+            replica_set
+            for replica_set in cluster.list(_REPLICA_SETS, self.namespace)
+            if any(owner.get("uid") in uids for owner in replica_set["metadata"].get("ownerReferences", []))
         ]
 
 
-def _defect_of(pod: Json, pulled: Sequence[str]) -> str:
-    """What shows that this pod is defective, or "". `pulled`: the containers whose image cannot be had."""
+def _describe_defect(pod: Json, unpullable_containers: Sequence[str]) -> str:
+    """Describe how a pod of the defective version shows its defect, or return "" if it does not yet."""
     name = pod["metadata"]["name"]
     for status in pod.get("status", {}).get("containerStatuses", []):
         reason = status.get("state", {}).get("waiting", {}).get("reason")
-        if status["name"] in pulled and reason in _NO_IMAGE:
-            return f"{name} waits for its image ({reason})"
-    return "" if pulled else f"{name} has the defect"
+        if status["name"] in unpullable_containers and reason in _IMAGE_PULL_FAILURES:
+            return f"{name} cannot pull its image ({reason})"
+    return "" if unpullable_containers else f"{name} has the defective version"
 
 
-def _is_observed(body: Json) -> bool:
-    return int(body.get("status", {}).get("observedGeneration", 0)) >= int(body["metadata"]["generation"])
+def _is_observed(workload: Json) -> bool:
+    """Return whether the workload's controller has observed its latest generation."""
+    return int(workload.get("status", {}).get("observedGeneration", 0)) >= int(workload["metadata"]["generation"])
 
 
-def rolled_out(body: Json) -> bool:
-    """Whether the rollout of a Deployment, StatefulSet or DaemonSet is complete."""
-    status, names = body.get("status", {}), ("replicas", "updatedReplicas", "availableReplicas")
+def rolled_out(workload: Json) -> bool:
+    """Return whether the rollout of a Deployment, StatefulSet or DaemonSet is complete."""
+    status = workload.get("status", {})
+    counters = ("replicas", "updatedReplicas", "availableReplicas")
     if "desiredNumberScheduled" in status:
-        names = ("currentNumberScheduled", "updatedNumberScheduled", "numberAvailable")
-    return _is_observed(body) and all(int(status.get(name, 0)) == desired_of(body) for name in names)
+        counters = ("currentNumberScheduled", "updatedNumberScheduled", "numberAvailable")
+    return _is_observed(workload) and all(int(status.get(counter, 0)) == desired_of(workload) for counter in counters)

@@ -1,7 +1,7 @@
 """Shell scripts that find, stop, resume and kill processes inside a container.
 
-Written for a plain sh with awk, grep, sort, sed and setsid, as nearly every image has. What runs in a container is read
-from /proc alone: no image needs files or programs for this. Process 1 can be neither stopped nor killed from inside.
+They need only a plain sh with awk, grep, sort, sed and setsid, which nearly every image has. They find processes in
+/proc, so an image needs no PID files or `ps`. PID 1 can be neither stopped nor killed from inside its container.
 """
 
 from __future__ import annotations
@@ -12,21 +12,21 @@ from typing import ClassVar
 
 
 class Processes(str):
-    """Which processes of a container: the name of a shell function that prints their PIDs, the main one first.
+    """Selects processes in a container. The value names a shell function that prints their PIDs, main one first.
 
-    `finder` defines that function unless the script below has it, and may use the others there.
+    `finder` is the source of that function, unless it is built in. It may call the built-in functions.
     """
 
-    APPLICATION: ClassVar[Processes]  # the server on the entry's port, then its children
-    MAIN: ClassVar[Processes]  # that process alone
-    CONTAINER: ClassVar[Processes]  # all, but for a PID 1 that only starts others
+    APPLICATION: ClassVar[Processes]  # the server that listens on the profile's port, then its descendants
+    MAIN: ClassVar[Processes]  # only that server process
+    CONTAINER: ClassVar[Processes]  # all processes, except for a PID 1 that only launches others
 
     finder: str
 
     def __new__(cls, name: str, finder: str = "") -> Processes:
-        made = super().__new__(cls, name)
-        made.finder = finder
-        return made
+        instance = super().__new__(cls, name)
+        instance.finder = finder
+        return instance
 
 
 Processes.APPLICATION, Processes.MAIN, Processes.CONTAINER = map(Processes, ("application", "main", "container"))
@@ -34,10 +34,11 @@ Processes.APPLICATION, Processes.MAIN, Processes.CONTAINER = map(Processes, ("ap
 
 PROCESS_1, NO_PROCESS, SURVIVED, FORBIDDEN = 64, 65, 66, 77  # exit codes of the scripts
 
+# The finders of plugins call these shell functions by name.
 _FIND = """
 set -eu
 hash awk grep sort
-# Number, parent and name of every process, the oldest first.
+# Print the PID, parent and name of every process, oldest first.
 table() {
     cat /proc/[0-9]*/status 2>/dev/null |
         awk '/^Name:/ {name = $2} /^Pid:/ {pid = $2} /^PPid:/ {print pid, $2, name}' | sort -n
@@ -45,17 +46,17 @@ table() {
 below() { table | awk -v up="$1" '$2 == up {print $1}'; }
 tree() {
     [ -z "$1" ] || table | awk -v top="$1" '
-        function walk(one, n) {print one; for (n = 1; n <= NR; n++) if (up[n] == one) walk(pid[n])}
+        function walk(node, n) {print node; for (n = 1; n <= NR; n++) if (up[n] == node) walk(pid[n])}
         {pid[NR] = $1; up[NR] = $2} END {walk(top)}'
 }
-# A server's helpers have its name, too: it is the one whose parent has another name.
+# Find a server by name. Its workers share the name, so its parent must have another.
 root() {
     table | awk -v name="^($1)$" '
         $3 ~ name {up[$1] = $2; pid[++found] = $1}
         END {for (n = 1; n <= found; n++) if (!(up[pid[n]] in up)) {print pid[n]; exit}}'
 }
 own=$(cat /proc/self/cgroup)
-# Where the containers of a pod see each other, process 1 is of none of them.
+# With shareProcessNamespace, PID 1 and other processes are outside this container.
 ours() { [ "$(cat "/proc/$1/cgroup" 2>/dev/null)" = "$own" ]; }
 # Programs that only start others, and have no state to save.
 launcher() {
@@ -89,8 +90,8 @@ container() {
 application() { tree "$(main)"; }
 checked() {
     for pid in $1; do
-        if [ "$pid" -eq 1 ]; then echo "process 1 is never a target" >&2; exit 64; fi
-        kill -0 "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ] || { echo "process $pid is another user's" >&2; exit 77; }
+        if [ "$pid" -eq 1 ]; then echo "PID 1 cannot be signalled" >&2; exit 64; fi
+        kill -0 "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ] || { echo "PID $pid belongs to another user" >&2; exit 77; }
     done
     if [ -z "$1" ]; then echo "no such process: $2" >&2; exit 65; fi
     echo "$1"
@@ -103,7 +104,7 @@ stop() {
 alive() { for pid in $1; do if [ -e "/proc/$pid" ]; then echo "$pid"; fi; done; }
 """
 
-# Every stopped process of the container, by what the kernel says: it needs no list that could be out of date.
+# Resumes every stopped process in the container. It asks the kernel, because a saved list could be out of date.
 RESUME = """
 for status in /proc/[0-9]*/status; do
     if grep -qs '^State:[[:space:]]*T' "$status"; then
@@ -112,14 +113,14 @@ for status in /proc/[0-9]*/status; do
 done
 """
 
-# One of them may have ended by itself since it was found. A zombie runs nothing.
+# A process may have exited since it was found. A zombie counts as dead.
 _KILL = """
 kill -KILL "$@" 2>/dev/null || true
 for pid in "$@"; do
-    looks=0
+    polls=0
     while grep -qs '^State:[[:space:]]*[^ZX[:space:]]' "/proc/$pid/status"; do
-        looks=$((looks + 1))
-        if [ $looks -gt 500 ]; then echo "process $pid lives on" >&2; exit 66; fi
+        polls=$((polls + 1))
+        if [ $polls -gt 500 ]; then echo "process $pid survived SIGKILL" >&2; exit 66; fi
         sleep 0.01 2>/dev/null || true
     done
 done
@@ -127,59 +128,67 @@ done
 
 _STATES = """
 for pid in "$@"; do
-    # It may end between two looks, or while it is read.
+    # The process may exit before or during the read.
     sed 's/^\\([0-9]*\\) .*) \\(.\\) .*/\\1 \\2/' "/proc/$pid/stat" 2>/dev/null || echo "$pid gone"
 done
 """
 
 
-def freeze(which: Sequence[Processes], seconds: float, port: int = 0) -> list[str]:
-    """Starts a detached timer for SIGCONT, then stops the processes in order; prints their PIDs."""
-    arm = (
+def freeze(processes: Sequence[Processes], seconds: float, port: int = 0) -> list[str]:
+    """Return a command that sends SIGSTOP to the processes in order, and prints their PIDs.
+
+    It first starts a detached timer that resumes them after `seconds`.
+    """
+    start_timer = (
         f"command -v setsid >/dev/null\nsetsid sh -c 'sleep {seconds:g}; eval \"$RESUME\"' </dev/null >/dev/null 2>&1 &"
     )
     steps = []
-    for name in which:
-        # Twice: what the main process had started before it stopped is found by the second look.
+    for name in processes:
+        # The second pass catches children that the main process started just before it stopped.
         steps += [f'pids=$(checked "$({name})" {name})', 'stop "$pids"']
         steps += [f'pids=$(checked "$({name})" {name})', 'stop "$pids"', 'alive "$pids"']
-    lines = [_finding(port, which), f"RESUME={shlex.quote(RESUME)}", "export RESUME"]
-    # All targets are looked for before the first is touched.
-    lines += [f'checked "$({name})" {name} >/dev/null' for name in which]
-    return ["sh", "-c", "\n".join([*lines, arm, *steps])]
+    lines = [_script_prelude(port, processes), f"RESUME={shlex.quote(RESUME)}", "export RESUME"]
+    # Check that all targets exist before the first is stopped.
+    lines += [f'checked "$({name})" {name} >/dev/null' for name in processes]
+    return ["sh", "-c", "\n".join([*lines, start_timer, *steps])]
 
 
-def find(which: Sequence[Processes], port: int = 0) -> list[str]:
-    """Looks for the processes and touches none; ends with PROCESS_1 or NO_PROCESS where the other scripts would."""
-    return ["sh", "-c", "\n".join([_finding(port, which), *(f'checked "$({name})" {name}' for name in which)])]
+def find(processes: Sequence[Processes], port: int = 0) -> list[str]:
+    """Return a command that only finds the processes, and exits with the error code that freezing or killing would."""
+    return [
+        "sh",
+        "-c",
+        "\n".join([_script_prelude(port, processes), *(f'checked "$({name})" {name}' for name in processes)]),
+    ]
 
 
-def kill(which: Sequence[Processes], port: int = 0) -> list[str]:
-    """Sends SIGKILL to all the processes by one command, and waits until they have ended."""
-    lines = [f'pids_{name}=$(checked "$({name})" {name})' for name in which]
-    everyone = " ".join(f"$pids_{name}" for name in which)
-    return ["sh", "-c", "\n".join([_finding(port, which), *lines, f"set -- {everyone}", _KILL])]
+def kill(processes: Sequence[Processes], port: int = 0) -> list[str]:
+    """Return a command that sends SIGKILL to all the processes at once, and waits until they have exited."""
+    lines = [f'pids_{name}=$(checked "$({name})" {name})' for name in processes]
+    all_pids = " ".join(f"$pids_{name}" for name in processes)
+    return ["sh", "-c", "\n".join([_script_prelude(port, processes), *lines, f"set -- {all_pids}", _KILL])]
 
 
 def kill_child(pid: int) -> list[str]:
-    """Sends SIGKILL to one child of the main process; refuses any other PID."""
+    """Return a command that sends SIGKILL to one child of the main process, and rejects any other PID."""
     lines = [
-        _finding(0),
-        f'if ! below "$(main)" | grep -qx {pid}; then echo "{pid} is no child of the main process" >&2; exit 65; fi',
+        _script_prelude(0),
+        f'if ! below "$(main)" | grep -qx {pid}; then echo "{pid} is not a child of the main process" >&2; exit 65; fi',
         f"kill -KILL {pid}",
     ]
     return ["sh", "-c", "\n".join(lines)]
 
 
 def states(pids: Sequence[int]) -> list[str]:
-    """Prints the PID and state of each process, or "gone"."""
+    """Return a command that prints each PID with its process state, or with "gone"."""
     return ["sh", "-c", _STATES, "states", *(str(pid) for pid in pids)]
 
 
 def resume() -> list[str]:
-    """Sends SIGCONT to every stopped process of the container."""
+    """Return a command that sends SIGCONT to every stopped process in the container."""
     return ["sh", "-c", RESUME]
 
 
-def _finding(port: int, which: Sequence[Processes] = ()) -> str:
-    return "\n".join([f"port={port:d}", _FIND, *(one.finder for one in which)])
+def _script_prelude(port: int, processes: Sequence[Processes] = ()) -> str:
+    """Return the start of a script, which defines the shell functions that find these processes."""
+    return "\n".join([f"port={port:d}", _FIND, *(selection.finder for selection in processes)])

@@ -17,12 +17,14 @@ from holdfast.kube import Json
 from holdfast.kube.client import Cluster
 from holdfast.kube.rbac import Permission
 
-_CORRECTED_S = 600.0  # the longest that any fault may last: sooner, the janitor's work could pass for the HPA's
-_REPLICAS = ("f:spec", "f:replicas")
+_CORRECTION_TIMEOUT_S = (
+    600.0  # the maximum for any fault: an earlier revert by the janitor could be mistaken for the HPA's
+)
+_REPLICAS_FIELD = ("f:spec", "f:replicas")
 
 
 def resized(namespace: str, kind: str, body: Json, size: int) -> Change:
-    """The change of a workload's replica count."""
+    """Return the change that sets a workload's replica count to `size`."""
     return Change(namespace, kind, body, "replicas", size)
 
 
@@ -35,7 +37,7 @@ class ReplicasSet:
     size: int
     kind: str = field(default="size-set", init=False)
     seconds: float = field(default=0.0, init=False)
-    corrected_within: float = field(default=_CORRECTED_S, init=False)
+    corrected_within: float = field(default=_CORRECTION_TIMEOUT_S, init=False)
     _change: Change = field(init=False, repr=False, compare=False)
 
     @property
@@ -43,25 +45,32 @@ class ReplicasSet:
         return f"{self.namespace}/{self.name} ({self.size} replicas)"
 
     def rights(self) -> Sequence[Permission]:
-        """Field ownership cannot be written through a subresource."""
-        return [Permission("patch", "deployments", self.namespace, part) for part in ("scale", "")]
+        """Return the permissions to patch the scale subresource, and the Deployment to restore its field managers."""
+        return [Permission("patch", "deployments", self.namespace, subresource) for subresource in ("scale", "")]
 
     def precheck(self, cluster: Cluster) -> str:
-        """The replica count differs from the new one."""
+        """Save the replica count. Raise Refusal if it already equals the new one."""
         body = cluster.get("deployments", self.name, self.namespace)
         self._change = resized(self.namespace, "deployments", body, self.size)
         if self._change.original == self.size:
-            raise unsafe_target(f"{self.name} has {self.size} replicas already.", "Wait until it is at rest.")
+            raise unsafe_target(
+                f"{self.name} already has {self.size} replicas.", "Wait until its autoscaler has scaled it back."
+            )
         return f"{self._change.original} replicas"
 
     def remedies(self) -> Sequence[Remedy]:
         return [self._change.remedy]
 
     def undone(self, cluster: Cluster) -> list[str]:
-        """An HPA writes through the scale subresource; a correction that has come another way is not its work."""
+        """Return a list with the Deployment's name if an actor other than the HPA has changed its replica count.
+
+        The HPA is recognised by its use of the scale subresource.
+        """
         body = self._change.read(cluster)
-        owners = [one for one in body["metadata"].get("managedFields", []) if _REPLICAS in fields_of(one)]
-        by_others = owners and not any(is_ours(one) or one.get("subresource") == "scale" for one in owners)
+        owners = [
+            manager for manager in body["metadata"].get("managedFields", []) if _REPLICAS_FIELD in fields_of(manager)
+        ]
+        by_others = owners and not any(is_ours(manager) or manager.get("subresource") == "scale" for manager in owners)
         return [self.name] if by_others and self._change.is_undone(body) else []
 
     def rehearse(self, dry: Cluster) -> None:
@@ -71,7 +80,9 @@ class ReplicasSet:
         self._change.make(cluster, subresource="scale")
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Checks the generation, since the HPA may have corrected the replica count already."""
+        """Check that the Deployment's generation has changed, since the HPA may already have corrected the
+        replicas.
+        """
         del within
         metadata = cluster.get("deployments", self.name, self.namespace)["metadata"]
         if metadata["generation"] == self._change.before["metadata"]["generation"]:
@@ -79,11 +90,11 @@ class ReplicasSet:
         return f"{self.name} was set from {self._change.original} to {self.size} replicas"
 
     def revert(self, cluster: Cluster) -> None:
-        """Restores the replica count, unless the HPA has corrected it."""
+        """Restore the replica count, unless the HPA has corrected it."""
         self._change.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """The replica count is no longer the injected one."""
+        """Check that the replica count is no longer the one that the fault set."""
         del within
         size = int(cluster.get("deployments", self.name, self.namespace)["spec"]["replicas"])
         if size == self.size:
@@ -98,7 +109,7 @@ class ScaledDown:
     namespace: str
     workload: str  # its kind, such as deployments
     name: str
-    pods: Sequence[str]  # those that go
+    pods: Sequence[str]  # the pods that will be removed
     seconds: float
     left: int = 0
     kind: str = field(default="instances-stopped", init=False)
@@ -106,53 +117,58 @@ class ScaledDown:
 
     @property
     def target(self) -> str:
-        return f"{'a' if self.left else 'every'} pod of {self.namespace}/{self.name}"
+        quantifier = "a" if self.left else "every"
+        return f"{quantifier} pod of {self.namespace}/{self.name}"
 
     def rights(self) -> Sequence[Permission]:
         return [Permission("patch", self.workload, self.namespace)]
 
     def precheck(self, cluster: Cluster) -> str:
-        """There is something to scale down, and no PVC would be deleted. Saves the replica count."""
+        """Save the replica count. Raise Refusal if there is nothing to scale down, or if that would delete a PVC."""
         body = cluster.get(self.workload, self.name, self.namespace)
         self._change = resized(self.namespace, self.workload, body, self.left)
         if self._change.original <= self.left:
-            raise unsafe_target(f"{self.name} is stopped already.", "Give it its size back.")
+            raise unsafe_target(f"{self.name} is already scaled down.", "Scale it back up first.")
         if body["spec"].get("persistentVolumeClaimRetentionPolicy", {}).get("whenScaled") == "Delete":
-            sentence = f"{self.name} would lose the data of every pod that is stopped."
-            raise unsafe_target(sentence, "Let it keep its claims (whenScaled: Retain).")
+            message = f"Scaling {self.name} down would delete the PVCs of the removed pods, with their data."
+            raise unsafe_target(message, "Set `whenScaled: Retain` in its persistentVolumeClaimRetentionPolicy.")
         return f"{self._change.original} replicas"
 
     def remedies(self) -> Sequence[Remedy]:
         return [self._change.remedy]
 
     def undone(self, cluster: Cluster) -> list[str]:
+        """Return a list with the workload's name if another actor has changed its replica count."""
         return undone([self._change], cluster)
 
     def rehearse(self, dry: Cluster) -> None:
         self._change.rehearse(dry)
 
     def inject(self, cluster: Cluster) -> None:
-        """The pods terminate gracefully."""
+        """Lower the replica count, so that the pods terminate gracefully."""
         self._change.make(cluster)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        def look(_: Deadline) -> set[str]:
+        def remaining_pods(_: Deadline) -> set[str]:
             return {pod["metadata"]["name"] for pod in cluster.list("pods", self.namespace)} & set(self.pods)
 
-        seen(look, equal_to(set()), within, f"{', '.join(self.pods)} must be gone")
-        return f"{self.name} has {self._few}"
+        seen(remaining_pods, equal_to(set()), within, f"{', '.join(self.pods)} must be gone")
+        return f"{self.name} has {self._replica_count_text}"
 
     def revert(self, cluster: Cluster) -> None:
-        """Restores the replica count, unless it was changed meanwhile."""
+        """Restore the replica count, unless another actor has changed it since."""
         self._change.revert(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """Checks only `spec.replicas`; readiness is for the scenario to judge."""
+        """Check that `spec.replicas` has changed back. The scenario itself checks that the pods become ready."""
         del within
         if (size := self._change.read(cluster)["spec"]["replicas"]) == self.left:
-            raise FaultFailed(f"{self.name} still is to have {self._few}")
-        return f"{self.name} is to have {size} replicas again"
+            raise FaultFailed(f"{self.name} is still scaled down to {self._replica_count_text}")
+        return f"{self.name} is scaled back to {size} replicas"
 
     @property
-    def _few(self) -> str:
-        return f"{self.left} replicas" if self.left > 1 else f"{'one' if self.left else 'no'} replica"
+    def _replica_count_text(self) -> str:
+        """The reduced replica count for messages, such as "one replica"."""
+        if self.left > 1:
+            return f"{self.left} replicas"
+        return "one replica" if self.left else "no replicas"

@@ -16,16 +16,16 @@ from holdfast.base.stops import BECAUSE, BEFORE_REPEAT, StopNote, Trip
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.kube.client import Cluster
 
-EVERY_S = 1.0  # between the beginnings of two readings, which may overlap
-_NOTE_S = 0.1  # between two looks at the note that another worker may have left
-_REVERT_S = 30.0  # for which a revert is retried and waited for; after that the clean-up tries it again
+EVERY_S = 1.0  # between the starts of two checks of the conditions, which may overlap
+_NOTE_POLL_S = 0.1  # between two checks of whether another worker has stopped the run
+_REVERT_S = 30.0  # how long a revert is retried; the scenario's clean-up tries again later
 _RETRY_S = 0.3
-_REMEDY = "See to that first; `holdfast profile check` tries the conditions. Then: holdfast test --failed"
-_NOT_BEGUN = "Not judged: it was not begun, since a stop condition has stopped the run."
+_REMEDY = "Fix the cause, check the stop conditions with `holdfast profile check`, then run: holdfast test --failed"
+_NOT_STARTED = "Inconclusive: the scenario was not started, because a stop condition had stopped the run."
 
 
 class Stopped(Refusal):
-    """A stop condition has tripped, so the scenario is not judged."""
+    """A stop condition has tripped, so the scenario is inconclusive."""
 
     def __init__(self, message: str | Explanation) -> None:
         super().__init__(message, "", ExitCode.STOPPED)
@@ -35,14 +35,14 @@ class Conditions(Protocol):
     """The stop conditions of one profile."""
 
     def prepare(self) -> Trip | None:
-        """Looks up what the readings need; a Trip if that fails."""
+        """Look up what is needed to check the conditions. Return a reason to stop if that fails, or else None."""
 
     def read(self) -> Trip | None:
-        """Reads each once, in bounded time; None while all is well."""
+        """Check each condition once, with a timeout. Return the reason to stop, or None if there is none."""
 
 
 class Revertible(Protocol):
-    """What the watch needs of a fault."""
+    """The part of the `Fault` protocol that `StopWatch` needs."""
 
     @property
     def target(self) -> str:
@@ -50,14 +50,16 @@ class Revertible(Protocol):
 
     @property
     def seconds(self) -> float:
-        """0 for an instantaneous fault."""
+        """The fault's duration, or 0 if it is instantaneous."""
 
     def revert(self, cluster: Cluster) -> None:
-        """Ends the fault now. Idempotent."""
+        """End the fault now. This must be idempotent."""
 
 
 @dataclass(slots=True)
-class _Held:
+class _TrackedFault:
+    """A fault that must be reverted if a stop condition trips."""
+
     fault: Revertible
     cluster: Cluster
     lock: threading.Lock = field(default_factory=threading.Lock)  # one revert at a time
@@ -66,12 +68,13 @@ class _Held:
     error: str = "it is still being reverted"
 
     def revert(self) -> None:
+        """Revert the fault, and record when it ended."""
         with self.lock:
             self.fault.revert(self.cluster)
             if self.ended is None or not self.injected:
                 self.ended = SYSTEM_CLOCK.now()
 
-    def insist(self, until: float) -> None:
+    def revert_with_retries(self, until: float) -> None:
         """Retry the revert until it succeeds or the time is over."""
         while True:
             try:
@@ -84,22 +87,24 @@ class _Held:
 
 
 @dataclass(slots=True)
-class _Window:
-    """One scenario, from its first fault on."""
+class _ScenarioState:
+    """The faults and the stop state of one scenario, from its first fault on."""
 
-    held: list[_Held] = field(default_factory=list)  # being injected, or open
-    struck: bool = False  # whether an injection has begun
+    tracked: list[_TrackedFault] = field(default_factory=list)  # being injected, or active
+    injection_started: bool = False
     cleaning: bool = False
     trip: Trip | None = None
-    ending: list[_Held] = field(default_factory=list)  # what was held when it tripped
+    active_at_trip: list[_TrackedFault] = field(default_factory=list)
     closed: threading.Event = field(default_factory=threading.Event)
-    ended: threading.Event = field(default_factory=threading.Event)
+    reverts_done: threading.Event = field(default_factory=threading.Event)
 
 
 class StopWatch:
-    """Without a `note` it does nothing: no profile of the run has stop conditions.
+    """Monitors the profile's stop conditions during a scenario, and reverts its faults when one trips.
 
-    Without `conditions` it only follows the other workers. `tell` gets a summary as soon as the faults have ended.
+    Workers share a stop through `note`. It is None if no profile of the run has stop conditions, and then this class
+    does nothing. Without `conditions`, it only reacts to stops by other workers. `tell` is called with a summary as
+    soon as the faults have ended.
     """
 
     def __init__(
@@ -108,11 +113,13 @@ class StopWatch:
         conditions: Conditions | None = None,
         tell: Callable[[RunStop], object] = lambda _: None,
     ) -> None:
-        self._note, self._conditions, self._tell = note, conditions, tell
+        self._note = note
+        self._conditions = conditions
+        self._on_stop = tell
         self._lock = threading.Lock()
-        self._window = _Window()
+        self._window = _ScenarioState()
         self._watching = False
-        self._earlier: Trip | None = None  # also if the note could not be written
+        self._earlier_trip: Trip | None = None  # remembered here in case the note cannot be written
 
     @property
     def tripped(self) -> bool:
@@ -121,110 +128,132 @@ class StopWatch:
 
     @property
     def struck(self) -> bool:
-        """Whether an injection of the running scenario has begun."""
-        return self._window.struck
+        """Whether the running scenario has started to inject a fault."""
+        return self._window.injection_started
 
     def refuse_after_stop(self) -> None:
-        """Raises Stopped for a disruptive scenario that is about to begin in a stopped run."""
-        if self._earlier or (self._note and self._note.read()):
-            raise Stopped(_NOT_BEGUN)
+        """Raise Stopped if a stop condition has stopped the run. Called before each disruptive scenario."""
+        if self._earlier_trip or (self._note and self._note.read()):
+            raise Stopped(_NOT_STARTED)
 
     def before(self, fault: Revertible) -> None:
-        """Reads the conditions, and keeps reading them until `close`. Raises Stopped or Skipped."""
+        """Check the stop conditions before a fault, and keep checking them in the background until `close`.
+
+        Raise Stopped if one has tripped, and Skipped if the fault could not be ended early.
+        """
         if self._note is None:
             return
-        if why := getattr(fault, "unstoppable", ""):
-            raise Skipped(f"`stop_when` could not end this fault early: {why}")
-        window, trip = self._window, self._earlier or self._note.read()
+        if reason := getattr(fault, "unstoppable", ""):
+            raise Skipped(f"`stop_when` could not end this fault early: {reason}")
+        state = self._window
+        trip = self._earlier_trip or self._note.read()
         if self._conditions and not trip:
             trip = self._conditions.prepare() or self._conditions.read()
-        self._trip(window, trip)
-        self._demand(window)
+        self._trip(state, trip)
+        self._raise_if_stopped(state)
         if not self._watching:
             self._watching = True
-            _start(self._watch, window, self._note)
+            _start_thread(self._poll_conditions, state, self._note)
 
     @contextlib.contextmanager
     def injecting(self, fault: Revertible, cluster: Cluster) -> Iterator[Cluster]:
-        """Holds a fault from its injection until `revert`, and gives the cluster with which to inject and verify it.
+        """Track a fault until it is reverted, and yield the cluster client with which to inject and verify it.
 
-        That one refuses every call after a trip, so no further pod is hit and no wait goes on. The caller must revert
-        the fault if the block raises: a call may have been under way while the watch reverted it.
+        That client raises Stopped once a stop condition has tripped, so no further pod is hit and no wait continues.
+        The caller must revert the fault if the block raises, because a call may have been in flight during the
+        automatic revert.
         """
-        window = self._window
+        state = self._window
         if self._note is None:
             yield cluster
             return
         with self._lock:
-            if window.trip is None:
-                window.held.append(_Held(fault, cluster))
-                window.struck = True
+            if state.trip is None:
+                state.tracked.append(_TrackedFault(fault, cluster))
+                state.injection_started = True
         self._interrupt()
-        yield cast(Cluster, _Gated(cluster, self._interrupt))
+        yield cast(Cluster, _GatedCluster(cluster, self._interrupt))
         self._interrupt()
 
     def injected(self, fault: Revertible) -> None:
-        """Raises Stopped after a trip: the watch may have reverted the fault before it was in effect."""
+        """Record that the fault's `inject` has returned.
+
+        Raise Stopped if a stop condition has tripped, because the automatic revert may have run before the fault took
+        effect.
+        """
         with self._lock:
             self._interrupt()
-            for one in (one for one in self._window.held if one.fault is fault):
-                one.injected = True
+            for tracked in self._window.tracked:
+                if tracked.fault is fault:
+                    tracked.injected = True
 
     def _interrupt(self) -> None:
-        """Raise Stopped at once after a trip. `demand` waits for the reverts, and has the full explanation."""
+        """Raise Stopped if a stop condition has tripped, without waiting for the reverts or explaining them."""
         if trip := self._window.trip:
-            raise Stopped(_explain(RunStop(f"{BECAUSE} {trip.words}.")))
+            raise Stopped(_explain_stop(RunStop(f"{BECAUSE} {trip.words}.")))
 
     def revert(self, fault: Revertible, cluster: Cluster) -> None:
-        """Reverts a fault, never at the same time as the watch does, and lets go of it."""
-        window = self._window
-        held = next((one for one in window.held if one.fault is fault), None)
-        if held is None:
+        """Revert a fault and stop tracking it. This never overlaps with a revert that a stop condition triggers."""
+        state = self._window
+        tracked = next((entry for entry in state.tracked if entry.fault is fault), None)
+        if tracked is None:
             fault.revert(cluster)
             return
-        held.revert()
+        tracked.revert()
         with self._lock:
-            window.held = [one for one in window.held if one is not held]
+            state.tracked = [entry for entry in state.tracked if entry is not tracked]
 
     def demand(self, *, although_cleaning: bool = False) -> None:
-        """Raises Stopped after a trip, once the faults have ended."""
+        """If a stop condition has tripped, wait until the faults are reverted and raise Stopped.
+
+        During clean-up this does nothing, unless `although_cleaning` is set.
+        """
         if although_cleaning or not self._window.cleaning:
-            self._demand(self._window)
+            self._raise_if_stopped(self._window)
 
     def let_clean_up(self) -> None:
-        """From now on a trip interrupts no wait: test data can only be removed from a system that has recovered."""
+        """Enter the clean-up phase, in which a tripped stop condition no longer interrupts waits.
+
+        Test data can only be removed from a system that has recovered.
+        """
         self._window.cleaning = True
 
     def close(self) -> Stopped | None:
-        """Ends the watch over a scenario; what has stopped it, if anything has."""
+        """Stop monitoring the scenario. Return the error if a stop condition tripped during it, or else None."""
         with self._lock:
-            window, self._window, self._watching = self._window, _Window(), False
-            window.closed.set()
-        return _stopped(window)
+            state = self._window
+            self._window = _ScenarioState()
+            self._watching = False
+            state.closed.set()
+        return _await_stop_error(state)
 
-    def _demand(self, window: _Window) -> None:
-        if stopped := _stopped(window):
+    def _raise_if_stopped(self, state: _ScenarioState) -> None:
+        if stopped := _await_stop_error(state):
             raise stopped
 
-    def _watch(self, window: _Window, note: StopNote) -> None:
+    def _poll_conditions(self, state: _ScenarioState, note: StopNote) -> None:
+        """Poll the stop conditions and the other workers' note until the scenario ends or is stopped."""
         due = time.monotonic() + EVERY_S
-        while not (window.closed.wait(min(_NOTE_S, max(0.0, due - time.monotonic()))) or window.trip):
+        while True:
+            wait_s = min(_NOTE_POLL_S, max(0.0, due - time.monotonic()))
+            if state.closed.wait(wait_s) or state.trip:
+                return
             if time.monotonic() >= due:
                 due = time.monotonic() + EVERY_S
                 if self._conditions:
-                    _start(lambda conditions: self._trip(window, conditions.read()), self._conditions)
-            self._trip(window, note.read())
+                    _start_thread(lambda conditions: self._trip(state, conditions.read()), self._conditions)
+            self._trip(state, note.read())
 
-    def _trip(self, window: _Window, trip: Trip | None) -> None:
-        """On a scenario's first trip, revert its faults in parallel and notify the other workers."""
+    def _trip(self, state: _ScenarioState, trip: Trip | None) -> None:
+        """Revert the scenario's faults in parallel and notify the other workers, when a stop condition first trips."""
         with self._lock:
-            if trip is None or window.trip or window.closed.is_set():
+            if trip is None or state.trip or state.closed.is_set():
                 return
-            window.ending = list(window.held)
-            window.trip = trip
-            self._earlier = trip
+            state.active_at_trip = list(state.tracked)
+            state.trip = trip
+            self._earlier_trip = trip
         until = SYSTEM_CLOCK.now() + _REVERT_S
-        threads = [_start(held.insist, until) for held in window.ending]
+        threads = [_start_thread(tracked.revert_with_retries, until) for tracked in state.active_at_trip]
         try:
             with contextlib.suppress(OSError):  # a full disk must not keep this worker from stopping
                 if self._note:
@@ -232,12 +261,12 @@ class StopWatch:
             for thread in threads:
                 thread.join(max(0.0, until + _RETRY_S - SYSTEM_CLOCK.now()))
         finally:
-            window.ended.set()
+            state.reverts_done.set()
         with contextlib.suppress(OSError):  # the scenario's result says it, too
-            self._tell(_summarise(window, trip))
+            self._on_stop(_summarise(state, trip))
 
 
-class _Gated:
+class _GatedCluster:
     """A Cluster that calls `gate` before each of its methods, and before a throttled call is repeated."""
 
     def __init__(self, cluster: Cluster, gate: Callable[[], None]) -> None:
@@ -252,38 +281,40 @@ class _Gated:
         return lambda *arguments, **options: context.copy().run(member, *arguments, **options)
 
 
-def _start(work: Callable[..., object], *arguments: object) -> threading.Thread:
+def _start_thread(work: Callable[..., object], *arguments: object) -> threading.Thread:
     thread = threading.Thread(target=work, args=arguments, name="stop-conditions", daemon=True)
     thread.start()
     return thread
 
 
-def _stopped(window: _Window) -> Stopped | None:
+def _await_stop_error(state: _ScenarioState) -> Stopped | None:
     """Return the error for a stopped scenario once its reverts are done, or None if no condition has tripped."""
-    trip = window.trip
+    trip = state.trip
     if trip is None:
         return None
-    window.ended.wait()
-    failed_reverts = [f"{held.fault.target}: {held.error}" for held in window.ending if held.ended is None]
+    state.reverts_done.wait()
+    failed_reverts = [
+        f"{tracked.fault.target}: {tracked.error}" for tracked in state.active_at_trip if tracked.ended is None
+    ]
     remedies = ["Run `holdfast halt`.", _REMEDY] if failed_reverts else [_REMEDY]
-    return Stopped(_explain(_summarise(window, trip), [trip.detail, *failed_reverts], remedies))
+    return Stopped(_explain_stop(_summarise(state, trip), [trip.detail, *failed_reverts], remedies))
 
 
-def _explain(stop: RunStop, causes: Sequence[str] = (), remedies: Sequence[str] = ()) -> Explanation:
-    return Explanation(f"Not judged: {stop.summary}", causes=causes, remedies=remedies, stop=stop)
+def _explain_stop(stop: RunStop, causes: Sequence[str] = (), remedies: Sequence[str] = ()) -> Explanation:
+    return Explanation(f"Inconclusive: {stop.summary}", causes=causes, remedies=remedies, stop=stop)
 
 
-def _summarise(window: _Window, trip: Trip) -> RunStop:
+def _summarise(state: _ScenarioState, trip: Trip) -> RunStop:
     """Say which condition has tripped, and what became of the scenario's faults."""
-    end_times = [held.ended for held in window.ending if held.ended is not None]
-    all_ended = len(end_times) == len(window.ending)
+    end_times = [tracked.ended for tracked in state.active_at_trip if tracked.ended is not None]
+    all_ended = len(end_times) == len(state.active_at_trip)
     if not all_ended:
         outcome = "A fault could NOT be ended."
-    elif any(held.fault.seconds for held in window.ending):
+    elif any(tracked.fault.seconds for tracked in state.active_at_trip):
         revert_s = max(0.1, max(end_times) - trip.at)
         outcome = f"Every fault was ended within {revert_s:.1f} seconds of that check."
-    elif window.struck:
-        outcome = "No lasting fault was active, and nothing more was broken."
+    elif state.injection_started:
+        outcome = "No active fault had to be reverted, and no further fault was injected."
     else:
         outcome = "This was before the scenario's first fault, so nothing was broken."
     return RunStop(f"{BECAUSE} {trip.words}. {outcome}", faults_ended=all_ended)

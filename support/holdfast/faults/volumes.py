@@ -20,10 +20,10 @@ from holdfast.kube.execution import ExecResult
 from holdfast.kube.quantities import amount
 from holdfast.kube.workloads import claims_of
 
-_FILLER = ".holdfast-full"  # in the volume's own folder; what does not fit into it as a whole goes into a second one
-_COMMAND_S = 30.0  # seconds for one command; a gibibyte is reserved in milliseconds, the last blocks are written
-_BACK_S = 60.0  # timeout until a container that crashed on the full volume accepts exec again
-_NEXT_TO_NOTHING = 64 * 1024  # bytes: a block or two may be freed at any time, too little for any store
+_FILLER = ".holdfast-full"  # the filler file in the volume's root; a second file takes the last blocks
+_COMMAND_TIMEOUT_S = 30.0  # allocating a gibibyte takes milliseconds, but the last blocks are really written
+_REVERT_TIMEOUT_S = 60.0  # until a container that crashed on the full volume accepts exec again
+_NEGLIGIBLE_BYTES = 64 * 1024  # a block or two may be freed at any time, which is too little for any store
 
 # Sets the timer for the revert, allocates the space with fallocate, and fills the rest block by block.
 _FILL = f"""
@@ -38,14 +38,14 @@ until fallocate --length "$left" "$1/{_FILLER}" 2> /dev/null; do
 done
 dd if=/dev/zero of="$1/{_FILLER}.rest" bs=4096 2> /dev/null || true
 """
-_GIVE_BACK = f'rm -f "$1/{_FILLER}" "$1/{_FILLER}.rest"'
-_MOUNTS = 'cd "$1" && pwd -P && cat /proc/self/mountinfo'
-_LOOK = f'df --output=size,avail --block-size=1 "$1" | tail -n 1; ls -A "$1" | grep -c -F {_FILLER} || true'
+_DELETE_FILLERS = f'rm -f "$1/{_FILLER}" "$1/{_FILLER}.rest"'
+_PRINT_MOUNTS = 'cd "$1" && pwd -P && cat /proc/self/mountinfo'
+_PRINT_USAGE = f'df --output=size,avail --block-size=1 "$1" | tail -n 1; ls -A "$1" | grep -c -F {_FILLER} || true'
 
 
 @dataclass(frozen=True, slots=True)
-class _Space:
-    """Bytes of a volume, and how many files of the fault lie in it."""
+class _DiskUsage:
+    """A volume's total and free bytes, and the number of filler files on it."""
 
     size: int
     free: int
@@ -56,88 +56,96 @@ class _Space:
 class VolumeFull(ExecFault):
     """Fills the PVC that a container mounts at `folder`, for `seconds`.
 
-    Refused unless the file system is the claim's alone: it could be the node's disk, or that of other volumes.
+    The PVC must have a file system of its own, or this could fill the node's disk or other volumes.
     """
 
     place: Place
-    folder: str  # where the container has the volume
+    folder: str  # the volume's mount path
     seconds: float
     kind: str = field(default="volume-full", init=False)
     _claim: str = field(default="", init=False)
-    _full: _Space | None = field(default=None, init=False)
+    _usage_after_fill: _DiskUsage | None = field(default=None, init=False)
 
     @property
     def target(self) -> str:
         return f"the volume at {self.folder} of {self.place}"
 
     def precheck(self, cluster: Cluster) -> str:
-        """The pod is ready, its volume is a claimed one with a file system of its own, and space is left."""
+        """Check that the pod is Ready, and that its PVC has a file system of its own and no old filler files."""
         container_state(cluster, self.place, must_be_ready=True)
         pod = cluster.get("pods", self.place.pod, self.place.namespace)
         self._claim = claim_at(pod, self.place, self.folder)
-        space = self._space(cluster)
-        point, _, mountinfo = self._run(cluster, _MOUNTS, self.folder).partition("\n")
-        found = mounts.parsed(mountinfo)
-        mount = next((one for one in reversed(found) if one.point == point), None)
-        if why := mounts.why_shared(mount, space.size, described(cluster, pod, self.place, self.folder), found):
+        space = self._read_disk_usage(cluster)
+        mount_point, _, mountinfo = self._script_output(cluster, _PRINT_MOUNTS, self.folder).partition("\n")
+        all_mounts = mounts.parsed(mountinfo)
+        mount = next((entry for entry in reversed(all_mounts) if entry.point == mount_point), None)
+        if reason := mounts.why_shared(mount, space.size, described(cluster, pod, self.place, self.folder), all_mounts):
             raise unsafe_target(
-                f"The volume {self._claim} {why}: filling it could fill the disk of its node or of others.",
+                f"The volume {self._claim} {reason}: filling it could also fill the node's disk or other volumes.",
                 "Use a storage class that gives each volume a disk of its own.",
             )
         if space.fillers:
-            raise FaultFailed(f"{self.target} has files of an earlier fault")
+            raise FaultFailed(f"{self.target} still has filler files from an earlier fault: delete {_FILLER}* there")
         return f"{space.free} of {space.size} bytes free"
 
     def remedies(self) -> Sequence[Remedy]:
-        """Any pod that mounts the volume by then can delete the filler files."""
-        command = ["sh", "-c", _GIVE_BACK, "give-back", self.folder]
+        """Return the revert step that deletes the filler files, which also works in a replacement of the pod."""
+        command = ["sh", "-c", _DELETE_FILLERS, "give-back", self.folder]
         return [InContainer(self.place.namespace, self.place.pod, "", self.place.container, command)]
 
     def inject(self, cluster: Cluster) -> None:
-        self._full = _read(self._run(cluster, _FILL + _LOOK, self.folder, f"{self.seconds:g}"))
+        self._usage_after_fill = _parse_disk_usage(
+            self._script_output(cluster, _FILL + _PRINT_USAGE, self.folder, f"{self.seconds:g}")
+        )
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """Uses the figures from `inject`: the container may have crashed since."""
+        """Check that the volume is full, using the figures from `inject` because the container may have
+        crashed since.
+        """
         del cluster, within
-        space = self._full
-        if space is None or space.free > _NEXT_TO_NOTHING or not space.fillers:
+        space = self._usage_after_fill
+        if space is None or space.free > _NEGLIGIBLE_BYTES or not space.fillers:
             raise FaultFailed(f"{self.target} was not filled: {space}")
         return f"{space.free} of {space.size} bytes of {self._claim} are free"
 
     def revert(self, cluster: Cluster) -> None:
-        """Deletes the filler files, retrying until a container accepts exec."""
+        """Delete the filler files, retrying until the container accepts exec."""
 
-        def give_back(_: Deadline) -> int:
-            return self._exec(cluster, _GIVE_BACK, self.folder).code
+        def delete_fillers(_: Deadline) -> int:
+            return self._exec_script(cluster, _DELETE_FILLERS, self.folder).code
 
-        seen(give_back, equal_to(0), _BACK_S, f"{self.target}: the space must be given back")
+        seen(delete_fillers, equal_to(0), _REVERT_TIMEOUT_S, f"{self.target}: the filler files must be deleted")
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """Nothing of the fault lies in the volume, and there is space again."""
+        """Wait until the filler files are gone and the volume has free space again."""
 
-        def look(_: Deadline) -> int:
-            space = self._space(cluster)
+        def read_free_bytes(_: Deadline) -> int:
+            space = self._read_disk_usage(cluster)
             return 0 if space.fillers else space.free
 
-        free = seen(look, greater_than(_NEXT_TO_NOTHING), within, f"{self.target}: there must be space again")
+        free = seen(
+            read_free_bytes, greater_than(_NEGLIGIBLE_BYTES), within, f"{self.target}: there must be space again"
+        )
         return f"{free} bytes are free"
 
-    def _space(self, cluster: Cluster) -> _Space:
-        return _read(self._run(cluster, _LOOK, self.folder))
+    def _read_disk_usage(self, cluster: Cluster) -> _DiskUsage:
+        return _parse_disk_usage(self._script_output(cluster, _PRINT_USAGE, self.folder))
 
-    def _run(self, cluster: Cluster, script: str, *words: str) -> str:
-        done = self._exec(cluster, script, *words)
-        if done.code:
-            raise FaultFailed(f"a command in {self.place} ended with {done.code}: {done.stderr.strip()}")
-        return done.stdout
+    def _script_output(self, cluster: Cluster, script: str, *arguments: str) -> str:
+        """Run a shell script in the container and return its stdout. Raise FaultFailed if it fails."""
+        result = self._exec_script(cluster, script, *arguments)
+        if result.code:
+            raise FaultFailed(f"a command in {self.place} exited with code {result.code}: {result.stderr.strip()}")
+        return result.stdout
 
-    def _exec(self, cluster: Cluster, script: str, *words: str) -> ExecResult:
-        place, command = self.place, ["sh", "-c", script, self.kind, *words]
-        return cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_S)
+    def _exec_script(self, cluster: Cluster, script: str, *arguments: str) -> ExecResult:
+        place = self.place
+        command = ["sh", "-c", script, self.kind, *arguments]
+        return cluster.exec(place.namespace, place.pod, command, container=place.container, within=_COMMAND_TIMEOUT_S)
 
 
 def lacking(cluster: Cluster, place: Place, folder: str) -> str:
-    """Why the volume at `folder` cannot be filled; empty if it can, or if that is unknown."""
+    """Return why the volume mounted at `folder` cannot be filled, or "" if it can or if that is unknown."""
     try:
         VolumeFull(place, folder, 0.0).precheck(cluster)
     except Refusal as error:
@@ -148,35 +156,45 @@ def lacking(cluster: Cluster, place: Place, folder: str) -> str:
 
 
 def claimed(cluster: Cluster, namespace: str, claim: str) -> int:
-    """The capacity of a PVC in bytes."""
+    """Return the capacity of a PVC in bytes."""
     capacity = cluster.get("persistentvolumeclaims", claim, namespace).get("status", {}).get("capacity", {})
     return int(amount(capacity.get("storage", "0")))
 
 
 def described(cluster: Cluster, pod: Json, place: Place, folder: str) -> Json:
-    """The claim at a folder, as `mounts.why_shared` wants it. Raises Refusal if there is none."""
-    claim, claims = claim_at(pod, place, folder), claims_of(pod)
-    container = next(one for one in pod["spec"]["containers"] if one["name"] == place.container)
-    own = {one["mountPath"].rstrip("/"): one for one in container["volumeMounts"] if claims.get(one["name"]) == claim}
-    mount = own[folder.rstrip("/")]
+    """Return the capacity, subPath and mount paths of the PVC at `folder`, for `mounts.why_shared`.
+
+    Raise Refusal if no PVC is mounted there.
+    """
+    claim = claim_at(pod, place, folder)
+    claims = claims_of(pod)
+    container = next(entry for entry in pod["spec"]["containers"] if entry["name"] == place.container)
+    mounts_by_path = {
+        mount["mountPath"].rstrip("/"): mount
+        for mount in container["volumeMounts"]
+        if claims.get(mount["name"]) == claim
+    }
+    mount = mounts_by_path[folder.rstrip("/")]
     sub_path = mount.get("subPath") or mount.get("subPathExpr") or ""
     size = claimed(cluster, place.namespace, claim)
-    return {"folder": folder, "claimed": size, "sub_path": sub_path, "folders": list(own)}
+    return {"folder": folder, "claimed": size, "sub_path": sub_path, "folders": list(mounts_by_path)}
 
 
-def _read(told: str) -> _Space:
-    size, free, fillers = told.split()
-    return _Space(int(size), int(free), int(fillers))
+def _parse_disk_usage(script_output: str) -> _DiskUsage:
+    size, free, fillers = script_output.split()
+    return _DiskUsage(int(size), int(free), int(fillers))
 
 
 def claim_at(pod: Json, place: Place, folder: str) -> str:
-    """The PVC that a container mounts at a folder. Raises Refusal if there is none."""
+    """Return the name of the PVC that a container mounts at `folder`. Raise Refusal if there is none."""
     claims = claims_of(pod)
     for container in pod["spec"]["containers"]:
-        for mount in container.get("volumeMounts", []) if container["name"] == place.container else []:
+        if container["name"] != place.container:
+            continue
+        for mount in container.get("volumeMounts", []):
             if mount["mountPath"].rstrip("/") == folder.rstrip("/") and mount["name"] in claims:
                 return claims[mount["name"]]
     raise unsafe_target(
-        f"{place} has no claimed volume at {folder}.",
+        f"{place} mounts no PersistentVolumeClaim at {folder}.",
         "Only a PersistentVolumeClaim can be filled: the node's disk is shared.",
     )

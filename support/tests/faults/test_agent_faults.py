@@ -60,7 +60,7 @@ def test_each_node_gets_one_agent_that_knows_only_its_own_pods_and_has_no_token(
     assert told == {"two": ["db-0", "db-2"], "three": ["db-1"]}
     for spec in specs.values():
         assert (spec["automountServiceAccountToken"], spec.get("hostNetwork")) == (False, None)
-        assert not any("hostPath" in one for one in spec["volumes"])
+        assert not any("hostPath" in volume for volume in spec["volumes"])
         assert (spec["containers"][0]["image"], spec["imagePullSecrets"]) == (HANDS.source.image, [{"name": "mirror"}])
     order = [*dict.fromkeys(cluster.mutations)]
     assert order == ["create jobs", "the right moment", "create configmaps", "begin", "proof"]
@@ -75,38 +75,38 @@ def test_the_code_fits_into_the_annotations_of_a_pod() -> None:
 
 @pytest.mark.parametrize(
     ("spec", "told"),
-    [({"hostNetwork": True}, "uses the network of its node"), ({"runtimeClassName": "gVisor"}, "runs in a sandbox")],
+    [({"hostNetwork": True}, "uses hostNetwork"), ({"runtimeClassName": "gVisor"}, "runs in a sandbox")],
 )
-def test_a_pod_out_of_its_reach_skips_it_before_any_job(cluster: Any, spec: Any, told: str) -> None:
+def test_an_unsupported_pod_skips_the_fault_before_any_job_starts(cluster: Any, spec: Any, told: str) -> None:
     cluster.objects["pods", "shop", "db-2"]["spec"] |= spec
     with pytest.raises(Skipped, match=f"db-2 {told}"):
         runner(cluster).inject(cut())
     assert cluster.mutations == []
 
 
-def test_a_folder_that_is_no_claim_is_never_filled(cluster: Any) -> None:
-    with pytest.raises(Refusal, match="no claimed volume at /tmp"):
+def test_a_folder_that_is_not_a_pvc_is_never_filled(cluster: Any) -> None:
+    with pytest.raises(Refusal, match="mounts no PersistentVolumeClaim at /tmp"):
         runner(cluster).inject(VolumesFilled(HANDS, "shop", ["db-0"], 9, "postgres", "/tmp"))
     assert cluster.mutations == []
 
 
-def test_one_node_that_cannot_do_it_skips_it_on_all(cluster: Any) -> None:
+def test_one_unsupported_node_skips_the_fault_on_all(cluster: Any) -> None:
     cluster.log["three"] = "impossible: db-1: no nftables"
-    with pytest.raises(Skipped, match="the node agent cannot do it: db-1: no nftables"):
+    with pytest.raises(Skipped, match="the node agent cannot inject this fault: db-1: no nftables"):
         runner(cluster).inject(cut())
     assert "begin" not in cluster.mutations
     assert nothing_is_left(cluster)
 
 
-def test_a_namespace_that_admits_no_privileged_pod_skips_it_with_the_remedy(cluster: Any) -> None:
+def test_the_fault_is_skipped_with_a_remedy_if_privileged_pods_are_denied(cluster: Any) -> None:
     cluster.admits = False
     with pytest.raises(Skipped, match=r"\(violates PodSecurity\): see `holdfast rights`"):
         runner(cluster).inject(cut())
     assert nothing_is_left(cluster)
 
 
-def test_an_agent_that_crashes_is_an_error_with_its_last_words(cluster: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(job, "_START_S", 0.05)
+def test_a_crashed_agent_is_reported_with_its_last_log_line(cluster: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(job, "_START_TIMEOUT_S", 0.05)
     cluster.log["two"] = "python3: not found"
     with pytest.raises(FaultFailed, match="python3: not found"):
         runner(cluster).inject(cut())
@@ -120,7 +120,7 @@ def test_an_agent_that_crashes_is_an_error_with_its_last_words(cluster: Any, mon
         ({"proof": {"proofs": {"db-0": "seen", "db-1": "", "db-2": "seen"}}}, "must show its effect in each"),
     ],
 )
-def test_a_fault_that_does_not_take_in_every_pod_is_ended_in_all(cluster: Any, words: Any, told: str) -> None:
+def test_a_fault_without_effect_in_one_pod_is_ended_in_all(cluster: Any, words: Any, told: str) -> None:
     cluster.words = words
     with pytest.raises(FaultFailed, match=told):
         runner(cluster).inject(cut(), within=0.05)
@@ -129,9 +129,9 @@ def test_a_fault_that_does_not_take_in_every_pod_is_ended_in_all(cluster: Any, w
 
 
 @pytest.mark.parametrize(
-    ("answer", "told"), [(AWAY, "may have ended too early"), ({"left": ["db-1"]}, "goes on in db-1")]
+    ("answer", "told"), [(AWAY, "may have ended too early"), ({"left": ["db-1"]}, "still active in db-1")]
 )
-def test_an_end_that_is_in_doubt_is_an_error_and_the_jobs_go_all_the_same(cluster: Any, answer: Any, told: str) -> None:
+def test_an_unconfirmed_revert_is_an_error_and_still_deletes_the_jobs(cluster: Any, answer: Any, told: str) -> None:
     ready = runner(cluster)
     injection, cluster.words = ready.inject(cut()), {"end": answer}
     with pytest.raises(FaultFailed, match=told):
@@ -140,7 +140,7 @@ def test_an_end_that_is_in_doubt_is_an_error_and_the_jobs_go_all_the_same(cluste
 
 
 @pytest.mark.parametrize("lost", [False, True])
-def test_the_agents_are_asked_when_the_time_is_over_however_late_the_scenario_ends(cluster: Any, lost: bool) -> None:
+def test_the_agents_confirm_the_revert_on_expiry_even_if_the_scenario_ends_later(cluster: Any, lost: bool) -> None:
     ready, cluster.words = runner(cluster), {"end": AWAY} if lost else {}
     injection = ready.inject(cut(0.5))
     eventually(lambda _: cluster.list("jobs"), equal_to([]), 30, "The Jobs must go with the fault")
@@ -174,7 +174,7 @@ def test_the_probed_ports_are_those_of_every_probe_over_the_network_and_of_sidec
 def test_halt_deletes_the_jobs_of_a_fault(cluster: Any) -> None:
     runner(cluster).inject(cut())
     (told,) = halt(cluster, fake(node_faults=None))
-    assert all(f"the Job {name} is deleted" in told for name in cluster.jobs)
+    assert all(f"deleted the Job {name}" in told for name in cluster.jobs)
     assert nothing_is_left(cluster)
 
 

@@ -1,4 +1,4 @@
-"""What the system has broken by itself before a fault is told as that, and nothing is broken on top of it."""
+"""Instability that exists before a fault is reported as such, and no fault is injected on top of it."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def _nothing_to_remember(monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(fault_injection, name, lambda _: {})
 
 
-def test_a_store_that_is_not_at_rest_is_refused_with_its_cause_before_anything_is_broken() -> None:
+def test_an_unstable_store_is_refused_with_its_cause_before_any_fault() -> None:
     cluster = shop()
     with pytest.raises(
         Refusal, match=f'^"cache" is not at rest, and nothing was broken on purpose: {BLIND}'
@@ -79,7 +79,7 @@ def test_a_store_that_is_not_at_rest_is_refused_with_its_cause_before_anything_i
     ("otherwise", "ending"),
     [({"followers": 0}, Refusal), ({"followers": 0, "unresolved": ["redis-1"]}, Broken), ({"quorum": 4}, Broken)],
 )
-def test_a_cache_that_is_set_up_never_to_come_to_rest_breaks_the_promise(
+def test_a_cache_whose_configuration_never_stabilises_breaks_the_promise(
     otherwise: dict[str, Any], ending: type[Exception]
 ) -> None:
     watcher = fake(**{"error": "", "followers": 2, "quorum": 2, "unresolved": [], **otherwise})
@@ -89,14 +89,14 @@ def test_a_cache_that_is_set_up_never_to_come_to_rest_breaks_the_promise(
         fault_injection.injector(world_of(shop(), cache))
 
 
-def test_a_moment_of_unrest_is_waited_for_and_later_faults_of_a_scenario_ask_no_more() -> None:
+def test_brief_instability_is_waited_out_only_before_the_first_fault() -> None:
     cache = Store("cache", [[BLIND], []])
     world = world_of(shop(), cache)
     assert fault_injection.injector(world) is fault_injection.injector(world)
     assert cache.looks == 2
 
 
-def test_what_is_unsafe_is_refused_before_any_store_is_asked() -> None:
+def test_an_unsafe_fault_is_refused_before_any_store_is_queried() -> None:
     cluster, cache = shop(), Store("cache", [[BLIND]])
     cluster.objects["pods", "shop", "db-1"]["status"]["conditions"] = []
     with pytest.raises(Refusal, match="db-1 in shop is not ready"):
@@ -104,7 +104,7 @@ def test_what_is_unsafe_is_refused_before_any_store_is_asked() -> None:
     assert cache.looks == 0
 
 
-def test_an_instance_that_is_leaving_is_waited_for_as_long_as_it_was_given() -> None:
+def test_a_terminating_pod_is_awaited_for_its_grace_period() -> None:
     cluster, until = shop(), (datetime.now(UTC) + timedelta(seconds=30)).isoformat()
     cluster.put("pods", {"metadata": {"name": "old", "deletionTimestamp": until}}, "shop")
     Timer(0.3, cluster.objects.pop, [("pods", "shop", "old")]).start()
@@ -112,11 +112,11 @@ def test_an_instance_that_is_leaving_is_waited_for_as_long_as_it_was_given() -> 
     assert ("pods", "shop", "old") not in cluster.objects
 
 
-def test_an_instance_that_should_have_left_long_ago_is_refused_at_once() -> None:
+def test_a_pod_stuck_in_terminating_is_refused_at_once() -> None:
     cluster = shop()
     cluster.objects["pods", "shop", "db-1"]["metadata"]["deletionTimestamp"] = "2020-01-01T00:00:00Z"
     cluster.objects["pods", "shop", "db-1"]["status"]["conditions"] = []
-    with pytest.raises(Refusal, match="db-1 in shop is still on its way out"):
+    with pytest.raises(Refusal, match="db-1 in shop is still terminating"):
         fault_injection.injector(world_of(cluster))
 
 
@@ -190,7 +190,7 @@ def restarted(cluster: FakeCluster, clock: Clock) -> World:
     return cast(World, world)
 
 
-def test_nothing_is_broken_in_a_good_moment_of_what_restarts_again_and_again() -> None:
+def test_a_crash_looping_pod_is_refused_even_while_it_is_ready() -> None:
     with pytest.raises(Refusal, match="db-1 restarts again and again"):
         fault_injection.injector(restarted(shop(), Clock()))  # for the cluster no time passes: it has always just ended
 
@@ -225,13 +225,13 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
     return world
 
 
-def test_looks_do_not_keep_step_with_a_label_that_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_polls_do_not_synchronise_with_a_flapping_label(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
     with raises_explained(Broken, headline="certain who leads"):
         health_checks.demand_one_leader(world, world.installation.database)
 
 
-def test_no_database_is_failed_over_while_its_label_goes_to_and_fro(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_database_is_failed_over_while_its_label_flaps(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
     monkeypatch.setattr("holdfast.failover.failover.LedStore", type(world.installation.database))
     with raises_explained(Broken, headline="certain who leads"):

@@ -1,4 +1,4 @@
-"""A restored copy is refused unless it is harmless, is fenced first, and is removed by run, halt and janitor."""
+"""A restored copy is refused unless it is harmless, is isolated first, and is deleted by run, halt and janitor."""
 
 from __future__ import annotations
 
@@ -81,8 +81,8 @@ class JanitorsApi:
         namespace, plural, name = [*path.partition("/namespaces/")[2].split("/"), ""][:3]
         if namespace != "holdfast":
             rules = self._api.get("roles", "holdfast-janitor-copy", namespace)["rules"]
-            fitting = [one for one in rules if verb in one["verbs"] and plural in one["resources"]]
-            assert any(name in one.get("resourceNames", [name]) for one in fitting), f"may not {verb} {path}"
+            fitting = [rule for rule in rules if verb in rule["verbs"] and plural in rule["resources"]]
+            assert any(name in rule.get("resourceNames", [name]) for rule in fitting), f"may not {verb} {path}"
         return json.loads(self._api.send("DELETE" if verb == "delete" else "GET", path, query, {}, "", 1.0))
 
 
@@ -128,27 +128,27 @@ def made(api: Api, faults: FaultRunner) -> Any:
 
 
 @pytest.mark.parametrize(
-    ("told", "one"),
+    ("told", "manifest"),
     [
-        ("names the live claim data-db-0", READER),
+        ("uses the live PVC data-db-0", READER),
         ("could write to its volume", mounting("archive-db-0")),
         ("which is not in shop-restore", mounting("other")),
         ("could write to its volume", body("Pod", volumes=[{"name": "a", "nfs": {"server": "files"}}])),
         ("of the type iscsi", body("Pod", volumes=[{"name": "a", "iscsi": {}}])),
         ("has hostPath", body("Pod", volumes=[{"name": "a", "hostPath": {"path": "/data"}}])),
         ("has hostNetwork", body("Job", api="batch/v1", template={"spec": {"hostNetwork": True}})),
-        ("a volume that exists", body("PersistentVolumeClaim", volumeName="pv-0")),
+        ("an existing volume", body("PersistentVolumeClaim", volumeName="pv-0")),
         ("name of a live one", body("PersistentVolumeClaim", "data-db-0")),
         ("exists already", body("PersistentVolumeClaim", "archive-db-0")),
         ("kept retains volumes", body("PersistentVolumeClaim", storageClassName="kept")),
         ("has no StorageClass", body("PersistentVolumeClaim", storageClassName="")),
         (
-            "take over the claim archive-db-0",
+            "take over the PVC archive-db-0",
             body("StatefulSet", "db", "apps/v1", volumeClaimTemplates=[{"metadata": {"name": "archive"}}]),
         ),
         ("the live Service db selects", body("Pod", labels={"app": "db"})),
-        ("from outside", body("Service", type="LoadBalancer", selector={"a": "b"})),
-        ("no copy needs", body("PersistentVolume")),
+        ("outside the cluster", body("Service", type="LoadBalancer", selector={"a": "b"})),
+        ("may not create", body("PersistentVolume")),
         ("no namespaced kind Cluster", body("Cluster", api="db.example.org/v1")),
         ("for the namespace shop,", body("Pod") | {"metadata": {"name": "a", "namespace": HOME}}),
         ("lacks apiVersion", {"kind": "Pod"}),
@@ -157,9 +157,9 @@ def made(api: Api, faults: FaultRunner) -> Any:
         ("reach the live pod db-0", policy(egress=[{"to": [{"ipBlock": {"cidr": "10.0.0.0/8"}}]}])),
     ],
 )
-def test_what_could_do_harm_is_refused_before_anything_is_created(api: Api, told: str, one: Json) -> None:
+def test_a_harmful_manifest_is_refused_before_anything_is_created(api: Api, told: str, manifest: Json) -> None:
     with pytest.raises(Refusal, match=told):
-        runner(api).inject(copy_of(one))
+        runner(api).inject(copy_of(manifest))
     assert api.mutating == []
 
 
@@ -170,7 +170,7 @@ def test_an_archive_may_be_read(api: Api) -> None:
         copy_of(SERVER, lent=[mounting("data-db-0")]).precheck(api.cluster())
 
 
-def test_a_live_server_outside_the_cluster_is_fenced_off_too(api: Api) -> None:
+def test_the_copy_is_isolated_from_an_external_live_server(api: Api) -> None:
     def reaching(**rule: Any) -> Copy:
         to_network = policy(egress=[{"to": [{"ipBlock": {"cidr": "172.31.0.0/16"}}], **rule}])
         return Copy(HOME, PLACE, [to_network], 900.0, [5432], outside=["172.31.4.5"])
@@ -180,7 +180,7 @@ def test_a_live_server_outside_the_cluster_is_fenced_off_too(api: Api) -> None:
         reaching().precheck(api.cluster())
 
 
-def test_the_namespace_must_be_meant_for_it_and_free(api: Api) -> None:
+def test_the_namespace_must_have_opted_in_and_be_empty(api: Api) -> None:
     api.put("networkpolicies", "open", PLACE, spec={"egress": [{}]})
     with pytest.raises(Refusal, match="open in shop-restore lets the copy reach everything"):
         copy_of(SERVER).precheck(api.cluster())
@@ -188,14 +188,14 @@ def test_the_namespace_must_be_meant_for_it_and_free(api: Api) -> None:
     with pytest.raises(Refusal, match="theirs runs in shop-restore"):
         copy_of(SERVER).precheck(api.cluster())
     api.get("namespaces", PLACE)["metadata"]["labels"][RESTORES] = "another"
-    with pytest.raises(Refusal, match="has not agreed to hold copies of shop"):
+    with pytest.raises(Refusal, match="has not opted in to restores from shop"):
         copy_of(SERVER).precheck(api.cluster())
 
 
-def test_the_record_and_the_fences_come_first_and_the_run_leaves_nothing(api: Api) -> None:
+def test_the_record_and_network_policies_come_first_and_nothing_is_left(api: Api) -> None:
     before, faults = {*api.objects}, runner(api)
     injection = made(api, faults)
-    created = [one.rpartition("/")[2] for one in api.mutating if one.startswith("POST")]
+    created = [request.rpartition("/")[2] for request in api.mutating if request.startswith("POST")]
     assert created == ["configmaps", "networkpolicies", "networkpolicies", "secrets", "pods", "statefulsets"]
     assert "its volumes are deleted" in faults.end(injection)
     assert {*api.objects} == before
@@ -210,7 +210,7 @@ def test_a_creation_that_fails_halfway_leaves_nothing(api: Api, monkeypatch: pyt
     assert {*api.objects} == before
 
 
-def test_a_volume_that_stays_is_told(api: Api) -> None:
+def test_a_leftover_volume_is_reported(api: Api) -> None:
     faults = runner(api)
     injection = made(api, faults)
     api.put("persistentvolumes", "pv-1")
@@ -218,7 +218,7 @@ def test_a_volume_that_stays_is_told(api: Api) -> None:
         faults.end(injection, within=0.5)
 
 
-def test_a_claim_that_an_operator_leaves_is_told_and_not_deleted(api: Api) -> None:
+def test_an_operators_leftover_pvc_is_reported_and_not_deleted(api: Api) -> None:
     faults = runner(api)
     injection = made(api, faults)
     api.put("persistentvolumeclaims", "pgdata-copy-0", PLACE)
@@ -228,7 +228,7 @@ def test_a_claim_that_an_operator_leaves_is_told_and_not_deleted(api: Api) -> No
     assert api.get("persistentvolumeclaims", "pgdata-copy-0", PLACE)
 
 
-def test_the_janitor_removes_it_and_the_fence_last(api: Api) -> None:
+def test_the_janitor_deletes_the_copy_and_its_network_policy_last(api: Api) -> None:
     before = {*api.objects}
     made(api, runner(api))
     janitor, api.stuck = Janitor(JanitorsApi(api), "holdfast", say=lambda _: None), {"pods"}  # type: ignore[arg-type]
@@ -242,12 +242,14 @@ def test_the_janitor_removes_it_and_the_fence_last(api: Api) -> None:
     assert {*api.objects} == before
 
 
-def test_halt_removes_it_but_not_what_has_taken_a_name(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(halting, "_OBSERVED_S", 0.0)
+def test_halt_deletes_the_copy_but_not_a_foreign_object_with_the_same_name(
+    api: Api, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(halting, "_CONTROLLER_DELAY_S", 0.0)
     made(api, runner(api))
     theirs = api.put("secrets", "copy", PLACE)
-    assert "nothing of it is left in shop-restore" in halting.halt(api.cluster(), MagicMock())[0]
-    left = [one["metadata"]["name"] for (path, _), one in api.objects.items() if f"/{PLACE}/" in path]
+    assert "deleted the restored copy from shop-restore" in halting.halt(api.cluster(), MagicMock())[0]
+    left = [resource["metadata"]["name"] for (path, _), resource in api.objects.items() if f"/{PLACE}/" in path]
     assert sorted(left) == ["archive-db-0", theirs["metadata"]["name"]]
 
 
@@ -256,6 +258,6 @@ def test_a_janitor_that_knows_no_copies_keeps_the_record(api: Api) -> None:
     [intent] = api.cluster().list("configmaps", "holdfast")
     intent["data"]["revert"] = intent["data"]["revert"].replace('"removal"', '"unheard-of"')
     earlier, said = MagicMock(**{"get.return_value": None}), list[str]()
-    Reverter(earlier, "holdfast", said.append).revert(intent, "its run is gone", 0.0, noticed=True)
-    assert "will be tried again: copy-for-a-newer-holdfast is away" in said[0]
+    Reverter(earlier, "holdfast", said.append).revert(intent, "its run has died", 0.0, node_status_current=True)
+    assert "will be tried again: the pod copy-for-a-newer-holdfast is missing" in said[0]
     earlier.delete.assert_not_called()

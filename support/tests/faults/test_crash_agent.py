@@ -1,4 +1,4 @@
-"""Process 1 of a real PID namespace ends by SIGKILL, and hears nothing before it."""
+"""PID 1 of a real PID namespace is killed by SIGKILL, without any earlier warning."""
 
 import json
 from pathlib import Path
@@ -44,7 +44,7 @@ def test_a_process_1_that_nothing_wakes_keeps_its_limits(tmp_path):
         assert "unlimited" in Path(f"/proc/{running.init}/limits").read_text().splitlines()[1]
 
 
-def test_the_owner_of_process_1_is_told(tmp_path):
+def test_the_owner_of_process_1_is_printed(tmp_path):
     with container(tmp_path, "sh", "-c", "touch ready; exec sleep 99") as running:
         assert json.loads(running.exec([*AGENT, "look"]).stdout) == {"user": 0, "group": 0}
 

@@ -1,4 +1,4 @@
-"""Crashes: which way is taken, that no deletion comes before the SIGKILL, and what counts as proof."""
+"""Crashes: the choice of mechanism, that SIGKILL precedes any deletion, and what counts as proof."""
 
 import json
 
@@ -57,7 +57,7 @@ class Node(FakeCluster):
 
     @property
     def harm(self):
-        return [one for one in self.mutations if one.startswith(("kill", "delete pods"))]
+        return [mutation for mutation in self.mutations if mutation.startswith(("kill", "delete pods"))]
 
 
 def crash():
@@ -65,22 +65,24 @@ def crash():
 
 
 @pytest.mark.parametrize("shell", [PROCESS_1, NO_SHELL])
-def test_what_no_shell_reaches_is_killed_from_an_ephemeral_container_and_not_deleted(shell):
+def test_a_process_that_no_shell_can_signal_is_killed_from_an_ephemeral_container(shell):
     node = Node(shell, end={"exitCode": 137, "reason": "Error"})
     assert "RLIMIT_CPU to cache in shop/db-0: its container ended with exit code 137" in node.inject(crash())
     assert node.harm == ["kill db-0 from holdfast-crash"]
-    assert [(one["image"], one["targetContainerName"]) for one in node.added] == [("theirs:1", "postgres")]
+    assert [(container["image"], container["targetContainerName"]) for container in node.added] == [
+        ("theirs:1", "postgres")
+    ]
 
 
-def test_where_a_shell_reaches_the_server_no_further_right_is_needed():
+def test_a_kill_from_the_containers_shell_needs_no_extra_permission():
     node = Node(0, kill=0)
     node.forbidden.add(("patch", "pods"))
-    assert "they are gone" in node.inject(crash())
+    assert "the processes are gone" in node.inject(crash())
     assert (node.harm, node.added) == (["kill db-0 from postgres"], [])
 
 
 @pytest.mark.parametrize("fault", [crash, lambda: PodsKilled("shop", ["db-0"])])
-def test_without_the_right_the_scenario_is_skipped_with_the_grant(fault):
+def test_a_missing_permission_skips_the_scenario_and_names_the_grant(fault):
     node = Node(NO_SHELL)
     node.forbidden.add(("patch", "pods"))
     with pytest.raises(Skipped, match="has no shell, and this account may not patch pods/ephemeralcontainers in shop"):
@@ -92,7 +94,7 @@ def test_without_the_right_the_scenario_is_skipped_with_the_grant(fault):
     "end", [None, {"exitCode": 0, "reason": "Completed"}, {"exitCode": 137, "reason": "OOMKilled"}]
 )
 def test_a_process_1_that_has_not_ended_by_the_sigkill_is_no_proof(end):
-    with pytest.raises(FaultFailed, match=r"must have ended|has ended otherwise"):
+    with pytest.raises(FaultFailed, match=r"must have ended|not from holdfast's SIGKILL"):
         Node(PROCESS_1, kill=Unreachable(0, "broke", "") if end is None else 137, end=end).inject(crash())
 
 
@@ -103,7 +105,7 @@ def test_the_ephemeral_container_takes_the_user_that_process_1_really_has():
     assert (context["runAsUser"], context["runAsGroup"], context["runAsNonRoot"]) == (65532, 0, True)
 
 
-def test_it_asks_for_no_more_than_its_target():
+def test_the_ephemeral_container_has_no_more_privileges_than_its_target():
     theirs = {"privileged": True, "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "Localhost"}}
     pod = {"spec": {"containers": [{"name": "app", "securityContext": theirs}]}}
     context = ephemeral.body_of(pod, "app", "name", "image", (1, 1))["securityContext"]
@@ -142,7 +144,7 @@ def test_a_pod_whose_processes_live_on_is_not_shut_down_instead():
 
 
 def test_a_pod_that_is_not_there_is_refused():
-    with pytest.raises(Refusal, match="Nothing runs"):
+    with pytest.raises(Refusal, match="no running container"):
         Node(0).inject(PodsKilled("shop", ["db-9"]))
 
 
@@ -150,7 +152,7 @@ def test_a_dormant_process_1_gets_its_sigkill_from_the_kubelet_unless_a_hook_wou
     assert "the kubelet" in Node(NO_SHELL, kill=agent.DORMANT).inject(PodsKilled("shop", ["db-0"]))
     node = Node(NO_SHELL, kill=agent.DORMANT)
     node.pod["spec"]["containers"][0]["lifecycle"] = {"preStop": {"sleep": {"seconds": 5}}}
-    with pytest.raises(FaultFailed, match="was not crashed"):
+    with pytest.raises(FaultFailed, match="could not be crashed"):
         node.inject(PodsKilled("shop", ["db-0"]))
     assert "delete pods db-0" not in node.harm
 

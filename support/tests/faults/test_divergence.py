@@ -41,7 +41,7 @@ def ask() -> Iterator[Ask]:
 
 
 @pytest.mark.parametrize("file", ["README.md", "app/shop/migrate.py"])
-def test_a_member_without_a_name_stores_rows_of_its_own(ask: Ask, file: str) -> None:
+def test_rows_are_written_to_a_member_without_an_address(ask: Ask, file: str) -> None:
     text = (project_dir() / "support/holdfast_examples/jewelry_shop" / file).read_text()
     (columns,) = re.findall(r"CREATE TABLE [A-Z ]*probe\.ledger (\(.*?\));", text, re.DOTALL)
     made = f"CREATE TEMPORARY TABLE ledger {' '.join(columns.split())}"

@@ -1,4 +1,4 @@
-"""A drain evicts whom it may and asks again, and no cordon of its own outlives it."""
+"""A drain evicts only the allowed pods, retries refused evictions, and always removes its own cordon."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
 
 
 def await_end_of_asking() -> None:
-    until(lambda: all(one.name != "drain" for one in threading.enumerate()), "The drain must stop asking")
+    until(lambda: all(thread.name != "drain" for thread in threading.enumerate()), "The drain must stop asking")
 
 
 def armed(cluster: Any, pods: list[str] = OWN, seconds: float = 600, *, everybody: bool = False) -> NodeDrained:
@@ -76,7 +76,7 @@ def cordon_by_hand(cluster: WithJobs) -> None:
 
 
 @pytest.mark.parametrize(("everybody", "others"), [(False, []), (True, ["theirs", "unlisted"])])
-def test_who_is_evicted(cluster: Any, everybody: bool, others: list[str]) -> None:
+def test_which_pods_are_evicted(cluster: Any, everybody: bool, others: list[str]) -> None:
     place(cluster, "team", "site-0", "")  # a namesake
     fault = begun(cluster, everybody=everybody)
     await_end_of_asking()
@@ -94,19 +94,17 @@ def test_the_job_is_armed_before_the_cordon_and_removed_after_it_is_lifted(clust
     with pytest.raises(FaultFailed, match="still cordoned"):
         fault.verify_reverted(cluster, 1)
     fault.revert(cluster)
-    done = [one for one in cluster.mutations if not one.startswith(("apply", "delete pods"))]
+    done = [mutation for mutation in cluster.mutations if not mutation.startswith(("apply", "delete pods"))]
     assert done == ["create jobs", "patch nodes", "evict db-0", "patch nodes", f"delete jobs {name}"]
     assert (is_cordoned(cluster), cluster.get("nodes", "two")["metadata"]["annotations"]) == (False, {})
-    assert "lifted" in fault.verify_reverted(cluster, 1)
+    assert "is removed" in fault.verify_reverted(cluster, 1)
 
 
 @pytest.mark.parametrize(
     ("allow", "everybody", "key"),
     [({}, False, "cordon"), ({"node_agent": "tests"}, True, "cordon"), ({"cordon": "tests"}, True, "drain")],
 )
-def test_whichever_step_asks_nothing_happens_without_consent(
-    cluster: Any, allow: dict[str, str], everybody: bool, key: str
-) -> None:
+def test_no_step_can_drain_without_the_opt_in(cluster: Any, allow: dict[str, str], everybody: bool, key: str) -> None:
     runner = FaultRunner(cluster, Guards(cluster, "run", allow=Allow(**allow)), "run")
     with pytest.raises(Skipped, match=f"`allow: {{{key}: "):
         runner.inject(NodeDrained(HANDS, "two", "shop", OWN, 60, everybody))
@@ -114,7 +112,7 @@ def test_whichever_step_asks_nothing_happens_without_consent(
 
 
 @pytest.mark.parametrize("before", [{}, {KEEP_NODE[0]: "true"}, {KEEP_NODE[1]: "false", "theirs": "yes"}])
-def test_autoscalers_are_held_off_while_it_lasts_and_the_annotations_of_others_stay(
+def test_autoscalers_are_blocked_during_the_drain_and_foreign_annotations_stay(
     cluster: Any, before: dict[str, str]
 ) -> None:
     cluster.patch("nodes", "two", {"metadata": {"annotations": before}})
@@ -127,7 +125,7 @@ def test_autoscalers_are_held_off_while_it_lasts_and_the_annotations_of_others_s
     assert cluster.get("nodes", "two")["metadata"]["annotations"] == before
 
 
-def test_what_an_earlier_cordon_has_left_goes_with_the_next(cluster: Any) -> None:
+def test_annotations_of_an_earlier_cordon_are_removed_with_the_next(cluster: Any) -> None:
     left = {MARK: "of-a-dead-job", ADDED: KEEP_NODE[0], KEEP_NODE[0]: "true"}
     cluster.patch("nodes", "two", {"metadata": {"annotations": left}})
     begun(cluster).revert(cluster)
@@ -135,13 +133,13 @@ def test_what_an_earlier_cordon_has_left_goes_with_the_next(cluster: Any) -> Non
 
 
 @pytest.mark.parametrize(("denied", "made"), [(set(), True), ({"get secrets"}, False)])
-def test_only_an_administrator_makes_the_account_of_the_job(cluster: Any, denied: set[str], made: bool) -> None:
+def test_only_an_administrator_creates_the_jobs_service_account(cluster: Any, denied: set[str], made: bool) -> None:
     cluster.denied = denied
     armed(cluster)
     assert ("apply ClusterRoleBinding" in cluster.mutations) is made
 
 
-def test_a_refused_eviction_is_asked_for_until_it_is_granted_and_a_granted_one_once(cluster: Any) -> None:
+def test_only_refused_evictions_are_retried(cluster: Any) -> None:
     cluster.refusing, cluster.lingering = {"db-0": BUDGET}, {"site-0"}
     fault = begun(cluster)
     assert "evicted: site-0; refused at first: db-0" in fault.verify_injected(cluster, 1)
@@ -164,7 +162,7 @@ def test_a_successor_of_the_same_name_is_not_evicted(cluster: Any) -> None:
 
 
 @pytest.mark.parametrize("by", ["revert", "halt", "time"])
-def test_it_stops_asking_at_its_end(cluster: Any, by: str) -> None:
+def test_evictions_stop_when_the_drain_ends(cluster: Any, by: str) -> None:
     cluster.refusing = {"db-0": BUDGET}
     fault = begun(cluster, pods=["db-0"], seconds=0.05 if by == "time" else 600)
     if by == "revert":
@@ -184,7 +182,7 @@ def test_a_node_that_is_cordoned_already_is_refused(cluster: Any) -> None:
 def test_a_cordon_that_came_while_the_job_was_armed_is_not_taken_over(cluster: Any) -> None:
     fault = armed(cluster)
     cordon_by_hand(cluster)
-    with pytest.raises(FaultFailed, match="somebody else has cordoned"):
+    with pytest.raises(FaultFailed, match="somebody else cordoned"):
         fault.inject(cluster)
     fault.revert(cluster)
     assert (is_cordoned(cluster), cluster.evicted()) == (True, [])
@@ -211,7 +209,9 @@ def test_a_cordon_that_was_renewed_under_our_annotation_stays(cluster: Any, mana
 
 
 @pytest.mark.parametrize("theirs", [True, False], ids=["a cordon", "a heartbeat"])
-def test_a_write_between_look_and_cordon(cluster: Any, monkeypatch: pytest.MonkeyPatch, theirs: bool) -> None:
+def test_a_concurrent_node_update_before_the_cordon_is_handled(
+    cluster: Any, monkeypatch: pytest.MonkeyPatch, theirs: bool
+) -> None:
     fault, patch = armed(cluster), cluster.patch
 
     def overtaken(*words: Any) -> Any:
@@ -221,7 +221,7 @@ def test_a_write_between_look_and_cordon(cluster: Any, monkeypatch: pytest.Monke
         return patch(*words)
 
     monkeypatch.setattr(cluster, "patch", overtaken)
-    with pytest.raises(FaultFailed, match="somebody else has cordoned") if theirs else contextlib.nullcontext():
+    with pytest.raises(FaultFailed, match="somebody else cordoned") if theirs else contextlib.nullcontext():
         fault.inject(cluster)
     fault.revert(cluster)
     assert (is_cordoned(cluster), bool(cluster.evicted())) == (theirs, not theirs)
@@ -231,19 +231,19 @@ def test_an_empty_node_that_was_removed_needs_no_uncordon(cluster: Any) -> None:
     fault = begun(cluster)
     cluster.delete("nodes", "two")
     fault.revert(cluster)
-    assert "lifted" in fault.verify_reverted(cluster, 1)
+    assert "is removed" in fault.verify_reverted(cluster, 1)
     assert (cluster.list("jobs"), fault.vanished) == ([], True)
 
 
-def test_pods_of_a_daemonset_alone_skip_it(cluster: Any) -> None:
-    with pytest.raises(Skipped, match="a drain leaves logs-0 alone"):
+def test_a_drain_of_only_daemonset_pods_is_skipped(cluster: Any) -> None:
+    with pytest.raises(Skipped, match="a drain would not evict logs-0"):
         armed(cluster, ["logs-0"], everybody=True)
     assert cluster.mutations == []
 
 
 def test_without_an_armed_job_there_is_no_drain(cluster: Any) -> None:
     cluster.log[""] = "impossible: its Job cannot patch the node (403)"
-    with pytest.raises(Skipped, match="nothing could be armed to lift the cordon: its Job cannot patch"):
+    with pytest.raises(Skipped, match="would uncordon the node could not be started: its Job cannot patch"):
         armed(cluster)
     assert cluster.list("jobs") == []
 

@@ -66,14 +66,14 @@ def evicted(*answers: Json) -> pods.PodsEvicted:
         ([UNDECIDED, GRANTED], {}, {"a"}),
     ],
 )
-def test_a_429_that_decides_nothing_is_repeated(answers: list[Json], refused: Json, delayed: set[str]) -> None:
+def test_a_429_without_a_budgets_decision_is_retried(answers: list[Json], refused: Json, delayed: set[str]) -> None:
     fault = evicted(*answers)
     assert (fault.refused, fault.delayed) == (refused, delayed)
 
 
 def test_throttling_that_lasts_is_no_refusal(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(pods, "_THROTTLED_S", 0.1)
-    with pytest.raises(FaultFailed, match="429, but not refused by a disruption budget"):
+    monkeypatch.setattr(pods, "_EVICTION_RETRY_TIMEOUT_S", 0.1)
+    with pytest.raises(FaultFailed, match="429, although no PodDisruptionBudget has refused it"):
         evicted(GRANTED, THROTTLED)
 
 
@@ -81,14 +81,14 @@ def kept(asked: Evictions) -> bool:
     return one_at_a_time().matches(Maintenance([asked], ["site"]))
 
 
-def test_a_refusal_without_a_budget_is_never_green() -> None:
+def test_a_refusal_without_a_budget_never_passes() -> None:
     asked = Evictions("site", "a", "b", "", VIOLATES, 1)
     assert kept(asked)
     with raises_explained(Unknown, headline="no PodDisruptionBudget covers it"):
         kept(replace(asked, budgets=0))
 
 
-def test_a_second_eviction_that_was_granted_late_is_red_only_without_a_budget() -> None:
+def test_a_delayed_second_eviction_fails_only_without_a_budget() -> None:
     asked = Evictions("site", "a", "b", "", "", 0, second_delayed=True)
     assert not kept(asked)
     with raises_explained(Unknown, headline="a may.*replaced"):

@@ -64,16 +64,16 @@ class Case:
 
 
 CASES = [
-    Case("not agreed", no_label, "has not agreed to faults", ExitCode.UNSAFE_TARGET),
+    Case("not opted in", no_label, "has not opted in to faults", ExitCode.UNSAFE_TARGET),
     Case("no namespace", no_namespace, "There is no namespace shop", ExitCode.UNSAFE_TARGET),
-    Case("default", lambda _: None, "Nothing is ever broken", ExitCode.UNSAFE_TARGET, namespace="default"),
-    Case("kube-system", lambda _: None, "Nothing is ever broken", ExitCode.UNSAFE_TARGET, namespace="kube-system"),
-    Case("the suite's own", lambda _: None, "Nothing is ever broken", ExitCode.UNSAFE_TARGET, namespace="holdfast"),
-    Case("context", lambda _: None, "under the context kind only", ExitCode.WRONG_CONTEXT, context="kind"),
-    Case("fingerprint", lambda _: None, "another cluster", ExitCode.UNSAFE_TARGET, fingerprint="abc"),
+    Case("default", lambda _: None, "never injects faults", ExitCode.UNSAFE_TARGET, namespace="default"),
+    Case("kube-system", lambda _: None, "never injects faults", ExitCode.UNSAFE_TARGET, namespace="kube-system"),
+    Case("the suite's own", lambda _: None, "never injects faults", ExitCode.UNSAFE_TARGET, namespace="holdfast"),
+    Case("context", lambda _: None, "only in the context kind", ExitCode.WRONG_CONTEXT, context="kind"),
+    Case("fingerprint", lambda _: None, "not the cluster", ExitCode.UNSAFE_TARGET, fingerprint="abc"),
     Case("right", no_right, "may not delete pods in shop", ExitCode.MISSING_RIGHT),
     Case("bookkeeping", no_bookkeeping, "may not create configmaps", ExitCode.MISSING_RIGHT),
-    Case("open fault", open_fault, "still open", ExitCode.IN_THE_WAY),
+    Case("open fault", open_fault, "still active", ExitCode.IN_THE_WAY),
     Case("degraded", pod_away, "db-2 in shop is not ready", ExitCode.UNSAFE_TARGET),
     Case("target leaving", target_away, "db-0", ExitCode.UNSAFE_TARGET),
 ]
@@ -100,7 +100,7 @@ def test_the_guards_let_a_healthy_system_through() -> None:
     assert cluster.mutations == []
 
 
-def test_a_second_fault_of_the_same_run_is_let_through_only_when_it_is_meant() -> None:
+def test_a_second_fault_of_the_same_run_needs_alongside() -> None:
     cluster = shop()
     cluster.put("configmaps", intent("run").body(), "holdfast")
     guards = Guards(cluster.as_cluster(), "run")
@@ -109,7 +109,7 @@ def test_a_second_fault_of_the_same_run_is_let_through_only_when_it_is_meant() -
     guards.check("shop", [], alongside=True)
 
 
-def test_a_rush_is_one_fault_however_many_steps_it_takes() -> None:
+def test_stepped_load_counts_as_one_fault() -> None:
     cluster = shop()
     for step in range(5):
         cluster.put("configmaps", replace(intent("run"), name=f"step-{step}", kind=RUSH).body(), "holdfast")
@@ -128,8 +128,8 @@ def power_off(name: str) -> NodeFault:
     return NodeFault(nodes, name, 30, "power-off")
 
 
-@pytest.mark.parametrize(("name", "word"), [("one", "carries the control plane"), ("four", "There is no node four")])
-def test_a_machine_that_must_not_go_is_refused(name: str, word: str) -> None:
+@pytest.mark.parametrize(("name", "word"), [("one", "runs the control plane"), ("four", "There is no node four")])
+def test_an_unsafe_node_is_refused(name: str, word: str) -> None:
     cluster = shop()
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run"), "run")
     with pytest.raises(Refusal, match=word):
@@ -137,16 +137,16 @@ def test_a_machine_that_must_not_go_is_refused(name: str, word: str) -> None:
     assert cluster.mutations == []
 
 
-def test_no_machine_is_taken_while_another_is_away() -> None:
+def test_a_node_fault_is_refused_while_another_node_is_down() -> None:
     cluster = shop()
     cluster.put("nodes", machine("three", ready=False))
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "run"), "run")
-    with pytest.raises(Refusal, match="three is not ready"):
+    with pytest.raises(Refusal, match="three is already NotReady"):
         runner.inject(power_off("two"))
     assert cluster.mutations == []
 
 
-def test_the_cluster_is_asked_several_things_at_once_and_the_first_refusal_is_told() -> None:
+def test_checks_run_concurrently_and_the_first_refusal_is_raised() -> None:
     cluster = shop()
     open_fault(cluster)
     no_bookkeeping(cluster)

@@ -1,4 +1,4 @@
-"""The janitor mends what is overdue or abandoned, and nothing else."""
+"""The janitor reverts expired and abandoned faults, and nothing else."""
 
 from __future__ import annotations
 
@@ -115,15 +115,15 @@ def test_a_fault_within_its_time_and_of_a_living_run_is_left_alone(world: World)
     assert len(world.api.intents) == 1
 
 
-def test_a_fault_past_its_time_is_mended(world: World) -> None:
+def test_an_expired_fault_is_reverted(world: World) -> None:
     world.api.add(RESUME)
     world.let_pass(62)
     assert world.api.commands == [["sh", "-c", "resume"]]
     assert world.api.intents == {}
-    assert "its time is over: reverted" in world.log[0]
+    assert "it has expired: reverted" in world.log[0]
 
 
-def test_the_faults_of_a_dead_run_are_mended_half_a_minute_after_its_last_sign(world: World) -> None:
+def test_a_dead_runs_faults_are_reverted_30_seconds_after_its_last_renewal(world: World) -> None:
     world.api.add(RESUME, seconds=600)
     world.let_pass(10)
     world.alive = False
@@ -145,10 +145,10 @@ def test_the_probes_and_the_load_of_a_dead_run_are_ended_and_nobody_elses(world:
     asked = ("/api/v1/namespaces/holdfast/pods/observer-1:8088/proxy/stop", {"of": "a"})
     assert world.api.posts == [asked]  # once; the other one is not ready
     assert world.api.jobs == {"load-b-1": "b"}
-    assert any("observer-1 makes no further attempts" in line for line in world.log)
+    assert any("stopped its probes in observer-1" in line for line in world.log)
 
 
-def test_an_observer_that_could_not_be_told_is_told_again(world: World) -> None:
+def test_a_failed_stop_request_to_an_observer_is_retried(world: World) -> None:
     world.api.add(RESUME, run="b")
     world.api.failure = "not reachable"
     world.let_pass(4)
@@ -158,14 +158,14 @@ def test_an_observer_that_could_not_be_told_is_told_again(world: World) -> None:
     assert len(world.api.posts) == 3
 
 
-def test_a_dead_run_is_known_until_its_observers_are_told_or_a_minute_has_passed(world: World) -> None:
+def test_a_dead_runs_lease_stays_until_its_observers_are_notified(world: World) -> None:
     world.alive, world.api.failure = False, "not reachable"
     world.let_pass(45)
     assert world.api.leases
     world.api.failure = ""
     world.let_pass(2)
     assert world.api.leases == {}
-    assert "observer-1 makes no further attempts" in world.log[-2]
+    assert "stopped its probes in observer-1" in world.log[-2]
 
 
 def test_an_observer_that_never_answers_does_not_keep_a_dead_run_for_ever(world: World) -> None:
@@ -176,13 +176,13 @@ def test_an_observer_that_never_answers_does_not_keep_a_dead_run_for_ever(world:
     assert world.api.leases == {}
 
 
-def test_a_fault_without_any_lease_is_mended_at_once(world: World) -> None:
+def test_a_fault_without_a_lease_is_reverted_at_once(world: World) -> None:
     world.api.add(RESUME, run="b")
     world.let_pass(2)
     assert world.api.commands == [["sh", "-c", "resume"]]
 
 
-def test_what_cannot_be_mended_is_tried_again_at_the_next_look(world: World) -> None:
+def test_a_failed_revert_is_retried_at_the_next_poll(world: World) -> None:
     world.api.add(RESUME, run="b")
     world.api.failure = "db-0: not reachable"
     world.let_pass(4)
@@ -191,7 +191,7 @@ def test_what_cannot_be_mended_is_tried_again_at_the_next_look(world: World) -> 
     assert "not reverted" in world.log[0]
 
 
-def test_a_pod_that_was_replaced_needs_no_mending(world: World) -> None:
+def test_a_replaced_pod_needs_no_revert(world: World) -> None:
     world.api.add(RESUME, run="b")
     world.api.uid = "uid-2"
     world.let_pass(2)
@@ -199,20 +199,20 @@ def test_a_pod_that_was_replaced_needs_no_mending(world: World) -> None:
     assert world.api.intents == {}
 
 
-def test_what_outlives_a_pod_is_mended_in_its_successor(world: World) -> None:
+def test_a_fault_that_outlives_its_pod_is_reverted_in_the_replacement(world: World) -> None:
     world.api.add(InContainer("shop", "db-0", "", "postgres", ["sh", "-c", "give back"]), run="b")
     world.api.uid = ""
     world.let_pass(4)
     assert world.api.commands == []
     assert len(world.api.intents) == 1
-    assert "db-0 is away" in world.log[0]
+    assert "db-0 is missing" in world.log[0]
     world.api.uid = "uid-2"
     world.let_pass(2)
     assert world.api.commands == [["sh", "-c", "give back"]]
     assert world.api.intents == {}
 
 
-def test_a_release_of_a_dead_run_is_taken_back(world: World) -> None:
+def test_a_dead_runs_release_is_rolled_back(world: World) -> None:
     world.api.add(BACK, run="b", seconds=600)
     world.let_pass(2)
     path = "/apis/apps/v1/namespaces/shop/deployments/till"
@@ -229,7 +229,7 @@ def test_another_object_of_that_name_is_left_alone(world: World) -> None:
     assert world.api.intents == {}
 
 
-def test_a_release_that_cannot_be_taken_back_is_tried_again(world: World) -> None:
+def test_a_failed_rollback_is_retried(world: World) -> None:
     world.api.add(BACK, run="b")
     world.api.failure = "forbidden"
     world.let_pass(4)
@@ -237,13 +237,13 @@ def test_a_release_that_cannot_be_taken_back_is_tried_again(world: World) -> Non
     assert len(world.api.intents) == 1
 
 
-def test_what_mends_itself_is_only_struck_out(world: World) -> None:
+def test_a_self_healing_fault_only_has_its_record_deleted(world: World) -> None:
     world.api.add(ByItself("made anew"), run="b")
     world.let_pass(2)
     assert world.api.intents == {}
 
 
-def test_a_machine_at_which_nobody_may_look_has_its_record_for_another_minute(world: World) -> None:
+def test_the_record_of_an_unreadable_node_stays_for_another_minute(world: World) -> None:
     world.api.machine_ready = None
     world.api.add(ByPlatform("power_on", "two"), run="b", seconds=30)
     world.let_pass(80)
@@ -252,7 +252,7 @@ def test_a_machine_at_which_nobody_may_look_has_its_record_for_another_minute(wo
     assert world.api.intents == {}
 
 
-def test_a_machine_that_stays_away_keeps_its_record_however_late_it_is(world: World) -> None:
+def test_the_record_stays_as_long_as_the_node_is_down(world: World) -> None:
     world.api.add(ByPlatform("power_on", "two"), run="b", seconds=30)
     world.let_pass(600)
     assert len(world.api.intents) == 1
@@ -261,7 +261,7 @@ def test_a_machine_that_stays_away_keeps_its_record_however_late_it_is(world: Wo
     assert world.api.intents == {}
 
 
-def test_a_machine_is_not_called_back_before_its_loss_can_have_been_noticed(world: World) -> None:
+def test_a_ready_node_is_not_trusted_before_kubernetes_could_notice_its_failure(world: World) -> None:
     world.api.machine_ready = True
     world.api.add(ByPlatform("power_on", "two"), seconds=300)
     world.let_pass(10)
@@ -272,7 +272,7 @@ def test_a_machine_is_not_called_back_before_its_loss_can_have_been_noticed(worl
     assert world.api.intents == {}
 
 
-def test_a_machine_that_is_back_needs_no_record_any_more(world: World) -> None:
+def test_the_record_is_deleted_when_the_node_is_back(world: World) -> None:
     world.api.add(ByPlatform("power_on", "two"), run="b", seconds=300)
     world.let_pass(20)
     assert len(world.api.intents) == 1
@@ -319,7 +319,7 @@ def server() -> Iterator[str]:
     listening.shutdown()
 
 
-def test_the_api_server_is_asked_with_the_token_and_tells_its_time(server: str, tmp_path: Path) -> None:
+def test_the_client_sends_its_token_and_reads_the_server_time(server: str, tmp_path: Path) -> None:
     (tmp_path / "token").write_text("secret\n")
     api = HttpApi(server, tmp_path)
     items, time = api.list("/api/v1/namespaces/holdfast/configmaps", "holdfast.dev/intent=true")
@@ -330,14 +330,14 @@ def test_the_api_server_is_asked_with_the_token_and_tells_its_time(server: str, 
     api.delete("/api/v1/namespaces/holdfast/configmaps/gone")
 
 
-def test_a_patch_is_sent_and_its_refusal_told(server: str, tmp_path: Path) -> None:
+def test_the_client_sends_a_patch_and_returns_its_error(server: str, tmp_path: Path) -> None:
     (tmp_path / "token").write_text("secret\n")
     api = HttpApi(server, tmp_path)
     assert api.patch("/apis/apps/v1/namespaces/shop/deployments/till", BACK.patch) == ""
     assert "403" in api.patch("/apis/apps/v1/namespaces/shop/deployments/locked", BACK.patch)
 
 
-def test_an_observer_is_spoken_to_through_the_api_server(server: str, tmp_path: Path) -> None:
+def test_an_observer_is_contacted_through_the_api_server(server: str, tmp_path: Path) -> None:
     (tmp_path / "token").write_text("secret\n")
     api = HttpApi(server, tmp_path)
     assert api.post("/api/v1/namespaces/holdfast/pods/observer-1:8088/proxy/stop", {"of": "a"}) == ""

@@ -1,4 +1,4 @@
-"""The janitor is ready only while it can look, and it can wherever kubectl can."""
+"""The janitor is ready only while it can poll, and it can connect wherever kubectl can."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def probed(listening: socket.socket) -> int:
         return answer.status
 
 
-def test_it_is_ready_only_after_a_good_and_recent_look(account: Path, listening: socket.socket) -> None:
+def test_the_janitor_is_ready_only_after_a_recent_successful_poll(account: Path, listening: socket.socket) -> None:
     clock = [0.0]
     readiness = Readiness(lambda: clock[0])
     threading.Thread(target=readiness.serve, args=(listening,), daemon=True).start()
@@ -84,17 +84,17 @@ def test_it_is_ready_only_after_a_good_and_recent_look(account: Path, listening:
         assert probed(listening) == 503
 
 
-def test_the_kubelet_asks_it() -> None:
+def test_the_manifest_has_the_readiness_probe() -> None:
     *_, deployment = yaml.safe_load_all(janitor.WORKLOAD.manifest.read_text())
     (container,) = deployment["spec"]["template"]["spec"]["containers"]
     assert container["readinessProbe"]["httpGet"]["port"] == READY_PORT
-    assert "POD_IP" in [one["name"] for one in container["env"]]
+    assert "POD_IP" in [variable["name"] for variable in container["env"]]
 
 
 @pytest.mark.parametrize(
     "host", ["127.0.0.1", pytest.param("::1", marks=pytest.mark.skipif(not has_ipv6(), reason="IPv6"))]
 )
-def test_it_looks_and_mends_under_the_defaults_of_python_3_13(
+def test_the_janitor_works_with_the_tls_defaults_of_python_3_13(
     account: Path, host: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     usual = ssl.create_default_context
@@ -112,7 +112,7 @@ def test_it_looks_and_mends_under_the_defaults_of_python_3_13(
         assert api.command("shop", "db-0", "postgres", ["true"]) == ""
 
 
-def test_an_api_server_of_another_authority_is_still_refused(account: Path) -> None:
+def test_an_api_server_with_an_untrusted_certificate_is_rejected(account: Path) -> None:
     stranger = issue("kube-apiserver", issue("other"), ["127.0.0.1"]).context()
     with served(Api, stranger) as port, pytest.raises(OSError, match="CERTIFICATE_VERIFY_FAILED"):
         HttpApi(f"https://127.0.0.1:{port}", account).list("/api/v1/pods", "")
@@ -132,6 +132,6 @@ def test_a_remedy_that_raises_keeps_no_other_from_being_applied(monkeypatch: pyt
 def test_a_run_is_told_why_its_janitor_is_not_ready(monkeypatch: pytest.MonkeyPatch) -> None:
     api = Nodes()
     api.status_of, cluster = lambda *_: {}, api.cluster()
-    monkeypatch.setattr(cluster, "logs", lambda *_, **__: "could not look: URLError: timed out\n")
-    with pytest.raises(NotInstalled, match=r"could revert nothing \(URLError: timed out\)\. Let the pods"):
+    monkeypatch.setattr(cluster, "logs", lambda *_, **__: "could not poll the API server: URLError: timed out\n")
+    with pytest.raises(NotInstalled, match=r"could not revert faults \(URLError: timed out\)\. Check that"):
         janitor.ensure(cluster, Source(), "shop", 0)

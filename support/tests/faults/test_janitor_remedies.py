@@ -88,7 +88,7 @@ def test_an_observer_is_stopped_at_its_own_address(
 ) -> None:
     with real_agent(tmp_path, host) as port:
         monkeypatch.setattr(polling, "OBSERVER_PORT", port)
-        assert "observer-1 makes no further attempts" in look(dead_run(host, unreaching))
+        assert "stopped its probes in observer-1" in look(dead_run(host, unreaching))
 
 
 def test_the_token_goes_to_the_api_server_alone(monkeypatch: pytest.MonkeyPatch, unreaching: HttpApi) -> None:
@@ -99,12 +99,12 @@ def test_the_token_goes_to_the_api_server_alone(monkeypatch: pytest.MonkeyPatch,
     assert Listener.tokens == {proxied: "Bearer secret", "/stop": None}
 
 
-def test_an_observer_that_neither_way_reaches_is_not_counted_as_told(
+def test_an_unreachable_observer_is_not_counted_as_notified(
     monkeypatch: pytest.MonkeyPatch, unreaching: HttpApi
 ) -> None:
     monkeypatch.setattr(polling, "OBSERVER_PORT", NOBODY)
     told = look(dead_run("127.0.0.1", unreaching))
-    assert f"observer-1 could not be told: http://{with_port('127.0.0.1', NOBODY)}/stop" in told
+    assert f"observer-1 could not be stopped: http://{with_port('127.0.0.1', NOBODY)}/stop" in told
 
 
 def test_no_pod_is_called_directly_while_the_api_server_reaches_it() -> None:
@@ -117,7 +117,7 @@ def test_no_pod_is_called_directly_while_the_api_server_reaches_it() -> None:
 def test_defective_pods_are_deleted_until_none_comes_back() -> None:
     api = Api()
     api.add(BACK, STUCK, run="b")
-    assert "db-2 must be gone" in look(api)
+    assert "waiting for the deletion of db-2" in look(api)
     assert (len(api.patches), api.defective, len(api.intents)) == (1, [], 1)
     api.defective = ["db-2"]  # made anew from the defective template
     look(api)

@@ -32,7 +32,7 @@ class Shared(FakeApi):
         found, time = super().list(path, labels)
         if labels == "holdfast.dev/role=janitor":
             labelled = [{} if name == OLD else {"holdfast.dev/instance": name} for name in self.ready]
-            return [{"metadata": {"labels": one}, "status": READY} for one in labelled], time
+            return [{"metadata": {"labels": pod_labels}, "status": READY} for pod_labels in labelled], time
         for lease in found if path.endswith("leases") and self.named != OLD else ():
             lease["metadata"]["annotations"] = {"holdfast.dev/janitor": self.named}
         return self.records if "leftovers" in labels else found, time
@@ -81,8 +81,8 @@ def test_the_log_names_the_test_data_that_a_dead_run_has_left() -> None:
 @pytest.mark.parametrize(
     ("reference", "kept", "told"),
     [
-        ("secretKeyRef", base64.b64encode(b"key").decode(), "makes no further attempts"),
-        ("configMapKeyRef", "key", "makes no further attempts"),
+        ("secretKeyRef", base64.b64encode(b"key").decode(), "stopped its probes in"),
+        ("configMapKeyRef", "key", "stopped its probes in"),
         ("configMapKeyRef", "another", "401"),
     ],
 )
@@ -101,7 +101,7 @@ def test_the_janitor_shows_an_observer_its_token(
 
     def with_variable(path: str, labels: str) -> Any:
         found, time = listed(path, labels)
-        return [{**one, "spec": {"containers": [{"env": [variable]}]}} for one in found], time
+        return [{**observer_pod, "spec": {"containers": [{"env": [variable]}]}} for observer_pod in found], time
 
     monkeypatch.setattr(api, "list", with_variable)
     monkeypatch.setattr(api, "get", lambda path: {"data": {"token": kept}} if path.endswith(where) else read(path))

@@ -21,7 +21,7 @@ def lease(cluster: FakeCluster, name: str, created: str = "2026-01-01T00:00:00Z"
     cluster.put("leases", body, "holdfast")
 
 
-def test_a_run_takes_and_gives_back_the_cluster() -> None:
+def test_a_run_acquires_and_releases_its_lease() -> None:
     cluster = FakeCluster()
     run = RunLease(cluster.as_cluster(), "a")
     run.acquire()
@@ -58,7 +58,7 @@ def test_of_two_runs_that_start_at_once_the_older_stays() -> None:
     cluster = Racing()
     with pytest.raises(Refusal, match=r"Another run \(b\)"):
         RunLease(cluster.as_cluster(), "a").acquire()
-    assert [one["metadata"]["name"] for one in cluster.list("leases", "holdfast")] == ["run-b"]
+    assert [body["metadata"]["name"] for body in cluster.list("leases", "holdfast")] == ["run-b"]
 
 
 def test_the_same_run_may_start_again() -> None:
@@ -96,16 +96,16 @@ def kept(*statuses: int) -> RunLease:
 
 
 @pytest.mark.parametrize("statuses", [(401,) * 6, (0, *(403, 401) * 3), (404,)])
-def test_a_run_whose_life_sign_is_refused_breaks_nothing_more(statuses: tuple[int, ...]) -> None:
+def test_a_run_whose_renewals_are_rejected_injects_no_more_faults(statuses: tuple[int, ...]) -> None:
     cluster = FakeCluster()
     runner = FaultRunner(cluster.as_cluster(), Guards(cluster.as_cluster(), "a"), "a", kept(*statuses).demand)
-    with pytest.raises(Refusal, match=r"Not judged: the cluster takes this run for dead .* \(Refused"):
+    with pytest.raises(Refusal, match=r"Inconclusive: this run could not renew its Lease \(Refused"):
         runner.inject(Sweep("shop"))
     assert cluster.mutations == []
 
 
 @pytest.mark.parametrize("statuses", [(0,) * 9, (*(401,) * 5, 0, 401), (*(403,) * 5, 200, 403)])
-def test_an_api_server_that_is_away_or_just_starting_ends_no_run(statuses: tuple[int, ...]) -> None:
+def test_an_api_server_that_is_down_or_starting_does_not_end_the_run(statuses: tuple[int, ...]) -> None:
     kept(*statuses).demand()
 
 
@@ -115,7 +115,7 @@ def test_halt_stops_a_run_that_lives() -> None:
     run.acquire()
     try:
         run.demand_now()
-        assert stop_runs(cluster.as_cluster()) == ["run a stops, if it still lives"]
+        assert stop_runs(cluster.as_cluster()) == ["run a will stop, if it is still running"]
         with pytest.raises(Refusal, match="stopped with `holdfast halt`"):
             run.demand_now()
     finally:

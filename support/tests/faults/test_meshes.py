@@ -39,7 +39,7 @@ TO_DATABASE = both_ways(1, addresses=["10.96.0.5"])
         ({}, {"shop": "waypoint"}, TO_DATABASE, ""),
     ],
 )
-def test_a_cut_that_a_waypoint_would_go_round_is_skipped(
+def test_a_partition_that_a_waypoint_would_bypass_is_skipped(
     notes: Any, waypoints: dict[str, str], rules: Any, skipped_for: str
 ) -> None:
     def named(name: str) -> Any:
@@ -71,7 +71,10 @@ def test_crashes_and_hangs_aim_at_the_application_and_not_at_the_sidecar_before_
     tmp_path: Path, containers: list[str], default: str, chosen: str
 ) -> None:
     metadata = {"annotations": {"kubectl.kubernetes.io/default-container": default}}
-    template = {"metadata": metadata, "spec": {"containers": [{"name": one} for one in containers]}}
+    template = {
+        "metadata": metadata,
+        "spec": {"containers": [{"name": container_name} for container_name in containers]},
+    }
     cluster, spec = FakeCluster(), {"selector": {"matchLabels": {"app": "web"}}, "template": template}
     cluster.put("deployments", {"metadata": {"name": "web"}, "spec": spec}, "shop")
     profile = written(tmp_path, PROFILE)

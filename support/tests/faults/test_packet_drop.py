@@ -1,4 +1,4 @@
-"""Ways that are cut: the real scripts, with a program in the place of iptables that keeps its rules in a file."""
+"""Blocked connection paths: the real scripts, with a fake iptables that keeps its rules in a file."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def cut(folder: Path, seconds: float, dropped: int = 3) -> tuple[PacketsDropped,
     return fault, shell
 
 
-def test_only_these_ways_are_cut_and_they_can_be_opened_twice(tmp_path: Path) -> None:
+def test_only_the_given_paths_are_blocked_and_the_revert_is_idempotent(tmp_path: Path) -> None:
     fault, shell = cut(tmp_path, 5)
     assert shell.rules() == ["INPUT -p tcp -s 10.0.0.1 --dport 8080", "OUTPUT -p tcp --dport 8084"]
     assert fault.verify_injected(shell, 5).startswith("3 packets")
@@ -66,12 +66,12 @@ def test_only_these_ways_are_cut_and_they_can_be_opened_twice(tmp_path: Path) ->
     assert fault.verify_reverted(shell, 5).endswith("are open")
 
 
-def test_they_open_by_themselves(tmp_path: Path) -> None:
+def test_blocked_paths_reopen_on_expiry(tmp_path: Path) -> None:
     _, shell = cut(tmp_path, 0.5)
     eventually(lambda _: shell.rules(), equal_to([]), 20, "the end that was armed before the cut")
 
 
-def test_a_cut_that_drops_nothing_is_no_fault(tmp_path: Path) -> None:
+def test_a_partition_that_drops_no_packets_fails(tmp_path: Path) -> None:
     fault, shell = cut(tmp_path, 0.3, dropped=0)
     with pytest.raises(FaultFailed, match="must be dropped"):
         fault.verify_injected(shell, 5)

@@ -1,4 +1,4 @@
-"""Parts cut off by a policy: which rules change and how, the order of cut and end, and what the janitor puts back."""
+"""Partitions by NetworkPolicy: how the rules change, the order of the steps, and what the janitor restores."""
 
 from __future__ import annotations
 
@@ -43,14 +43,14 @@ def let_in(rule: dict[str, Any]) -> list[dict[str, str]]:
 @pytest.mark.parametrize(
     "selector", [IN_WORDS, {}, {"matchLabels": {"app": "shop"}}, {"matchLabels": WEB}, OTHERS["podSelector"]]
 )
-def test_everybody_but_those_who_are_cut_off_is_still_let_in(selector: dict[str, Any]) -> None:
+def test_all_but_the_partitioned_pods_are_still_admitted(selector: dict[str, Any]) -> None:
     rule = {"ports": [{"port": 5432}], "from": [{"podSelector": selector}, OTHERS]}
     cut = without(rule, WEB)
     assert let_in(cut) == [labels for labels in let_in(rule) if labels != WEB]
     assert cut["ports"] == rule["ports"]
 
 
-def test_other_namespaces_addresses_and_everybody_are_left_as_they_are() -> None:
+def test_namespace_ip_block_and_allow_all_rules_are_unchanged() -> None:
     rules: list[dict[str, Any]] = [{"from": [ELSEWHERE, ADDRESS, OTHERS]}, {"ports": [{"port": 1}]}, {"from": []}]
     for rule in rules:
         assert without(rule, WEB) == rule
@@ -90,18 +90,18 @@ def cut_off() -> PolicyPartition:
     return PolicyPartition([Place("shop", "web-0", "web")], WEB, [way], STORE, [store], 30.0)
 
 
-def test_parts_are_cut_off_their_sessions_ended_and_the_policy_is_put_back() -> None:
+def test_a_partition_kills_connections_and_restores_the_policy() -> None:
     rule = {"from": [{"podSelector": IN_WORDS}, OTHERS]}
     net, fault = Network(rule), cut_off()
     cluster = net.fake.as_cluster()
-    assert fault.precheck(cluster) == "let in by to-store"
+    assert fault.precheck(cluster) == "allowed by to-store"
     (remedy,) = fault.remedies()
     fault.inject(cluster)
     assert net.ended == ["store-0"]
-    assert "none of 1 ways" in fault.verify_injected(cluster, 1)
+    assert "all 1 connection paths" in fault.verify_injected(cluster, 1)
     assert net.fake.get("networkpolicies", "to-web", "shop")["spec"]["ingress"] == [rule]
     fault.revert(cluster)
-    assert fault.verify_reverted(cluster, 1) == "app=shop,part=web is let in again"
+    assert fault.verify_reverted(cluster, 1) == "app=shop,part=web can connect again"
     assert net.fake.get("networkpolicies", "to-store", "shop")["spec"]["ingress"] == [rule]
     mutations = len(net.fake.mutations)
     fault.revert(cluster)
@@ -110,15 +110,15 @@ def test_parts_are_cut_off_their_sessions_ended_and_the_policy_is_put_back() -> 
     assert remedy.patch == [{"op": "replace", "path": "/spec/ingress", "value": [rule]}]
 
 
-def test_a_policy_that_is_put_back_at_once_is_not_judged(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("holdfast.faults.policies._CLOSED_S", 0.0)
+def test_a_policy_reverted_at_once_is_inconclusive(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("holdfast.faults.policies._ENFORCEMENT_TIMEOUT_S", 0.0)
     net = Network({"from": [{"podSelector": IN_WORDS}]})
     net.fake.synced = {"to-store"}
-    with pytest.raises(Refusal, match="Not judged: somebody else has put to-store back"):
+    with pytest.raises(Refusal, match=r"Inconclusive: another actor, .* reverted the fault in to-store"):
         FaultRunner(net.fake.as_cluster(), MagicMock(), "run").inject(cut_off())
 
 
-def test_who_is_let_in_by_no_policy_cannot_be_cut_off_by_one() -> None:
+def test_a_partition_is_refused_if_no_policy_admits_the_traffic() -> None:
     net = Network({"from": [OTHERS]})
     with pytest.raises(Refusal, match="No NetworkPolicy"):
         cut_off().precheck(net.fake.as_cluster())

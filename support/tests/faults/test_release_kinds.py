@@ -39,7 +39,7 @@ def having(kind: str, *names: str) -> FakeCluster:
 
 
 def templates(cluster: FakeCluster, kind: str) -> list[Json]:
-    return [one["spec"]["template"] for one in cluster.list(kind, "shop")]
+    return [body["spec"]["template"] for body in cluster.list(kind, "shop")]
 
 
 def release(kind: str, change: Json = CHANGE, *others: str) -> Released:
@@ -49,17 +49,19 @@ def release(kind: str, change: Json = CHANGE, *others: str) -> Released:
 @pytest.mark.parametrize(
     ("kind", "others"), [("statefulsets", ()), ("daemonsets", ()), ("deployments", ("canary",))], ids=str
 )
-def test_every_object_is_released_written_down_and_put_back(kind: str, others: tuple[str, ...]) -> None:
+def test_every_workload_is_patched_recorded_and_restored(kind: str, others: tuple[str, ...]) -> None:
     names = ["till", *others]
     cluster = having(kind, *names)
     faults = runner(cluster)
     injection = faults.inject(release(kind, CHANGE, *others), within=0.1)
     assert templates(cluster, kind) == [CHANGE] * len(names)
     (intent,) = read_all(cluster.as_cluster())
-    assert [(one.kind, one.name) for one in intent.remedies if isinstance(one, ByPatch)] == [(kind, n) for n in names]
+    assert [(remedy.kind, remedy.name) for remedy in intent.remedies if isinstance(remedy, ByPatch)] == [
+        (kind, n) for n in names
+    ]
     faults.end(injection)
     assert templates(cluster, kind) == [TEMPLATE] * len(names)
-    assert not [one for one in cluster.mutations if one.startswith("delete pods")]
+    assert not [mutation for mutation in cluster.mutations if mutation.startswith("delete pods")]
 
 
 @pytest.mark.parametrize(
@@ -72,7 +74,7 @@ def test_every_object_is_released_written_down_and_put_back(kind: str, others: t
         ("daemonsets", {"observedGeneration": 0}),
     ],
 )
-def test_a_rollout_under_way_is_not_released_over(kind: str, status: dict[str, int]) -> None:
+def test_a_release_is_refused_during_another_rollout(kind: str, status: dict[str, int]) -> None:
     cluster = shop()
     cluster.put(kind, body_of(kind, **status), "shop")
     assert (rolled_out(body_of(kind)), rolled_out(body_of(kind, **status))) == (True, False)
@@ -88,10 +90,10 @@ def test_one_paused_deployment_keeps_all_from_being_touched() -> None:
     assert cluster.mutations == []
 
 
-def test_the_first_is_put_back_when_the_second_cannot_be_released() -> None:
+def test_the_first_workload_is_restored_if_the_second_cannot_be_released() -> None:
     cluster = having("deployments", "till", "canary")
     cluster.synced = {"canary"}
-    with pytest.raises(Refusal, match="Not judged"):
+    with pytest.raises(Refusal, match="Inconclusive"):
         runner(cluster).inject(release("deployments", CHANGE, "canary"), within=0.1)
     assert templates(cluster, "deployments") == [TEMPLATE] * 2
     assert read_all(cluster.as_cluster()) == []
@@ -101,13 +103,13 @@ def test_the_first_is_put_back_when_the_second_cannot_be_released() -> None:
 def test_the_pod_that_a_statefulset_would_wait_for_is_deleted_after_the_template_is_back(
     monkeypatch: pytest.MonkeyPatch, by_halt: bool
 ) -> None:
-    monkeypatch.setattr("holdfast.faults.halt._OBSERVED_S", 0.0)
+    monkeypatch.setattr("holdfast.faults.halt._CONTROLLER_DELAY_S", 0.0)
     cluster = having("statefulsets", "till")
     cluster.put("pods", waiting_pod("till-1", DEFECTIVE, MISSING), "shop")
     cluster.put("pods", waiting_pod("healed", DEFECTIVE, WORKING, "ContainerCreating"), "shop")
     faults = runner(cluster)
     injection = faults.inject(release("statefulsets", BROKEN), within=0.1)
-    assert injection.proof.endswith("till-1 waits for its image (ImagePullBackOff)")
+    assert injection.proof.endswith("till-1 cannot pull its image (ImagePullBackOff)")
     recorded = read_all(cluster.as_cluster())[0].remedies[-1]
     assert recorded == ByDeletion("shop", "holdfast.dev/defective=true", marks=("till:2",))
     cluster.mutations.clear()
@@ -115,7 +117,7 @@ def test_the_pod_that_a_statefulset_would_wait_for_is_deleted_after_the_template
         halt(cluster.as_cluster(), NoMachines())  # type: ignore[arg-type]
     else:
         faults.end(injection)
-    changes = [one for one in cluster.mutations if "configmaps" not in one and "leases" not in one]
+    changes = [mutation for mutation in cluster.mutations if "configmaps" not in mutation and "leases" not in mutation]
     assert changes[:2] == ["patch statefulsets", "delete pods till-1"]
     assert [pod["metadata"]["name"] for pod in cluster.list("pods", "shop")] == ["db-0", "db-1", "db-2", "healed"]
 
@@ -124,7 +126,7 @@ def test_the_pod_that_a_statefulset_would_wait_for_is_deleted_after_the_template
 def test_a_missing_image_is_proved_only_by_a_pod_that_cannot_get_it(container: Json, reason: str) -> None:
     cluster = having("deployments", "till")
     cluster.put("pods", waiting_pod("till-1", DEFECTIVE, container, reason), "shop")
-    with pytest.raises(FaultFailed, match="must wait for its image"):
+    with pytest.raises(FaultFailed, match="must fail to pull its image"):
         runner(cluster).inject(release("deployments", BROKEN), within=0.01)
     assert templates(cluster, "deployments") == [TEMPLATE]
 
@@ -132,7 +134,7 @@ def test_a_missing_image_is_proved_only_by_a_pod_that_cannot_get_it(container: J
 def test_a_statefulset_does_not_keep_a_pod_whose_defect_could_not_be_proved() -> None:
     cluster = having("statefulsets", "till")
     cluster.put("pods", waiting_pod("till-1", DEFECTIVE, MISSING, "ContainerCreating"), "shop")
-    with pytest.raises(FaultFailed, match="must wait for its image"):
+    with pytest.raises(FaultFailed, match="must fail to pull its image"):
         runner(cluster).inject(release("statefulsets", BROKEN), within=0.01)
     assert "delete pods till-1" in cluster.mutations
     assert read_all(cluster.as_cluster()) == []
@@ -145,7 +147,7 @@ def test_a_self_heal_that_leaves_the_label_is_noticed() -> None:
     faults.inject(release("deployments", BROKEN), within=0.1)
     faults.demand_effect()
     cluster.objects["deployments", "shop", "till"]["spec"]["template"] = BROKEN | TEMPLATE
-    with pytest.raises(Refusal, match="Not judged: somebody else has put till back"):
+    with pytest.raises(Refusal, match=r"Inconclusive: another actor, .* reverted the fault in till"):
         faults.demand_effect()
 
 
@@ -153,7 +155,7 @@ def test_a_self_heal_that_leaves_the_label_is_noticed() -> None:
 def test_other_controllers_remove_a_defective_pod_themselves(kind: str) -> None:
     cluster, fault = having(kind, "till"), release(kind, BROKEN)
     fault.precheck(cluster.as_cluster())
-    assert [type(one) for one in fault.remedies()] == [ByPatch]
+    assert [type(remedy) for remedy in fault.remedies()] == [ByPatch]
 
 
 @pytest.mark.parametrize(
@@ -167,7 +169,7 @@ def test_other_controllers_remove_a_defective_pod_themselves(kind: str) -> None:
         ("daemonsets", 1, {"maxUnavailable": 0, "maxSurge": 1}, ""),
     ],
 )
-def test_what_leaves_no_pod_during_a_rollout_is_named(kind: str, replicas: int, rolling: Json, told: str) -> None:
+def test_a_strategy_that_stops_all_pods_is_named(kind: str, replicas: int, rolling: Json, told: str) -> None:
     body = body_of(kind, desiredNumberScheduled=replicas) if kind == "daemonsets" else body_of(kind)
     body["spec"] |= {"updateStrategy": {"rollingUpdate": rolling}} | (
         {} if kind == "daemonsets" else {"replicas": replicas}
@@ -188,14 +190,14 @@ def why_not(cluster: FakeCluster, **entry: Any) -> str:
         ({"type": "OnDelete"}, False),
     ],
 )
-def test_only_what_replaces_all_its_pods_by_itself_is_released(kind: str, strategy: Json, released: bool) -> None:
+def test_only_workloads_that_replace_all_their_pods_are_released(kind: str, strategy: Json, released: bool) -> None:
     cluster = having(kind, "till")
     cluster.objects[kind, "shop", "till"]["spec"]["updateStrategy"] = strategy
     told = why_not(cluster, **{kind[:-1]: "till"})
     assert told == "" if released else told.endswith("till does not replace all its pods by itself (updateStrategy)")
 
 
-def test_a_daemonset_needs_a_right_that_no_run_demands() -> None:
+def test_a_daemonset_needs_an_optional_permission() -> None:
     cluster = having("daemonsets", "till")
     cluster.forbidden |= {("patch", "daemonsets"), ("*", "*")}
     assert why_not(cluster, daemonset="till") == "this account may not patch daemonsets in shop"

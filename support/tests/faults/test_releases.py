@@ -1,4 +1,4 @@
-"""Releases that are put back exactly, and pods that maintenance asks for."""
+"""Releases that are rolled back exactly, and evictions of pods."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def release() -> Released:
     return Released("shop", "till", CHANGE, "version 2", 400)
 
 
-def test_a_release_is_written_down_with_the_way_back_and_put_back() -> None:
+def test_a_release_is_recorded_with_its_revert_and_rolled_back() -> None:
     cluster = deployed()
     faults = runner(cluster)
     injection = faults.inject(release(), within=0.1)
@@ -63,7 +63,7 @@ def test_a_release_is_written_down_with_the_way_back_and_put_back() -> None:
     assert read_all(cluster.as_cluster()) == []
 
 
-def test_a_version_that_could_not_start_leaves_the_history() -> None:
+def test_a_version_that_could_not_start_is_removed_from_the_rollout_history() -> None:
     cluster = deployed()
     own = cluster.get("deployments", "till", "shop")["metadata"]["uid"]
 
@@ -83,7 +83,9 @@ def test_a_version_that_could_not_start_leaves_the_history() -> None:
     version("the-teams-next", 0, template={"spec": {"containers": [{"name": "till", "image": "till:3"}]}})
     version("of-another", 0, owner="another")
     faults.end(injection)
-    assert [one for one in cluster.mutations if "replicasets" in one] == ["delete replicasets cannot-start"]
+    assert [mutation for mutation in cluster.mutations if "replicasets" in mutation] == [
+        "delete replicasets cannot-start"
+    ]
 
 
 def test_nothing_is_patched_when_the_former_version_is_back_already() -> None:
@@ -100,19 +102,19 @@ CHANGES = [release(), ScaledDown("shop", "deployments", "till", ["till-1"], 40)]
 
 
 @pytest.mark.parametrize("fault", CHANGES, ids=lambda fault: fault.kind)
-def test_what_somebody_else_has_put_back_is_not_judged(fault: Fault) -> None:
+def test_a_release_reverted_by_another_actor_is_inconclusive(fault: Fault) -> None:
     cluster = deployed()
     faults, before = runner(cluster), cluster.get("deployments", "till", "shop")
     injection = faults.inject(fault, within=0.1)
     faults.demand_effect()
     cluster.objects["deployments", "shop", "till"]["spec"] = before["spec"]
-    with pytest.raises(Refusal, match="somebody else has put till back, as GitOps does"):
+    with pytest.raises(Refusal, match=r"another actor, .*GitOps.* reverted the fault in till"):
         faults.demand_effect()
     faults.open = [replace(injection, until=0.0)]  # the janitor may have done it
     faults.demand_effect()
 
 
-def test_what_is_put_back_before_it_was_seen_is_not_judged_either(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_release_reverted_before_its_proof_is_inconclusive(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = deployed()
     before, verify = cluster.get("deployments", "till", "shop")["spec"], Released.verify_injected
 
@@ -121,29 +123,29 @@ def test_what_is_put_back_before_it_was_seen_is_not_judged_either(monkeypatch: p
         return verify(*given)
 
     monkeypatch.setattr(Released, "verify_injected", too_late)
-    with pytest.raises(Refusal, match="somebody else has put till back, as GitOps does"):
+    with pytest.raises(Refusal, match=r"another actor, .*GitOps.* reverted the fault in till"):
         runner(cluster).inject(release(), within=0.1)
     assert read_all(cluster.as_cluster()) == []
 
 
 @pytest.mark.parametrize("fault", CHANGES, ids=lambda fault: fault.kind)
-def test_what_is_put_back_at_once_is_not_judged_either(fault: Fault) -> None:
+def test_a_release_reverted_at_once_is_inconclusive(fault: Fault) -> None:
     cluster = deployed()
     cluster.synced = {"till"}
-    with pytest.raises(Refusal, match="Not judged: somebody else has put till back, as GitOps does"):
+    with pytest.raises(Refusal, match=r"Inconclusive: another actor, .*GitOps.* reverted the fault in till"):
         runner(cluster).inject(fault, within=0.1)
     assert read_all(cluster.as_cluster()) == []
 
 
 def test_a_release_that_changes_nothing_is_blamed_on_nobody_else() -> None:
     cluster = deployed()
-    with pytest.raises(Refusal, match="till is described as before, although the same again was released"):
+    with pytest.raises(Refusal, match="releasing the same again did not change the pod template of till"):
         runner(cluster).inject(Released("shop", "till", TEMPLATE, "the same again", 400), within=0.1)
     assert read_all(cluster.as_cluster()) == []
 
 
 def test_a_release_on_top_of_another_one_is_refused() -> None:
-    with pytest.raises(Refusal, match="under way already"):
+    with pytest.raises(Refusal, match="already in progress"):
         runner(deployed(updatedReplicas=1)).inject(release(), within=0.1)
 
 
@@ -155,7 +157,7 @@ def test_a_paused_workload_is_not_released_to() -> None:
     assert cluster.mutations == []
 
 
-def test_a_release_that_nobody_takes_over_is_told_and_put_back(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_release_that_no_controller_observes_is_reported_and_rolled_back(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = deployed(observedGeneration=0)
     monkeypatch.setattr("holdfast.faults.releases.rolled_out", lambda _: True)  # so that it may begin
     with pytest.raises(FaultFailed, match="must be rolled out"):
@@ -164,11 +166,11 @@ def test_a_release_that_nobody_takes_over_is_told_and_put_back(monkeypatch: pyte
     assert read_all(cluster.as_cluster()) == []
 
 
-def test_halt_puts_a_release_back() -> None:
+def test_halt_rolls_a_release_back() -> None:
     cluster = deployed()
     runner(cluster).inject(release(), within=0.1)
     (told,) = halt(cluster.as_cluster(), NoMachines())  # type: ignore[arg-type]
-    assert "deployments till is as it was" in told
+    assert "restored deployments till" in told
     assert template(cluster) == TEMPLATE
 
 
@@ -185,7 +187,7 @@ def test_halt_leaves_another_object_of_that_name_alone() -> None:
     runner(cluster).inject(release(), within=0.1)
     cluster.objects["deployments", "shop", "till"]["metadata"]["uid"] = "another"
     (told,) = halt(cluster.as_cluster(), NoMachines())  # type: ignore[arg-type]
-    assert "was replaced meanwhile" in told
+    assert "was replaced, so there is nothing to revert" in told
     assert template(cluster) == CHANGE
 
 
@@ -197,17 +199,17 @@ class NoMachines:
     ("status", "whole"),
     [({}, True), ({"updatedReplicas": 1}, False), ({"replicas": 3}, False), ({"observedGeneration": 0}, False)],
 )
-def test_when_a_release_is_rolled_out(status: dict[str, int], whole: bool) -> None:
+def test_a_complete_rollout_is_recognised(status: dict[str, int], whole: bool) -> None:
     assert rolled_out(deployed(**status).get("deployments", "till", "shop")) is whole
 
 
-def test_two_pods_are_asked_for_and_the_refusal_of_the_second_is_kept() -> None:
+def test_the_refusal_of_a_second_eviction_is_recorded() -> None:
     cluster = shop()
     cluster.kept = {"db-1": 429}
     fault = PodsEvicted("shop", ["db-0", "db-1"])
     injection = runner(cluster).inject(fault, within=0.1)
     assert fault.refused == {"db-1": "the budget needs it"}
-    assert injection.proof == "granted: db-0; refused: db-1"
+    assert injection.proof == "evictions granted: db-0; refused: db-1"
     assert cluster.mutations[1:3] == ["evict db-0", "evict db-1"]
 
 
@@ -226,12 +228,12 @@ def test_all_members_are_deleted_although_the_rest_turns_unready_with_the_first(
     assert not {("pods", "shop", "db-0"), ("pods", "shop", "db-1")} & set(cluster.objects)
 
 
-def test_both_may_be_granted() -> None:
+def test_both_evictions_may_be_granted() -> None:
     fault = PodsEvicted("shop", ["db-0", "db-1"])
     assert "refused: none" in runner(shop()).inject(fault, within=0.1).proof
 
 
-def test_another_refusal_is_an_error_of_its_own() -> None:
+def test_other_eviction_errors_are_raised() -> None:
     cluster = shop()
     cluster.kept = {"db-0": 500}
     with pytest.raises(ApiError):
@@ -241,5 +243,5 @@ def test_another_refusal_is_an_error_of_its_own() -> None:
 
 @pytest.mark.parametrize("version", ["", ":1.2", "@sha256:abc", ":1.2@sha256:abc"])
 @pytest.mark.parametrize("repository", ["till", "images.example.org:5000/shop/till"])
-def test_an_image_that_is_missing_is_none_that_a_stranger_could_publish(repository: str, version: str) -> None:
+def test_nobody_could_publish_the_missing_image(repository: str, version: str) -> None:
     assert missing_image(repository + version) == f"{repository}@sha256:{'0' * 64}"

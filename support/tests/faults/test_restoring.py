@@ -66,7 +66,7 @@ def test_another_object_of_that_name_is_left_alone():
     assert written({"replicas": 0}, [entry("holdfast", REPLICAS)], SCALED, uid="another") == []
 
 
-def test_a_rule_that_somebody_has_added_stays_and_the_cut_goes():
+def test_a_revert_removes_the_partition_and_keeps_a_rule_added_by_others():
     remedy = {
         "uid": "u",
         "patch": [{**BACK, "path": "/spec/ingress", "value": ["open"]}],
@@ -79,7 +79,7 @@ def test_a_rule_that_somebody_has_added_stays_and_the_cut_goes():
 
 @pytest.mark.parametrize(("versions", "answer", "tries"), [("1234", "", 3), ("1111", "refused", 1)])
 def test_a_write_is_tried_again_only_if_the_object_has_changed(versions, answer, tries):
-    bodies = ({"metadata": {"uid": "u", "resourceVersion": one}, "spec": {"replicas": 0}} for one in versions)
+    bodies = ({"metadata": {"uid": "u", "resourceVersion": version}, "spec": {"replicas": 0}} for version in versions)
     writes = []
 
     def write(patch):

@@ -64,7 +64,7 @@ def test_the_intent_is_written_before_and_removed_after_the_fault() -> None:
     assert intent.kind == "processes-frozen"
     assert "supervisor and server in shop/db-0" in intent.target
     assert isinstance(intent.remedies[0], InContainer)
-    assert injection.proof == "shop/db-0: 2 processes in state T"
+    assert injection.proof == "shop/db-0: 2 processes in state T (stopped)"
     cluster.answer = stopping("S")  # type: ignore[assignment]
     faults.end(injection, [marks])
     assert read_all(cluster.as_cluster()) == []
@@ -72,27 +72,27 @@ def test_the_intent_is_written_before_and_removed_after_the_fault() -> None:
     assert faults.open == []
 
 
-def test_a_fault_that_took_long_to_inject_is_mended_so_much_later(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_slow_injection_postpones_the_janitor(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster, slow = shop(), MagicMock(kind="parts-cut-off", target="db", seconds=30)
     slow.precheck.return_value = "open"
     slow.remedies.return_value = [ByPatch("shop", "networkpolicies", "db", "uid", [], owners=[])]
     slow.undone.return_value = []
     monkeypatch.setattr("holdfast.faults.base.SYSTEM_CLOCK", MagicMock(now=lambda: 14.0 * slow.inject.call_count))
     FaultRunner(cluster.as_cluster(), MagicMock(), "run").inject(slow)
-    assert [one.seconds for one in read_all(cluster.as_cluster())] == [14 + 30 + 10]  # the last: past its end
+    assert [record.seconds for record in read_all(cluster.as_cluster())] == [14 + 30 + 10]  # the last: past its end
 
 
-def test_a_child_that_ended_while_its_parent_was_stopped_is_no_doubt_about_the_freeze() -> None:
+def test_an_exited_child_does_not_invalidate_a_freeze() -> None:
     cluster = shop()
     cluster.answer = lambda pod, command: ExecResult("7 T\n8 Z\n" if "states" in command else "7\n8\n", "", 0)
     proof = runner(cluster).inject(ProcessesFrozen([PLACE], (SUPERVISOR, SERVER), 45), within=0.1).proof
     assert "in state T" in proof
 
 
-def test_a_freeze_that_did_not_happen_is_undone_and_told() -> None:
+def test_a_freeze_without_effect_is_reverted_and_reported() -> None:
     cluster = shop()
     cluster.answer = stopping("S")  # type: ignore[assignment]
-    with pytest.raises(FaultFailed, match="must stand still"):
+    with pytest.raises(FaultFailed, match="must be frozen"):
         runner(cluster).inject(ProcessesFrozen([PLACE], [SERVER], 45), within=0.1)
     assert read_all(cluster.as_cluster()) == []
     assert "kill -CONT" in str(cluster.commands[-1][1])
@@ -110,7 +110,7 @@ def test_the_intent_stays_when_even_the_undoing_fails() -> None:
     assert len(read_all(cluster.as_cluster())) == 1
 
 
-def test_nothing_is_broken_when_the_moment_cannot_be_marked() -> None:
+def test_nothing_is_injected_if_the_start_time_cannot_be_marked() -> None:
     cluster = shop()
 
     class Deaf:
@@ -128,7 +128,7 @@ def test_a_deleted_pod_is_proven_by_its_id() -> None:
     faults = runner(cluster)
     injection = faults.inject(PodDeleted("shop", "db-0", by_force=True), within=0.1)
     assert "is gone" in injection.proof
-    assert faults.end_all() == ["the pod's controller makes another one"]
+    assert faults.end_all() == ["the pod's controller creates a replacement"]
 
 
 class Nodes:
@@ -167,11 +167,11 @@ class OnPlatform:
         self.node_faults = nodes
 
 
-def test_a_machine_is_taken_and_given_back_by_the_platform() -> None:
+def test_the_provider_injects_and_reverts_a_node_fault() -> None:
     cluster, nodes = shop(), Nodes()
     faults = runner(cluster)
     injection = faults.inject(NodeFault(nodes, "two", 45, "power-off"))  # type: ignore[arg-type]
-    assert "power-off seen" in injection.proof
+    assert "power-off confirmed" in injection.proof
     faults.end(injection)
     assert nodes.calls == ["power_off two 45", "power_on two"]
 
@@ -184,7 +184,7 @@ def test_halt_ends_every_open_fault_and_says_so() -> None:
     faults.inject(NodeFault(nodes, "three", 45, "cut-off"), alongside=True)  # type: ignore[arg-type]
     told = halt(cluster.as_cluster(), OnPlatform(nodes))  # type: ignore[arg-type]
     assert len(told) == 2
-    assert "db-0 goes on" in told[1]
+    assert "reverted in the pod db-0" in told[1]
     assert nodes.calls[-1] == "power_on three"
     assert read_all(cluster.as_cluster()) == []
 
@@ -193,11 +193,11 @@ def test_halt_keeps_what_it_cannot_end() -> None:
     cluster, nodes = shop(), Nodes()
     runner(cluster).inject(NodeFault(nodes, "two", 45, "power-off"))  # type: ignore[arg-type]
     (told,) = halt(cluster.as_cluster(), OnPlatform(None))  # type: ignore[arg-type]
-    assert "no command power_on" in told
+    assert "cannot run power_on" in told
     assert len(read_all(cluster.as_cluster())) == 1
 
 
-def test_a_handover_is_proven_by_the_new_leader() -> None:
+def test_a_switchover_is_proved_by_the_new_primary() -> None:
     cluster = shop()
     leader = ["db-0"]
 
@@ -214,7 +214,7 @@ def test_a_handover_is_proven_by_the_new_leader() -> None:
 GOOD = ["flags", "slave", "master-link-status", "ok"]
 
 
-def test_a_refused_cache_move_is_told() -> None:
+def test_a_refused_cache_failover_is_reported() -> None:
     cluster = shop()
 
     def ask(words: Sequence[str]) -> object:
@@ -239,7 +239,7 @@ def test_the_master_is_moved_only_when_a_follower_could_take_over(flags: str, li
     assert _is_suitable(["name", "redis-1", "flags", flags, "master-link-status", link]) == good
 
 
-def test_a_refused_handover_is_an_answer() -> None:
+def test_a_refused_switchover_is_a_result() -> None:
     cluster = shop()
     cluster.answer = lambda pod, command: ExecResult("", "no good candidates", 22)
     injection = runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0", leads=lambda: "db-0"))
@@ -247,7 +247,7 @@ def test_a_refused_handover_is_an_answer() -> None:
 
 
 @pytest.mark.process
-def test_a_supervisor_that_does_not_know_who_asks_has_refused_nothing(tmp_path: Path) -> None:
+def test_an_authentication_error_is_not_a_refused_switchover(tmp_path: Path) -> None:
     (curl := tmp_path / "curl").write_text(
         "#!/bin/sh\necho 'curl: (22) The requested URL returned error: 401' >&2; echo no auth header received; exit 22"
     )
@@ -264,7 +264,7 @@ def test_a_supervisor_that_does_not_know_who_asks_has_refused_nothing(tmp_path: 
         runner(cluster).inject(PatroniSwitchoverRequest(PLACE, "db-0", leads=lambda: "db-0"))
 
 
-def test_rows_of_its_own_are_proved_and_only_a_leader_gets_them() -> None:
+def test_diverging_rows_are_proved_and_written_only_to_a_primary() -> None:
     cluster = shop()
     told = ["f", "", "10"]
     cluster.answer = lambda pod, command: ExecResult(f"{told.pop(0)}\n", "", 0)
@@ -275,14 +275,14 @@ def test_rows_of_its_own_are_proved_and_only_a_leader_gets_them() -> None:
         DatabaseDiverged(PLACE, "shop", "probe.ledger", "hf:l", 10).precheck(cluster.as_cluster())
 
 
-def test_a_pod_is_gone_only_when_its_machine_says_so() -> None:
+def test_a_pod_is_gone_only_when_its_node_confirms_it() -> None:
     """With no notice at all a successor could use the volume beside it."""
     cluster = shop()
     runner(cluster).inject(PodDeleted("shop", "db-0", by_force=True))
     assert set(cluster.notices) == {1}
 
 
-def test_all_machines_lose_their_power_with_their_end_written_down() -> None:
+def test_a_cluster_power_off_records_how_to_restore_every_node() -> None:
     cluster, nodes = shop(), Nodes()
     runs = runner(cluster)
     injection = runs.inject(ClusterPowerOff(nodes, 120))  # type: ignore[arg-type]

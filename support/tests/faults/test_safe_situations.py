@@ -30,7 +30,7 @@ HARMLESS: dict[str, Spoil] = {
 
 
 @pytest.mark.parametrize("name", HARMLESS)
-def test_what_is_nobodys_instance_stands_in_nobodys_way(name: str) -> None:
+def test_pods_outside_the_profiles_workloads_do_not_block_a_fault(name: str) -> None:
     api = safe()
     HARMLESS[name](api)
     let_through(api, deleted(), profile(Case("", "", destructive=False)))
@@ -45,7 +45,7 @@ def test_what_is_nobodys_instance_stands_in_nobodys_way(name: str) -> None:
         "application,component!=celery-beat",
     ],
 )
-def test_a_selector_means_what_it_means_to_the_server(selector: str) -> None:
+def test_selectors_match_as_in_the_api_server(selector: str) -> None:
     described = profile(Case("", ""))
     entry = described.entry("database").model_copy(update={"selector": selector})
     let_through(safe(), deleted(), described.model_copy(update={"postgres": {"database": entry}}))

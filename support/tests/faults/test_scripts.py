@@ -40,20 +40,20 @@ def cache(tmp_path):
         yield running
 
 
-def test_a_frozen_process_goes_on_by_itself(cache):
+def test_a_frozen_process_resumes_on_expiry(cache):
     pids = [int(word) for word in cache.exec(scripts.freeze([REDIS_SERVER], 4.0)).stdout.split()]
     assert (states(cache, pids), cache.names(pids)) == ({"T"}, ["redis-server"])
     eventually(lambda _: states(cache, pids), equal_to({"S"}), 20.0, "the end that was armed before the stop")
 
 
-def test_a_frozen_process_is_let_go_on_at_once(cache):
+def test_a_frozen_process_can_be_resumed_early(cache):
     pids = [int(word) for word in cache.exec(scripts.freeze([REDIS_SERVER], 60.0)).stdout.split()]
     assert states(cache, pids) == {"T"}
     assert cache.exec(scripts.resume()).returncode == 0
     assert states(cache, pids) == {"S"}
 
 
-def test_a_kill_ends_when_the_process_has(cache):
+def test_a_kill_returns_when_the_process_has_exited(cache):
     pids = found(cache, REDIS_SERVER)
     assert cache.exec(scripts.kill([REDIS_SERVER])).returncode == 0
     assert states(cache, pids) <= {"gone", "Z"}
@@ -81,7 +81,7 @@ def test_a_log_helper_is_not_taken_for_a_server_that_is_process_1(tmp_path, whic
         assert states(running, [1, 2]) == {"S"}
 
 
-def test_the_server_is_who_listens_on_the_port(tmp_path):
+def test_the_server_is_found_by_its_listening_port(tmp_path):
     with container(tmp_path, "sh", "-c", f'sleep 99 & ({PYTHON} -c "{SERVES}"; true) & wait') as running:
         (name,) = running.names(found(running, Processes.APPLICATION, 8080))
     assert name.startswith("python")
@@ -118,7 +118,7 @@ def test_only_a_child_of_the_main_process_is_killed(workers):
     assert states(workers, [main, other]) == {"S"}
 
 
-def test_where_containers_see_each_other_process_1_is_nobodys(workers):
+def test_pid_1_of_a_shared_namespace_belongs_to_no_container(workers):
     foreign = [word.replace("ours() { ", 'ours() { [ "$1" -ne 1 ] && ') for word in scripts.find([Processes.MAIN])]
     told = workers.exec([word.replace("$(below 0)", "1 $(below 1)") for word in foreign])
     assert workers.names(told.stdout.split()) == ["celery"]

@@ -28,7 +28,7 @@ def test_a_lock_that_nobody_holds_is_no_fault() -> None:
 
 
 @pytest.mark.parametrize("forgets", [True, False])
-def test_a_cache_must_have_forgotten_what_it_was_given(*, forgets: bool) -> None:
+def test_an_emptied_cache_must_have_lost_its_data(*, forgets: bool) -> None:
     keys: set[str] = set()
 
     def tell(*commands: Sequence[str]) -> list[object]:

@@ -49,7 +49,7 @@ DENIED = ApiError(400, "refused", WEBHOOK)
         (500, DOWN, False),
     ],
 )
-def test_only_what_another_try_cannot_change_is_a_denial(status, message, denied):
+def test_only_permanent_rejections_count_as_denials(status, message, denied):
     assert denial(ApiError(status, "refused", message)) == (" ".join(message.split()) if denied else "")
 
 
@@ -65,7 +65,7 @@ def test_a_fault_of_several_calls_does_not_begin_if_one_would_be_denied():
     assert (cluster.mutations, skip.type) == ([], NotAdmitted)
 
 
-def test_a_dry_run_that_fails_otherwise_holds_nothing_up():
+def test_other_dry_run_errors_do_not_block_the_fault():
     cluster = shop()
     cluster.denying["delete"] = ApiError(400, "refused", 'admission webhook "old" does not support dry run')
     runner(cluster).inject(PodsDeleted("shop", ["db-0"]))
@@ -92,12 +92,12 @@ def test_the_exemption_for_a_patch_includes_the_janitor():
 
 
 @pytest.mark.parametrize(("status", "message", "told"), [(500, DOWN, True), (429, "the budget needs it", False)])
-def test_the_check_tells_of_a_dry_run_that_admission_did_not_answer(status, message, told):
+def test_the_check_reports_a_dry_run_that_admission_did_not_answer(status, message, told):
     api = FakeApi()
     api.failing["eviction"] = ApiError(status, "refused", message)
     dry = DryRuns(api.cluster(), Source(), "shop")
     dry.eviction("db-0")
-    assert any(message in one for one in dry.untried) == told
+    assert any(message in line for line in dry.untried) == told
 
 
 def test_a_job_waits_for_a_webhook_that_is_down():
@@ -126,7 +126,7 @@ def test_a_plugins_fault_that_is_denied_is_a_skip_and_leaves_no_record():
     assert cluster.list("configmaps", "holdfast") == []
 
 
-def test_a_job_is_asked_in_its_own_container_beside_a_sidecar():
+def test_requests_go_to_the_jobs_own_container_and_not_its_sidecar():
     class Meshed(WithJobs):
         def list(self, kind, *words, **more):
             found = super().list(kind, *words, **more)
@@ -197,7 +197,7 @@ def proxied(monkeypatch):
 
 
 @pytest.mark.usefixtures("proxied")
-def test_the_janitor_passes_the_proxy_by(tmp_path):
+def test_the_janitor_bypasses_the_proxy(tmp_path):
     (tmp_path / "token").write_text("good")
     (tmp_path / "ca.crt").write_text((certificate := make_certificate(tmp_path)).read_text())
     with small_api(certificate) as server:
@@ -208,14 +208,14 @@ def test_the_janitor_passes_the_proxy_by(tmp_path):
 
 
 @pytest.mark.usefixtures("proxied")
-def test_the_suite_in_a_pod_keeps_the_proxy_for_all_but_the_api_server(monkeypatch):
+def test_an_in_cluster_run_bypasses_the_proxy_only_for_the_api_server(monkeypatch):
     monkeypatch.setenv("KUBERNETES_SERVICE_HOST", "192.0.2.1")
     assert in_cluster._past_proxy() == dict.fromkeys(("no_proxy", "NO_PROXY"), "198.19.0.0/16,192.0.2.1")
 
 
 @pytest.mark.servers
 @pytest.mark.usefixtures("proxied")
-def test_connections_from_a_pod_pass_the_proxy_by():
+def test_connections_from_a_pod_bypass_the_proxy():
     def execute(_, __, command, **___):
         return subprocess.run(command, capture_output=True, text=True, check=False)
 
@@ -231,4 +231,4 @@ def test_a_kubeconfig_that_verifies_no_certificate_brings_no_warnings(tmp_path):
         warnings.simplefilter("always")
         file = server.write_kubeconfig(tmp_path, {"token": "good"}, **{"insecure-skip-tls-verify": True})
         Cluster.connect(file, None, HUNG_S).get("pods", "db-0", "shop")
-    assert [one for one in warned if "Unverified" in str(one.message)] == []
+    assert [warning for warning in warned if "Unverified" in str(warning.message)] == []

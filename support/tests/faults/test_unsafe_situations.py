@@ -187,25 +187,29 @@ class Case:
 UNSAFE = ExitCode.UNSAFE_TARGET
 CASES = [
     # The place
-    Case("no opt-in", "has not agreed", lambda api: api.get("namespaces", NS)["metadata"].update(labels={})),
-    Case("opt-in withdrawn", "has not agreed", label("forbidden")),
-    Case("opt-in of another project", "has not agreed", label("allowed", "chaos.example/faults")),
-    Case("empty opt-in in the profile", "has not agreed", kube={"fault_label": ""}),
+    Case("no opt-in", "has not opted in", lambda api: api.get("namespaces", NS)["metadata"].update(labels={})),
+    Case("opt-in withdrawn", "has not opted in", label("forbidden")),
+    Case("opt-in of another project", "has not opted in", label("allowed", "chaos.example/faults")),
+    Case("empty opt-in in the profile", "has not opted in", kube={"fault_label": ""}),
     Case("no such namespace", "There is no namespace", lambda api: api.drop("namespaces", NS)),
     Case("namespace is going", "is being removed", leaving("namespaces", NS)),
-    Case("namespace default", "Nothing is ever broken", fault=deleted("db-0", "default")),
-    Case("namespace kube-system", "Nothing is ever broken", fault=deleted("db-0", "kube-system")),
-    Case("namespace kube-public", "Nothing is ever broken", fault=deleted("db-0", "kube-public")),
-    Case("the suite's own namespace", "Nothing is ever broken", fault=deleted("janitor", OWN)),
-    Case("another system's namespace", "lives in jewelry-shop, not in other", fault=deleted("foreign", "other")),
+    Case("namespace default", "never injects faults", fault=deleted("db-0", "default")),
+    Case("namespace kube-system", "never injects faults", fault=deleted("db-0", "kube-system")),
+    Case("namespace kube-public", "never injects faults", fault=deleted("db-0", "kube-public")),
+    Case("the suite's own namespace", "never injects faults", fault=deleted("janitor", OWN)),
+    Case(
+        "another system's namespace",
+        "other, but the system under test is in jewelry-shop",
+        fault=deleted("foreign", "other"),
+    ),
     Case(
         "one of two places elsewhere",
-        "not in other",
+        "targets the namespace other",
         fault=ProcessesFrozen([place(0), place(1, "other")], [SERVER], 9),
     ),
     # The cluster
-    Case("another context", "under the context test only", context="production"),
-    Case("another cluster", "another cluster", kube={"fingerprint": "uid-of-the-right-one"}),
+    Case("another context", "only in the context test", context="production"),
+    Case("another cluster", "not the cluster", kube={"fingerprint": "uid-of-the-right-one"}),
     Case("cluster cannot be told", "safety checks", fails("namespaces/kube-system", 403), kube={"fingerprint": "x"}),
     Case("namespace cannot be read", "could not be completed", fails(f"namespaces/{NS}", 403)),
     Case("server in trouble", "could not be completed", fails("/pods", 500)),
@@ -220,11 +224,11 @@ CASES = [
     Case("may not see machines", "may not list nodes", forbid("list", "nodes"), powerless("two")),
     Case("rights cannot be asked", "could not be completed", fails("selfsubjectaccessreviews", 403)),
     # Other faults and runs
-    Case("fault of another run", "still open", open_fault("other")),
-    Case("fault of another run, ours beside it", "still open", open_fault("other"), alongside=True),
-    Case("own fault not meant", "still open", open_fault(RUN)),
-    Case("same target hit twice", "still open", open_fault(RUN, f"{NS}/db-0 (by force)"), alongside=True),
-    Case("too many at once", "4 faults are open", open_fault(RUN, count=4), alongside=True),
+    Case("fault of another run", "still active", open_fault("other")),
+    Case("fault of another run, ours beside it", "still active", open_fault("other"), alongside=True),
+    Case("own fault not meant", "still active", open_fault(RUN)),
+    Case("same target hit twice", "still active", open_fault(RUN, f"{NS}/db-0 (by force)"), alongside=True),
+    Case("too many at once", "4 faults are already active", open_fault(RUN, count=4), alongside=True),
     Case("intents cannot be read", "could not be completed", fails("/configmaps", 403)),
     # Lease is missing
     Case("no life sign", "Lease is missing", lambda api: api.drop("leases", f"run-{RUN}", OWN)),
@@ -234,13 +238,13 @@ CASES = [
     Case("instance not ready", "db-2 in jewelry-shop is not ready", spoil_pod(phase="Running", **AWAY)),
     Case("instance pending", "db-2 in jewelry-shop is not ready", spoil_pod(phase="Pending")),
     Case("instance unknown", "db-2 in jewelry-shop is not ready", spoil_pod()),
-    Case("instance leaving", "db-2 in jewelry-shop is still on its way out", leaving("pods", "db-2", NS)),
-    Case("target leaving", "db-0 in jewelry-shop is still on its way out", leaving("pods", "db-0", NS)),
+    Case("instance leaving", "db-2 in jewelry-shop is still terminating", leaving("pods", "db-2", NS)),
+    Case("target leaving", "db-0 in jewelry-shop is still terminating", leaving("pods", "db-0", NS)),
     Case("target leaving, beside another", "db-0 is not ready", leaving("pods", "db-0", NS), alongside=True),
     Case("instance not made yet", "2 of 3 replicas", spoil_set(readyReplicas=2)),
     Case("change under way", "a change is under way", spoil_set(observedGeneration=1)),
     Case("controller silent", "0 of 3", lambda api: api.get("statefulsets", "jewelry-shop-db", NS).update(status={})),
-    Case("nothing is there", "There is nothing in", no_pods),
+    Case("nothing is there", "have no pods in", no_pods),
     Case("paused", "celery-beat is paused", pause, deleted("beat")),
     Case("paused, and a machine goes", "celery-beat is paused", pause, powerless("two")),
     # What would not come back
@@ -251,7 +255,7 @@ CASES = [
     *(
         Case(
             f"claim going, {name}",
-            "data-db-1 is being removed",
+            "data-db-1 is being deleted",
             leaving("persistentvolumeclaims", "data-db-1", NS),
             *hit,
         )
@@ -267,16 +271,16 @@ CASES = [
     Case("no such instance", "There is no pod db-9", fault=deleted("db-9")),
     Case(
         "an instance of no part",
-        "belongs to no part",
+        "belongs to none of the",
         lambda api: api.get("pods", "db-0", NS)["metadata"].update(labels={}),
     ),
-    Case("a job under the part's labels", "belongs to no part", joined_by(READY, "Job/x"), deleted("a-second")),
-    Case("all of a part", "Nothing of the part database", fault=frozen(0, 1, 2), destructive=False),
-    Case("the only one", "Nothing of the part scheduler", fault=deleted("beat"), destructive=False),
+    Case("a job under the part's labels", "belongs to none of the", joined_by(READY, "Job/x"), deleted("a-second")),
+    Case("all of a part", "would leave database", fault=frozen(0, 1, 2), destructive=False),
+    Case("the only one", "would leave scheduler", fault=deleted("beat"), destructive=False),
     *(
         Case(
             f"the only one beside {name}",
-            "Nothing of the part scheduler",
+            "would leave scheduler",
             other,
             deleted("beat"),
             True,
@@ -299,24 +303,24 @@ CASES = [
     Case("machine too long away", "is not allowed", fault=powerless("two", 3600)),
     # Machines
     Case("machine not allowed", "does not allow node faults", fault=powerless("two"), destructive=False),
-    Case("another machine cordoned", "three is not ready", lambda api: cordon(api, "three"), powerless("two")),
-    Case("control plane without power", "carries the control plane", fault=powerless("one")),
+    Case("another machine cordoned", "three is already NotReady", lambda api: cordon(api, "three"), powerless("two")),
+    Case("control plane without power", "runs the control plane", fault=powerless("one")),
     Case("control plane cut off", "control plane", fault=NodeFault(Untouched(), "one", 9, "cut-off")),  # type: ignore[arg-type]
     Case("control plane frozen", "control plane", fault=NodeFault(Untouched(), "one", 9, "freeze")),  # type: ignore[arg-type]
     Case("no such machine", "There is no node four", fault=powerless("four")),
     Case(
         "another machine away",
-        "three is not ready",
+        "three is already NotReady",
         lambda api: api.get("nodes", "three").update(status=AWAY),
         powerless("two"),
     ),
     Case(
         "machine away already",
-        "two is not ready",
+        "two is already NotReady",
         lambda api: api.get("nodes", "two").update(status=AWAY),
         powerless("two"),
     ),
-    Case("machine while a fault is open", "still open", open_fault("other"), powerless("two")),
+    Case("machine while a fault is open", "still active", open_fault("other"), powerless("two")),
 ]
 
 
@@ -337,7 +341,7 @@ def refused(action: Callable[[], object], api: FakeApi, words: str) -> Refusal:
     return caught.value
 
 
-def test_there_are_at_least_forty() -> None:
+def test_there_are_at_least_forty_unsafe_situations() -> None:
     assert len({case.name for case in CASES}) == len(CASES) >= 40
 
 
@@ -368,25 +372,25 @@ def test_the_safe_situation_is_let_through_to_the_first_change(fault: Fault) -> 
 
 
 DESK_CASES = [
-    Case("wrong context", "under the context", context="production"),
-    Case("wrong cluster", "another cluster", kube={"fingerprint": "x"}),
-    Case("no opt-in", "has not agreed", label("no")),
+    Case("wrong context", "only in the context", context="production"),
+    Case("wrong cluster", "not the cluster", kube={"fingerprint": "x"}),
+    Case("no opt-in", "has not opted in", label("no")),
     Case("no namespace", "There is no namespace", lambda api: api.drop("namespaces", NS)),
-    Case("system in default", "Nothing is ever broken", kube={"namespace": "default"}),
+    Case("system in default", "never injects faults", kube={"namespace": "default"}),
     Case("no right to keep records", "may not create configmaps", forbid("create", "configmaps")),
     Case("cluster in trouble", "could not be verified", fails(f"namespaces/{NS}", 500)),
 ]
 
 
 @pytest.mark.parametrize("case", DESK_CASES, ids=lambda case: case.name)
-def test_not_even_the_janitor_comes_to_the_wrong_place(case: Case) -> None:
+def test_the_janitor_is_not_installed_for_a_wrong_cluster_or_namespace(case: Case) -> None:
     api = safe()
     case.spoil(api)
     cluster = api.cluster(case.context)
     refused(lambda: open_fault_session(cluster, profile(case), Limits(), RUN), api, case.words)
 
 
-def test_nothing_is_brought_beside_another_run_that_lives(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_nothing_is_installed_while_another_run_is_active(monkeypatch: pytest.MonkeyPatch) -> None:
     api = safe()
     other = api.put("leases", "run-other", OWN, metadata={"labels": {LABEL: "true"}})
 

@@ -1,4 +1,4 @@
-"""A full volume: refused where it would fill a machine, proved, given back, and mended by whoever has it then."""
+"""A full volume: refused if it would fill a node's disk, proved, and reverted even in a replacement pod."""
 
 from __future__ import annotations
 
@@ -103,16 +103,16 @@ def test_a_sub_path_of_the_claims_own_disk_is_filled(lines: list[str], mount: di
 @pytest.mark.parametrize(
     ("size", "line", "mount", "why"),
     [
-        (80 * GIB, OWN, {}, "no size of its own"),
-        (GIB * 4 // 5, OWN, {}, "no size of its own"),
-        (GIB * 9 // 10, "0:70 / /data rw - zfs pool/pvc-1 rw", {}, "no size of its own"),
+        (80 * GIB, OWN, {}, "not have the size of its PVC"),
+        (GIB * 4 // 5, OWN, {}, "not have the size of its PVC"),
+        (GIB * 9 // 10, "0:70 / /data rw - zfs pool/pvc-1 rw", {}, "not have the size of its PVC"),
         (GIB, "8:16 /pvc-1 /data rw - ext4 /dev/sdb rw", {}, "only the directory /pvc-1 "),
         (GIB, "8:16 /pvc-1/pg /data rw - ext4 /dev/sdb rw", {"subPath": "pg"}, "only the directory /pvc-1/pg "),
         (GIB, "8:16 /pvc-1/db-0 /data rw - ext4 /dev/sdb rw", {"subPathExpr": "$(POD)"}, "only the directory"),
         (GIB, "8:1 / /data rw - ext4 /dev/sda1 rw", {}, "same file system as /etc/hosts"),
         (GIB, f"{OWN}\n9 1 8:16 /other /tmp rw - ext4 /dev/sdb rw", {}, "same file system as /tmp"),
-        (GIB, "0:70 / /data rw - nfs4 server:/export/pvc-1 rw", {}, "no local disk .nfs4"),
-        (GIB, "0:70 / /data rw - fuse.glusterfs server:all rw", {}, "no local disk"),
+        (GIB, "0:70 / /data rw - nfs4 server:/export/pvc-1 rw", {}, "not a local disk .nfs4"),
+        (GIB, "0:70 / /data rw - fuse.glusterfs server:all rw", {}, "not a local disk"),
         (GIB, "8:16 / /elsewhere rw - ext4 /dev/sdb rw", {}, "not among the container's mounts"),
     ],
 )
@@ -131,20 +131,20 @@ def test_a_volume_that_may_share_its_disk_is_never_filled(size: int, line: str, 
         (["/kubelet/pods/a/volumes/kubernetes.io~csi/pv-1/mount", "/kubelet/pods/a/volume-subpaths/pv-1/db/0"], ""),
         (["/mnt/disk", "/var/lib/containerd"], "is on the same file system as the node's /var/lib/containerd"),
         (
-            [f"/kubelet/pods/{one}/volumes/kubernetes.io~local-volume/pv-{one}" for one in "12"],
-            "is on one file system with other volumes (pv-1, pv-2)",
+            [f"/kubelet/pods/{number}/volumes/kubernetes.io~local-volume/pv-{number}" for number in "12"],
+            "shares a file system with other volumes (pv-1, pv-2)",
         ),
     ],
 )
-def test_what_only_the_nodes_mounts_show(points: list[str], why: str) -> None:
+def test_sharing_is_detected_from_the_nodes_mounts(points: list[str], why: str) -> None:
     (own,) = mounts.parsed(f"1 1 {OWN}")
     node = [replace(own, point=point) for point in points]
     assert mounts.why_shared(own, GIB, {"claimed": GIB, "sub_path": "", "folders": []}, [own], node) == why
 
 
-def test_what_is_no_claimed_volume_is_never_filled() -> None:
+def test_a_volume_that_is_not_a_pvc_is_never_filled() -> None:
     disk = Disk()
-    with pytest.raises(Refusal, match="no claimed volume"):
+    with pytest.raises(Refusal, match="mounts no PersistentVolumeClaim"):
         runner(with_volume(disk, claim=None)).inject(full())
     assert not disk.full
 
@@ -164,16 +164,16 @@ def test_files_of_an_earlier_fault_are_noticed() -> None:
         runner(with_volume(disk)).inject(full())
 
 
-def test_only_a_volume_without_a_size_is_a_lack() -> None:
+def test_only_a_shared_volume_is_a_reason_to_skip() -> None:
     place = Place("shop", "db-0", "postgres")
-    assert "no size of its own" in lacking(with_volume(Disk(size=80 * GIB)).as_cluster(), place, FOLDER)
+    assert "not have the size of its PVC" in lacking(with_volume(Disk(size=80 * GIB)).as_cluster(), place, FOLDER)
     left = Disk()
     left.full = True
     for disk in (Disk(), left):
         assert lacking(with_volume(disk).as_cluster(), place, FOLDER) == ""
 
 
-def test_halt_waits_for_the_successor_of_a_pod_that_is_away() -> None:
+def test_halt_waits_for_the_replacement_of_a_missing_pod() -> None:
     disk = Disk()
     cluster = with_volume(disk)
     runner(cluster).inject(full())
@@ -184,7 +184,7 @@ def test_halt_waits_for_the_successor_of_a_pod_that_is_away() -> None:
     pod["metadata"]["uid"] = "another"
     cluster.objects["pods", "shop", "db-0"] = pod
     (told,) = halt(cluster.as_cluster(), OnPlatform(None))  # type: ignore[arg-type]
-    assert "db-0 goes on" in told
+    assert "reverted in the pod db-0" in told
     assert not disk.full
     assert read_all(cluster.as_cluster()) == []
 

@@ -1,4 +1,4 @@
-"""Losses of workers: the order of the acts, the proofs, and what is refused."""
+"""Killing workers: the order of the steps, the proofs, and what is refused."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from support.tests.fakes.faults_fakes import FakeCluster, ready_pod, shop
 PLACE = Place("shop", "db-0", "postgres")
 
 
-def test_a_killed_child_leaves_its_container() -> None:
+def test_killing_a_child_leaves_its_container_running() -> None:
     cluster = shop()
     cluster.answer = lambda pod, command: ExecResult("17 gone" if "states" in command else "", "", 0)
     fault = ChildKilled(PLACE, 17)
@@ -43,7 +43,7 @@ def test_a_container_that_ended_with_the_child_is_no_proof() -> None:
         fault.verify_injected(cluster.as_cluster(), 1)
 
 
-def test_what_is_not_ready_is_not_hit() -> None:
+def test_an_unready_pod_is_not_hit() -> None:
     cluster, fault = shop(), ChildKilled(PLACE, 17)
     cluster.put("pods", ready_pod("db-0", ready=False), "shop")
     with pytest.raises(Refusal):

@@ -1,4 +1,8 @@
-"""A restored copy of a store as a fault: refused unless it is harmless, fenced, recorded, and removed."""
+"""Restores a store's backup as a temporary "copy" in a separate namespace.
+
+The copy is handled like a fault: it is checked for safety, isolated by NetworkPolicies, recorded for the janitor, and
+deleted afterwards.
+"""
 
 from holdfast.faults.copies.fault import Copy
 from holdfast.faults.copies.objects import COPY

@@ -1,4 +1,4 @@
-"""The fault that creates a copy beside a live store, and removes it again."""
+"""The fault that restores a temporary copy of a live store, and deletes it again."""
 
 from __future__ import annotations
 
@@ -21,28 +21,31 @@ from holdfast.kube.lookups import find
 from holdfast.kube.rbac import Permission
 from holdfast.kube.selectors import selects
 
-_INVALID = (400, 422)
-_FIRST = ("NetworkPolicy", "ServiceAccount", "Secret", "ConfigMap", "PersistentVolumeClaim", "Service")
+_INVALID_STATUSES = (400, 422)
+_CREATED_FIRST = ("NetworkPolicy", "ServiceAccount", "Secret", "ConfigMap", "PersistentVolumeClaim", "Service")
 
 
 @dataclass(slots=True)
 class Copy:
-    """`objects` in the namespace `place`, behind a fence, until the fault is reverted. It hits nothing that is live."""
+    """Creates the objects of a restored backup, isolated by a NetworkPolicy, and deletes them on revert.
+
+    It does not affect the live store.
+    """
 
     home: str  # the live namespace
-    place: str
+    place: str  # the namespace for the copy
     objects: Sequence[Json]
-    corrected_within: float  # seconds after which the janitor removes it, even if the run lives
-    ports: Sequence[int] = ()  # of the store: the observer may reach them at the copy, the copy not at the live pods
-    egress: Sequence[Json] = ()  # NetworkPolicy rules beyond the name server and the copy's own pods
+    corrected_within: float  # seconds after which the janitor deletes the copy, even if the run is alive
+    ports: Sequence[int] = ()  # the store's ports: open from the observer to the copy, closed from it to the live pods
+    egress: Sequence[Json] = ()  # NetworkPolicy rules in addition to DNS and the copy's own pods
     ingress: Sequence[Json] = ()
-    lent: Sequence[Json] = ()  # made in the live namespace, to serve an archive that lies on a claim there
-    live: Mapping[str, str] = field(default_factory=dict)  # the labels of the live store's pods; empty: it has none
+    lent: Sequence[Json] = ()  # objects for the live namespace, which serve a backup that is on a PVC there
+    live: Mapping[str, str] = field(default_factory=dict)  # the labels of the live store's pods, if it has any
     outside: Sequence[str] = ()  # the addresses of a live store outside the cluster
     kind: str = field(default="copy-restored", init=False)
     seconds: float = field(default=0.0, init=False)
     hits_nothing: bool = field(default=True, init=False)
-    _earlier: set[str] = field(default_factory=set, init=False)  # the claims that were in `place` before
+    _preexisting_claims: set[str] = field(default_factory=set, init=False)
     _volumes: set[str] = field(default_factory=set, init=False)
 
     @property
@@ -54,121 +57,161 @@ class Copy:
         return self.home
 
     def rights(self) -> Sequence[Permission]:
-        self._check_form()
-        rights = [one for removal in self.remedies() for one in janitor.rights_to_lend(removal)]
-        return rights + [Permission("create", word_of(one), one["metadata"]["namespace"]) for one in self._bodies()]
+        self._check_manifests()
+        permissions: list[Permission] = []
+        for removal in self.remedies():
+            permissions.extend(janitor.rights_to_lend(removal))
+        for body in self._manifests():
+            permissions.append(Permission("create", word_of(body), body["metadata"]["namespace"]))
+        return permissions
 
     def precheck(self, cluster: Cluster) -> str:
-        """Raises Refusal for whatever could touch live data, get past the fence, or outlive the run."""
-        self._check_form()
+        """Raise Refusal if the copy could touch live data, bypass its NetworkPolicy, or outlive the run."""
+        self._check_manifests()
         refusals.check_place(cluster, self.home, self.place)
-        for namespace in (self.place, self.home) if self.lent else (self.place,):
-            bodies = self._bodies(namespace)
+        for namespace in self._namespaces:
+            bodies = self._manifests(namespace)
             refusals.check_volumes(cluster, bodies, namespace, self.home)
             refusals.check_names(cluster, bodies, namespace, self.home)
         refusals.check_classes(cluster, self.objects)
-        self._check_fence(cluster)
+        self._check_isolation(cluster)
         return f"no pod ran in {self.place}"
 
     def remedies(self) -> Sequence[ByRemoval]:
-        def removal(namespace: str) -> ByRemoval:
-            names = [(word_of(one), one["metadata"]["name"]) for one in reversed(self._bodies(namespace))]
-            return ByRemoval(namespace, names, derived=namespace == self.place)
-
-        return [removal(self.place), *([removal(self.home)] if self.lent else [])]
+        removals: list[ByRemoval] = []
+        for namespace in self._namespaces:
+            names = [(word_of(body), body["metadata"]["name"]) for body in reversed(self._manifests(namespace))]
+            removals.append(ByRemoval(namespace, names, derived=namespace == self.place))
+        return removals
 
     def rehearse(self, dry: Cluster) -> None:
-        for body in self._bodies():
+        """Create each object as a dry run, and raise if it is invalid or admission control denies it."""
+        for body in self._manifests():
             try:
                 _create(dry, body)
-            except ApiError as error:  # any other may be for want of an object that comes before it
+            except ApiError as error:  # other errors may only mean that an earlier object does not exist yet
                 if denial(error):
                     raise
-                if error.status in _INVALID:
-                    refusals.refuse(f"the {title(body)} is invalid ({error.message})", "Correct it.")
+                if error.status in _INVALID_STATUSES:
+                    refusals.refuse(f"the {title(body)} is invalid ({error.message})", "Correct its manifest.")
 
     def arm(self, cluster: Cluster, image: str) -> None:
+        """Note the PVCs that already exist, and grant the janitor the permissions to delete the copy."""
         del image
-        self._earlier = set(self._claims(cluster))
+        self._preexisting_claims = set(self._new_claims(cluster))
         for removal in self.remedies():
             janitor.lend(cluster, removal)
 
     def inject(self, cluster: Cluster) -> None:
-        for body in self._bodies():
+        for body in self._manifests():
             _create(cluster, body)
 
     def verify_injected(self, cluster: Cluster, within: float) -> str:
-        """That the objects exist. Whether a server comes of them is for the scenario to judge."""
+        """Check that the copy's NetworkPolicies exist. The scenario itself checks that the server starts."""
         del within
-        for namespace in (one.namespace for one in self.remedies()):
+        for namespace in self._namespaces:
             if not find(cluster, POLICIES, fence.NAME, namespace):
                 raise FaultFailed(f"the NetworkPolicy {fence.NAME} in {namespace} is gone")
         return f"created in {self.place}, behind a NetworkPolicy: {', '.join(map(title, self.objects))}"
 
     def pod_bodies(self, cluster: Cluster) -> list[Json]:
-        """Its pods, also those that an operator has made without the label."""
+        """List the copy's pods, including those that an operator has created without the copy's label."""
         pods = cluster.list("pods", self.place)
         return [pod for pod in pods if is_marked(pod) or pod.get("status", {}).get("phase") in ("Pending", "Running")]
 
     def revert(self, cluster: Cluster) -> None:
-        """Begins the removal, which `verify_reverted` completes."""
-        self._volumes |= set(self._claims(cluster).values()) - {""}
+        """Start deleting the copy's objects. `verify_reverted` completes the deletion."""
+        self._volumes |= set(self._new_claims(cluster).values()) - {""}
         for removal in self.remedies():
             removal.sweep(cluster)
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        def left(_: Deadline) -> list[str]:
-            return [one for removal in self.remedies() for one in removal.sweep(cluster)]
+        """Keep deleting until the copy's objects, PVCs and PersistentVolumes are gone."""
 
-        seen(left, equal_to([]), within, f"The copy in {self.place} must be gone")
-        unmarked = f"These claims in {self.place} lack the copy's label and may hold customers' data; delete them"
-        seen(lambda _: sorted(self._claims(cluster)), equal_to([]), within, unmarked)
-        return f"nothing of the copy is left in {self.place}{self._await_volumes(cluster, within)}"
+        def delete_remaining(_: Deadline) -> list[str]:
+            remaining: list[str] = []
+            for removal in self.remedies():
+                remaining.extend(removal.sweep(cluster))
+            return remaining
+
+        seen(delete_remaining, equal_to([]), within, f"The restored copy in {self.place} must be gone")
+        unlabelled_warning = (
+            f"These PVCs in {self.place} lack the copy's label and may hold customers' data; delete them"
+        )
+        seen(lambda _: sorted(self._new_claims(cluster)), equal_to([]), within, unlabelled_warning)
+        volumes_note = self._await_volume_deletion(cluster, within)
+        return f"nothing of the copy is left in {self.place}{volumes_note}"
 
     def disarm(self, cluster: Cluster) -> None:
+        """Revoke the janitor's temporary permissions to delete the copy."""
         for removal in self.remedies():
             removal.release(cluster)
 
-    def _claims(self, cluster: Cluster) -> dict[str, str]:
-        """Those that have come since its creation, and their volumes. An operator's may lack the label."""
-        found = {one["metadata"]["name"]: one.get("spec", {}) for one in cluster.list(CLAIMS, self.place)}
-        return {name: spec.get("volumeName", "") for name, spec in found.items() if name not in self._earlier}
+    @property
+    def _namespaces(self) -> list[str]:
+        """The namespaces in which this fault creates objects."""
+        return [self.place, self.home] if self.lent else [self.place]
 
-    def _await_volumes(self, cluster: Cluster, within: float) -> str:
-        def left(_: Deadline) -> list[str]:
+    def _new_claims(self, cluster: Cluster) -> dict[str, str]:
+        """Return the volume name of each PVC that has appeared in the copy's namespace, by PVC name.
+
+        This does not rely on the copy's label, which an operator's PVCs may lack.
+        """
+        specs = {claim["metadata"]["name"]: claim.get("spec", {}) for claim in cluster.list(CLAIMS, self.place)}
+        return {
+            name: spec.get("volumeName", "") for name, spec in specs.items() if name not in self._preexisting_claims
+        }
+
+    def _await_volume_deletion(self, cluster: Cluster, within: float) -> str:
+        """Wait until the copy's PersistentVolumes are deleted. Return a clause to append to the revert's summary."""
+
+        def remaining_volumes(_: Deadline) -> list[str]:
             return [name for name in sorted(self._volumes) if find(cluster, "persistentvolumes", name)]
 
         try:
-            left(Deadline(within))
+            remaining_volumes(Deadline(within))
         except Forbidden:
-            return "; this account may not see whether its volumes have followed their claims"
+            return "; this account may not read PersistentVolumes, so their deletion was not verified"
         reason = "The copy's volumes hold customers' data and must be gone; delete them and their disks"
-        seen(left, equal_to([]), within, reason)
+        seen(remaining_volumes, equal_to([]), within, reason)
         return ", and its volumes are deleted" if self._volumes else ""
 
-    def _check_form(self) -> None:
+    def _check_manifests(self) -> None:
+        """Raise Refusal if a manifest is malformed or unsafe, without reading from the cluster."""
         for body in self.objects:
             refusals.check_form(body, self.place, refusals.KINDS)
         for body in self.lent:
             refusals.check_form(body, self.home, refusals.LENT_KINDS)
 
-    def _check_fence(self, cluster: Cluster) -> None:
-        home = cluster.get("namespaces", self.home)["metadata"].get("labels") or {}
+    def _check_isolation(self, cluster: Cluster) -> None:
+        """Raise Refusal if any NetworkPolicy would expose the copy, or let it reach the live store."""
+        namespace_labels = cluster.get("namespaces", self.home)["metadata"].get("labels") or {}
         pods = cluster.list("pods", self.home) if self.live else []
-        live = [pod for pod in pods if selects({"matchLabels": self.live}, pod["metadata"].get("labels") or {})]
-        own = [one for one in self._bodies(self.place) if word_of(one) == POLICIES]
-        for policy in [*own, *cluster.list(POLICIES, self.place)]:
-            if hole := fence.hole_in(policy, home, live, self.outside, self.ports):
-                why = f"the NetworkPolicy {policy['metadata']['name']} in {self.place} {hole}"
-                refusals.refuse(why, "Narrow its rule to the peers and ports of the archive.")
+        live_pods = [pod for pod in pods if selects({"matchLabels": self.live}, pod["metadata"].get("labels") or {})]
+        new_policies = [body for body in self._manifests(self.place) if word_of(body) == POLICIES]
+        for policy in [*new_policies, *cluster.list(POLICIES, self.place)]:
+            if hole := fence.hole_in(policy, namespace_labels, live_pods, self.outside, self.ports):
+                reason = f"the NetworkPolicy {policy['metadata']['name']} in {self.place} {hole}"
+                refusals.refuse(reason, "Limit its rule to the peers and ports of the backup storage.")
 
-    def _bodies(self, only: str = "") -> list[Json]:
-        """In the order of their creation: the fences first, and what pods need before the pods."""
-        around = fence.around_copy(self.ports, self.ingress, self.egress, self.home if self.lent else "")
-        lent = [fence.around_lent(self.place), *self.lent] if self.lent else []
-        bodies = [marked(one, self.home) for one in lent] + [marked(one, self.place) for one in (around, *self.objects)]
-        bodies.sort(key=lambda one: _FIRST.index(one["kind"]) if one["kind"] in _FIRST else len(_FIRST))
-        return [one for one in bodies if only in ("", one["metadata"]["namespace"])]
+    def _manifests(self, namespace: str = "") -> list[Json]:
+        """Return the labelled manifests for one namespace, or for all, in the order of creation.
+
+        NetworkPolicies come first, and whatever pods depend on comes before the pods.
+        """
+        copy_policy = fence.around_copy(self.ports, self.ingress, self.egress, self.home if self.lent else "")
+        bodies: list[Json] = []
+        if self.lent:
+            bodies += [marked(body, self.home) for body in (fence.around_lent(self.place), *self.lent)]
+        bodies += [marked(body, self.place) for body in (copy_policy, *self.objects)]
+        bodies.sort(key=_creation_rank)
+        return [body for body in bodies if namespace in ("", body["metadata"]["namespace"])]
+
+
+def _creation_rank(body: Json) -> int:
+    """Return a sort key that puts NetworkPolicies and the dependencies of pods before all other objects."""
+    kind = body["kind"]
+    return _CREATED_FIRST.index(kind) if kind in _CREATED_FIRST else len(_CREATED_FIRST)
 
 
 def _create(cluster: Cluster, body: Json) -> None:

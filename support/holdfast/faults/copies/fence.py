@@ -1,4 +1,4 @@
-"""The NetworkPolicies around a copy, and whether another policy opens them too far."""
+"""Builds the NetworkPolicies that isolate a restored copy, and detects policies that weaken them."""
 
 from __future__ import annotations
 
@@ -11,86 +11,110 @@ from holdfast.kube.policies import rule_for
 from holdfast.kube.selectors import selects
 
 NAME = "holdfast-copy-fence"
-_DNS = {"ports": [{"port": 53, "protocol": "UDP"}, {"port": 53, "protocol": "TCP"}]}  # it may run on the node itself
+# DNS is allowed to any destination, because it may run on the node itself.
+_DNS = {"ports": [{"port": 53, "protocol": "UDP"}, {"port": 53, "protocol": "TCP"}]}
 _OPENSHIFT_DNS = "openshift-dns"  # whose pods listen on 5353
 
 
 def namespace_named(name: str) -> Json:
-    """A peer of a NetworkPolicy rule."""
+    """Return a NetworkPolicy peer that selects the namespace with this name."""
     return {"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": name}}}
 
 
-def around_copy(ports: Sequence[int], ingress: Sequence[Json], egress: Sequence[Json], lender: str) -> Json:
-    """For the whole namespace, since an operator's pods may have any label. `lender`: the namespace of lent pods."""
-    own: list[Json] = [{"podSelector": {}}]
-    lent = [namespace_named(lender) | {"podSelector": {"matchLabels": COPY}}] if lender else []
-    observer = [rule_for(ports)] if ports else []
-    outwards = [{"to": own + lent}, _DNS, {"to": [namespace_named(_OPENSHIFT_DNS)]}, *egress]
-    return _policy({}, [{"from": own}, *observer, *ingress], outwards)
+def around_copy(ports: Sequence[int], ingress: Sequence[Json], egress: Sequence[Json], backup_namespace: str) -> Json:
+    """Return the NetworkPolicy that isolates a restored copy, with the given rules added.
+
+    It covers the whole namespace, since an operator's pods may have any label. The observer may reach `ports`.
+    `backup_namespace` holds the pods that serve the backup, and is empty if there are none.
+    """
+    same_namespace: list[Json] = [{"podSelector": {}}]
+    backup_servers = (
+        [namespace_named(backup_namespace) | {"podSelector": {"matchLabels": COPY}}] if backup_namespace else []
+    )
+    observer_rules = [rule_for(ports)] if ports else []
+    egress_rules = [{"to": same_namespace + backup_servers}, _DNS, {"to": [namespace_named(_OPENSHIFT_DNS)]}, *egress]
+    return _network_policy({}, [{"from": same_namespace}, *observer_rules, *ingress], egress_rules)
 
 
-def around_lent(place: str) -> Json:
-    """Only the copy reaches the pods that read its archive, and they reach nothing."""
-    return _policy({"matchLabels": COPY}, [{"from": [namespace_named(place)]}], [])
+def around_lent(copy_namespace: str) -> Json:
+    """Return the NetworkPolicy for the pods that serve a backup: ingress only from the copy, and no egress."""
+    return _network_policy({"matchLabels": COPY}, [{"from": [namespace_named(copy_namespace)]}], [])
 
 
-def _policy(pods: Json, ingress: list[Json], egress: list[Json]) -> Json:
-    spec = {"podSelector": pods, "policyTypes": ["Ingress", "Egress"], "ingress": ingress, "egress": egress}
+def _network_policy(pod_selector: Json, ingress: list[Json], egress: list[Json]) -> Json:
+    spec = {"podSelector": pod_selector, "policyTypes": ["Ingress", "Egress"], "ingress": ingress, "egress": egress}
     return {"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": NAME}, "spec": spec}
 
 
 def hole_in(
-    policy: Json, home: Mapping[str, str], live: Sequence[Json], outside: Sequence[str], ports: Sequence[int]
+    policy: Json,
+    live_namespace_labels: Mapping[str, str],
+    live_pods: Sequence[Json],
+    external_addresses: Sequence[str],
+    ports: Sequence[int],
 ) -> str:
-    """What the policy admits that no copy may have; empty if nothing. Policies add up, so one hole is enough.
+    """Describe how a NetworkPolicy breaks the isolation of a restored copy, or return "" if it does not.
 
-    `home`: the labels of the live namespace. `live`: the pods of the live store, which listen on `ports`.
-    `outside`: its addresses, if it has no pods.
+    Policies are additive, so one such rule is enough. The live store listens on `ports`, in `live_pods` or at
+    `external_addresses`.
     """
     spec = policy.get("spec") or {}
     for rule in spec.get("ingress") or []:
-        if _opens(rule, ports) and any(_is_anybody(peer) for peer in rule.get("from") or [{}]):
+        if _allows_any_port(rule, ports) and any(_matches_everything(peer) for peer in rule.get("from") or [{}]):
             return "lets everybody reach the copy"
-    for rule in (one for one in spec.get("egress") or [] if _opens(one, ports)):
+    for rule in spec.get("egress") or []:
+        if not _allows_any_port(rule, ports):
+            continue
         peers = rule.get("to") or [{}]
-        if any(_is_anybody(peer) for peer in peers):
+        if any(_matches_everything(peer) for peer in peers):
             return "lets the copy reach everything"
-        for pod in (pod for pod in live if any(_means(peer, home, pod) for peer in peers)):
-            return f"lets the copy reach the live pod {pod['metadata']['name']}"
-        for address in (one for one in outside if any(_within(peer.get("ipBlock") or {}, one) for peer in peers)):
-            return f"lets the copy reach the live server at {address}"
+        for pod in live_pods:
+            if any(_matches_pod(peer, live_namespace_labels, pod) for peer in peers):
+                return f"lets the copy reach the live pod {pod['metadata']['name']}"
+        for address in external_addresses:
+            if any(_ip_block_contains(peer.get("ipBlock") or {}, address) for peer in peers):
+                return f"lets the copy reach the live server at {address}"
     return ""
 
 
-def _opens(rule: Json, ports: Sequence[int]) -> bool:
-    """A named port may be any."""
-    return any(
-        one.get("protocol", "TCP") == "TCP"
-        and (not isinstance(first := one.get("port"), int) or first <= port <= one.get("endPort", first))
-        for one in rule.get("ports") or [{}]
-        for port in ports or [0]
-    )
+def _allows_any_port(rule: Json, ports: Sequence[int]) -> bool:
+    """Return whether a NetworkPolicy rule may allow TCP on one of these ports."""
+    for entry in rule.get("ports") or [{}]:
+        if entry.get("protocol", "TCP") != "TCP":
+            continue
+        first = entry.get("port")
+        if not isinstance(first, int):  # all ports, or a named one that could be any
+            return True
+        if any(first <= port <= entry.get("endPort", first) for port in ports or [0]):
+            return True
+    return False
 
 
-def _is_anybody(peer: Json) -> bool:
+def _matches_everything(peer: Json) -> bool:
+    """Return whether a NetworkPolicy peer matches all addresses, or all pods of all namespaces."""
     if block := peer.get("ipBlock"):
         return str(block.get("cidr")).endswith("/0") and not block.get("except")
     return not peer or (peer.get("namespaceSelector") == {} and not peer.get("podSelector"))
 
 
-def _means(peer: Json, home: Mapping[str, str], pod: Json) -> bool:
+def _matches_pod(peer: Json, namespace_labels: Mapping[str, str], pod: Json) -> bool:
+    """Return whether a NetworkPolicy peer matches a pod in another namespace, which has these labels."""
     if block := peer.get("ipBlock"):
-        return _within(block, pod.get("status", {}).get("podIP", ""))
-    spaces, labels = peer.get("namespaceSelector"), pod["metadata"].get("labels") or {}
-    return spaces is not None and selects(spaces, home) and selects(peer.get("podSelector") or {}, labels)
+        return _ip_block_contains(block, pod.get("status", {}).get("podIP", ""))
+    namespace_selector = peer.get("namespaceSelector")
+    if namespace_selector is None or not selects(namespace_selector, namespace_labels):
+        return False
+    return selects(peer.get("podSelector") or {}, pod["metadata"].get("labels") or {})
 
 
-def _within(block: Json, address: str) -> bool:
-    return _holds(block.get("cidr", ""), address) and not any(_holds(one, address) for one in block.get("except") or [])
+def _ip_block_contains(block: Json, address: str) -> bool:
+    if not _cidr_contains(block.get("cidr", ""), address):
+        return False
+    return not any(_cidr_contains(excluded, address) for excluded in block.get("except") or [])
 
 
-def _holds(network: str, address: str) -> bool:
+def _cidr_contains(network: str, address: str) -> bool:
     try:
         return ipaddress.ip_address(address) in ipaddress.ip_network(network, strict=False)
-    except ValueError:  # no address yet; or a mistake, which the API server names
+    except ValueError:  # the pod has no address yet, or the CIDR is invalid, which the API server will report
         return False

@@ -1,4 +1,4 @@
-"""The objects of a copy: their label, their kinds, and the pods and claims that they describe."""
+"""Inspects and labels the manifests of a restored copy."""
 
 from __future__ import annotations
 
@@ -15,31 +15,34 @@ WORKLOADS = ("Deployment", "StatefulSet", "Job")
 
 
 def word_of(body: Json) -> str:
-    """The object's kind as "<group>/<version>/<plural>"."""
+    """Return the object's resource type as "<group>/<version>/<plural>"."""
     kind = kind_of_object(body)
     return f"{kind.api}/{kind.plural}"
 
 
 def title(body: Json) -> str:
+    """Return the object's kind and name for messages, such as "Pod db-0"."""
     return f"{body['kind']} {body['metadata']['name']}"
 
 
 def is_custom(body: Json) -> bool:
-    """Whether it is an operator's resource."""
+    """Return whether the object is a custom resource."""
     group = str(body["apiVersion"]).rpartition("/")[0]
     return "." in group and not group.endswith(".k8s.io")
 
 
 def pod_in(body: Json) -> Json:
-    """The pod itself, or the template of a workload; empty for any other object."""
+    """Return the object if it is a Pod, its pod template if it is a workload, or else an empty dictionary."""
     if is_custom(body):
         return {}
     template = (body.get("spec") or {}).get("template") or {}
-    return body if body["kind"] == "Pod" else template if body["kind"] in WORKLOADS else {}
+    if body["kind"] == "Pod":
+        return body
+    return template if body["kind"] in WORKLOADS else {}
 
 
 def claims_in(body: Json) -> list[Json]:
-    """The claim itself, or the templates of claims in a StatefulSet or a pod."""
+    """Return the PVCs that a manifest defines: the object itself, or its volume claim templates."""
     if is_custom(body):
         return []
     if body["kind"] == "PersistentVolumeClaim":
@@ -48,18 +51,22 @@ def claims_in(body: Json) -> list[Json]:
 
 
 def values_of(tree: Any, *keys: str) -> Iterator[Any]:
-    """The values of these keys at any depth, so also in an operator's resource."""
-    for key, value in tree.items() if isinstance(tree, dict) else enumerate(tree) if isinstance(tree, list) else ():
-        if key in keys:
-            yield value
-        yield from values_of(value, *keys)
+    """Yield the values of these keys at any depth of a JSON structure, such as a custom resource."""
+    if isinstance(tree, dict):
+        for key, value in tree.items():
+            if key in keys:
+                yield value
+            yield from values_of(value, *keys)
+    elif isinstance(tree, list):
+        for item in tree:
+            yield from values_of(item, *keys)
 
 
 def marked(body: Json, namespace: str) -> Json:
-    """The object in this namespace, with the label on itself and on the pods and claims that come of it."""
-    made = copy.deepcopy(body)
-    for part in filter(None, (made, pod_in(made), *claims_in(made))):
+    """Return the manifest moved to `namespace`, with the restored copy's label on it and its pod and PVC templates."""
+    labelled = copy.deepcopy(body)
+    for part in filter(None, (labelled, pod_in(labelled), *claims_in(labelled))):
         metadata = part["metadata"] = part.get("metadata") or {}
         metadata["labels"] = (metadata.get("labels") or {}) | COPY
-    made["metadata"]["namespace"] = namespace
-    return made
+    labelled["metadata"]["namespace"] = namespace
+    return labelled

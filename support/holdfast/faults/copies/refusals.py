@@ -1,4 +1,4 @@
-"""Why a copy is not made. Every check only reads, and raises Refusal."""
+"""Safety checks before a backup is restored as a copy. They are read-only, and raise Refusal."""
 
 from __future__ import annotations
 
@@ -18,143 +18,203 @@ from holdfast.observer.install import NAMESPACE
 RESTORES = "holdfast.dev/restores"  # the label of a namespace for copies; its value is the live namespace
 LENT_KINDS = ("Pod", "Service", "Secret", "ConfigMap")
 KINDS = (*LENT_KINDS, *WORKLOADS, "PersistentVolumeClaim", "ServiceAccount", "NetworkPolicy")
-_ALIKE = ("Secret", "ConfigMap", "ServiceAccount", "NetworkPolicy")  # may have the name of a live one: pods need them
-_OWN_VOLUMES = ("emptyDir", "configMap", "secret", "projected", "downwardAPI", "ephemeral", "image")
+# Pods refer to these by name, so the copy's may have the same names as the live ones.
+_MAY_REUSE_NAMES = ("Secret", "ConfigMap", "ServiceAccount", "NetworkPolicy")
+_POD_LOCAL_VOLUMES = ("emptyDir", "configMap", "secret", "projected", "downwardAPI", "ephemeral", "image")
 _SHARED_VOLUMES = ("persistentVolumeClaim", "nfs", "csi")
-_OF_THE_NODE = ("hostPath", "hostNetwork", "hostPID", "hostIPC", "hostPort", "privileged")
+_HOST_ACCESS_KEYS = ("hostPath", "hostNetwork", "hostPID", "hostIPC", "hostPort", "privileged")
 _DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class"
 _CLAIMS = "persistentvolumeclaims"
 
 
-def refuse(why: str, remedy: str) -> NoReturn:
-    raise unsafe_target(f"No copy is restored, and nothing was created: {why}.", remedy)
+def refuse(reason: str, remedy: str) -> NoReturn:
+    """Raise the Refusal that says why the backup was not restored."""
+    raise unsafe_target(f"The backup was not restored, and nothing was created: {reason}.", remedy)
 
 
-def wrong_place(cluster: Cluster, home: str, place: str) -> list[str]:
-    """Why the namespace is not meant for copies, for `profile check`. It reads nothing inside it."""
+def wrong_place(cluster: Cluster, live_namespace: str, namespace: str) -> list[str]:
+    """Return the problems that rule out restoring backups into `namespace`, for `holdfast profile check`.
+
+    This reads nothing inside the namespace.
+    """
     try:
-        _check_consent(cluster, home, place)
+        _check_opt_in(cluster, live_namespace, namespace)
     except Refusal as refusal:
         return [f"restore: {refusal}"]
     return []
 
 
-def _check_consent(cluster: Cluster, home: str, place: str) -> None:
-    if place in (home, "default", NAMESPACE) or place.startswith("kube-"):
-        refuse(f"the namespace {place} is no place for a copy", "Name one that serves nothing else.")
-    label = f"kubectl label namespace {place} {RESTORES}={home}"
-    metadata = find(cluster, "namespaces", place).get("metadata")
+def _check_opt_in(cluster: Cluster, live_namespace: str, namespace: str) -> None:
+    """Raise Refusal unless `namespace` exists and is labelled to receive restores from `live_namespace`."""
+    if namespace in (live_namespace, "default", NAMESPACE) or namespace.startswith("kube-"):
+        refuse(f"the namespace {namespace} must not be used for restores", "Use a dedicated namespace.")
+    label_command = f"kubectl label namespace {namespace} {RESTORES}={live_namespace}"
+    metadata = find(cluster, "namespaces", namespace).get("metadata")
     if not metadata or "deletionTimestamp" in metadata:
-        refuse(f"there is no namespace {place}", f"Make it: kubectl create namespace {place} && {label}")
-    if (metadata.get("labels") or {}).get(RESTORES) != home:
-        refuse(f"the namespace {place} has not agreed to hold copies of {home}", f"If it is meant for that: {label}")
+        refuse(
+            f"there is no namespace {namespace}", f"Create it: kubectl create namespace {namespace} && {label_command}"
+        )
+    if (metadata.get("labels") or {}).get(RESTORES) != live_namespace:
+        refuse(
+            f"the namespace {namespace} has not opted in to restores from {live_namespace}",
+            f"If it is meant for that: {label_command}",
+        )
 
 
-def check_place(cluster: Cluster, home: str, place: str) -> None:
-    """The namespace `place` is meant for copies of what lives in `home`, and is free."""
-    _check_consent(cluster, home, place)
-    for pod in (one for one in cluster.list("pods", place) if not is_finished(one)):
+def check_place(cluster: Cluster, live_namespace: str, namespace: str) -> None:
+    """Raise Refusal unless `namespace` has opted in to restores from `live_namespace`, and runs no pods."""
+    _check_opt_in(cluster, live_namespace, namespace)
+    for pod in cluster.list("pods", namespace):
+        if is_finished(pod):
+            continue
         name = pod["metadata"]["name"]
         if is_marked(pod):
-            refuse(f"the pod {name} of another copy is in {place}", "Wait until it is gone, or run `holdfast halt`.")
+            refuse(
+                f"the pod {name} of another restore is still in {namespace}",
+                "Wait until it is gone, or run `holdfast halt`.",
+            )
         refuse(
-            f"the pod {name} runs in {place}, and the copy's fence would cut it off",
-            "Name a namespace that serves nothing else.",
+            f"the pod {name} runs in {namespace}, and the NetworkPolicy that isolates the restore would cut it off",
+            "Use a dedicated namespace.",
         )
 
 
 def check_form(body: Json, namespace: str, kinds: Sequence[str]) -> None:
-    """One object, without a look at the cluster."""
+    """Raise Refusal if a manifest is malformed, is not of an allowed kind, or could escape the copy's isolation."""
     metadata = body.get("metadata") if isinstance(body, dict) else None
     if not (isinstance(metadata, dict) and metadata.get("name") and body.get("apiVersion") and body.get("kind")):
         refuse("an object lacks apiVersion, kind or metadata.name", "Give each object all three.")
-    what = f"the {title(body)}"
-    if (named := metadata.get("namespace") or namespace) != namespace:
-        refuse(f"{what} is for the namespace {named}, not for {namespace}", "Leave out metadata.namespace.")
+    subject = f"the {title(body)}"
+    declared_namespace = metadata.get("namespace") or namespace
+    if declared_namespace != namespace:
+        refuse(
+            f"{subject} is for the namespace {declared_namespace}, not for {namespace}", "Leave out metadata.namespace."
+        )
     if body["kind"] not in kinds and not (is_custom(body) and kinds is KINDS):
-        refuse(f"{what} is of a kind that no copy needs", f"Use {', '.join(kinds)}, or an operator's resource.")
+        refuse(
+            f"{subject} is of a kind that a restore may not create", f"Use {', '.join(kinds)}, or a custom resource."
+        )
     spec = body.get("spec") or {}
-    for key in (key for key in _OF_THE_NODE if any(values_of(spec, key))):
-        refuse(f"{what} has {key}, which reaches past the fence", "Leave it out.")
-    if any(values_of(spec, "volumeName")) or any((one.get("spec") or {}).get("selector") for one in claims_in(body)):
-        refuse(f"{what} asks for a volume that exists, which may be a live one", "Leave out volumeName and selector.")
-    if any(isinstance(one, dict) and one.get("namespace") for one in values_of(spec, "dataSourceRef")):
-        refuse(f"{what} takes its data from another namespace", "Restore it from the backup.")
-    exposed = {"LoadBalancer", "NodePort"} & {one for one in values_of(spec, "type") if isinstance(one, str)}
+    for key in _HOST_ACCESS_KEYS:
+        if any(values_of(spec, key)):
+            refuse(f"{subject} has {key}, which would bypass the copy's isolation", "Leave it out.")
+    if any(values_of(spec, "volumeName")) or any(
+        (claim.get("spec") or {}).get("selector") for claim in claims_in(body)
+    ):
+        refuse(f"{subject} asks for an existing volume, which may hold live data", "Leave out volumeName and selector.")
+    if any(isinstance(source, dict) and source.get("namespace") for source in values_of(spec, "dataSourceRef")):
+        refuse(
+            f"{subject} takes its data from another namespace",
+            "Leave out dataSourceRef, and restore the data from the backup.",
+        )
+    exposed = {"LoadBalancer", "NodePort"} & {value for value in values_of(spec, "type") if isinstance(value, str)}
     if exposed or spec.get("externalIPs") or (body["kind"] == "Service" and not spec.get("selector")):
-        refuse(f"{what} leads to the copy from outside, or elsewhere", "Use a ClusterIP Service with a selector.")
+        refuse(
+            f"{subject} exposes the copy outside the cluster, or has no selector",
+            "Use a ClusterIP Service with a selector.",
+        )
 
 
-def check_names(cluster: Cluster, objects: Sequence[Json], namespace: str, home: str) -> None:
-    """No object exists, none has the name of a live one, and no live Service would select a pod."""
-    services = [one for one in cluster.list("services", home) if one["spec"].get("selector")]
+def check_names(cluster: Cluster, objects: Sequence[Json], namespace: str, live_namespace: str) -> None:
+    """Raise Refusal if an object already exists, is named like a live one, or matches a live Service's selector."""
+    services = [service for service in cluster.list("services", live_namespace) if service["spec"].get("selector")]
     for body in objects:
-        word, name = word_of(body), body["metadata"]["name"]
+        resource = word_of(body)
+        name = body["metadata"]["name"]
         if is_custom(body):
-            _check_served(cluster, body, namespace)
-        if find(cluster, word, name, namespace):
-            remedy = f"Rename it, or look at it: kubectl -n {namespace} get {word.rpartition('/')[2]} {name}"
+            _check_kind_exists(cluster, body, namespace)
+        if find(cluster, resource, name, namespace):
+            plural = resource.rpartition("/")[2]
+            remedy = f"Rename it, or inspect the existing one: kubectl -n {namespace} get {plural} {name}"
             refuse(f"the {title(body)} exists already in {namespace}", remedy)
-        if namespace != home and body["kind"] not in _ALIKE and find(cluster, word, name, home):
-            refuse(f"the {title(body)} has the name of a live one in {home}", "Give the copy names of its own.")
+        if (
+            namespace != live_namespace
+            and body["kind"] not in _MAY_REUSE_NAMES
+            and find(cluster, resource, name, live_namespace)
+        ):
+            refuse(
+                f"the {title(body)} has the name of a live one in {live_namespace}", "Give the copy names of its own."
+            )
         labels = pod_in(body).get("metadata", {}).get("labels")
-        for one in (one for one in services if labels and selects({"matchLabels": one["spec"]["selector"]}, labels)):
-            why = f"the {title(body)} has the labels that the live Service {one['metadata']['name']} selects"
-            refuse(why, "Give the copy labels of its own.")
+        for service in services:
+            if labels and selects({"matchLabels": service["spec"]["selector"]}, labels):
+                reason = f"the {title(body)} has the labels that the live Service {service['metadata']['name']} selects"
+                refuse(reason, "Give the copy labels of its own.")
 
 
-def _check_served(cluster: Cluster, body: Json, namespace: str) -> None:
+def _check_kind_exists(cluster: Cluster, body: Json, namespace: str) -> None:
+    """Raise Refusal unless the API server serves this custom resource as a namespaced kind."""
     try:
         cluster.list(word_of(body), namespace)
     except NotFound:
-        why = f"the cluster has no namespaced kind {body['kind']} of {body['apiVersion']}"
-        refuse(why, "Install its operator; a copy has no cluster-wide objects.")
+        reason = f"the cluster has no namespaced kind {body['kind']} of {body['apiVersion']}"
+        refuse(reason, "Install its operator. A restore may not create cluster-scoped objects.")
 
 
-def check_volumes(cluster: Cluster, objects: Sequence[Json], namespace: str, home: str) -> None:
-    """Pods write only to volumes that are made for them."""
-    own = {one["metadata"]["name"] for one in objects if one["kind"] == "PersistentVolumeClaim"}
-    there = {one["metadata"]["name"] for one in cluster.list(_CLAIMS, namespace)}
-    live = {one["metadata"]["name"] for one in cluster.list(_CLAIMS, home)} if namespace != home else set()
+def check_volumes(cluster: Cluster, objects: Sequence[Json], namespace: str, live_namespace: str) -> None:
+    """Raise Refusal if the copy's pods use a live or missing PVC, or could write to a volume that is not theirs."""
+    new_claims = {body["metadata"]["name"] for body in objects if body["kind"] == "PersistentVolumeClaim"}
+    existing_claims = _list_claim_names(cluster, namespace)
+    live_claims = _list_claim_names(cluster, live_namespace) if namespace != live_namespace else set()
     for body in objects:
-        what, spec = f"the {title(body)}", body.get("spec") or {}
-        for claim in (str(one) for one in values_of(spec, "claimName") if one not in own):
-            if claim in live:
-                refuse(f"{what} names the live claim {claim}", "Give the copy a claim of its own.")
-            if claim not in there:
-                refuse(f"{what} names the claim {claim}, which is not in {namespace}", "Add it to the copy's objects.")
+        subject = f"the {title(body)}"
+        spec = body.get("spec") or {}
+        other_claims = (str(name) for name in values_of(spec, "claimName") if name not in new_claims)
+        for claim in other_claims:
+            if claim in live_claims:
+                refuse(f"{subject} uses the live PVC {claim}", "Give the copy a PVC of its own.")
+            if claim not in existing_claims:
+                refuse(f"{subject} uses the PVC {claim}, which is not in {namespace}", "Add it to the copy's objects.")
         for template in spec.get("volumeClaimTemplates") or []:
-            start = f"{template['metadata'].get('name')}-{body['metadata']['name']}-"
-            for claim in (one for one in sorted(there) if one.startswith(start)):
-                refuse(f"{what} would take over the claim {claim}", "Give the copy names of its own.")
-        for volume in (one for some in values_of(spec, "volumes") if isinstance(some, list) for one in some):
-            _check_volume(volume, what, own, custom=is_custom(body))
+            prefix = f"{template['metadata'].get('name')}-{body['metadata']['name']}-"
+            if adopted := [name for name in sorted(existing_claims) if name.startswith(prefix)]:
+                refuse(f"{subject} would take over the PVC {adopted[0]}", "Give the copy names of its own.")
+        for volumes in values_of(spec, "volumes"):
+            if isinstance(volumes, list):
+                for volume in volumes:
+                    _check_volume(volume, subject, new_claims, in_custom_resource=is_custom(body))
 
 
-def _check_volume(volume: Json, what: str, own: set[str], *, custom: bool) -> None:
-    for kind, source in volume.items() if isinstance(volume, dict) else ():
+def _list_claim_names(cluster: Cluster, namespace: str) -> set[str]:
+    return {claim["metadata"]["name"] for claim in cluster.list(_CLAIMS, namespace)}
+
+
+def _check_volume(volume: object, subject: str, new_claims: set[str], *, in_custom_resource: bool) -> None:
+    """Raise Refusal if a pod could write to live data through this volume. `subject` names its owner in messages."""
+    if not isinstance(volume, dict):
+        return
+    for kind, source in volume.items():
         if kind in _SHARED_VOLUMES:
-            if not (source or {}).get("readOnly") and (source or {}).get("claimName") not in own:
-                why = f"{what} could write to its volume {volume.get('name')}, which is not made for the copy"
-                refuse(why, f"Set {kind}.readOnly to true.")
-        elif kind not in ("name", *_OWN_VOLUMES) and not custom:
-            refuse(f"{what} has a volume of the type {kind}, which may be a live one", "Use a claim of its own.")
+            options = source or {}
+            if not options.get("readOnly") and options.get("claimName") not in new_claims:
+                reason = f"{subject} could write to its volume {volume.get('name')}, which does not belong to the copy"
+                refuse(reason, f"Set {kind}.readOnly to true.")
+        elif kind not in ("name", *_POD_LOCAL_VOLUMES) and not in_custom_resource:
+            refuse(
+                f"{subject} has a volume of the type {kind}, which may hold live data",
+                "Give the copy a PVC of its own.",
+            )
 
 
 def check_classes(cluster: Cluster, objects: Sequence[Json]) -> None:
-    """Each volume that is made for the copy is deleted with its claim."""
-    wanted = {(claim.get("spec") or {}).get("storageClassName") for body in objects for claim in claims_in(body)}
-    custom = [one for one in objects if is_custom(one)]
-    named = {one for one in values_of(custom, "storageClass", "storageClassName") if one and isinstance(one, str)}
-    if not (wanted or custom):
+    """Raise Refusal unless every StorageClass that the copy would use deletes a volume together with its PVC."""
+    claim_classes: set[str | None] = set()  # None selects the default class, and "" no class
+    for body in objects:
+        claim_classes.update((claim.get("spec") or {}).get("storageClassName") for claim in claims_in(body))
+    custom_resources = [body for body in objects if is_custom(body)]
+    custom_values = values_of(custom_resources, "storageClass", "storageClassName")
+    custom_classes = {value for value in custom_values if value and isinstance(value, str)}
+    if not (claim_classes or custom_resources):
         return
-    classes = {one["metadata"]["name"]: one for one in cluster.list("storageclasses")}
-    defaults = [name for name, one in classes.items() if _is_default(one)]
-    remedy = "Name a StorageClass whose reclaimPolicy is Delete."
-    if "" in wanted or (None in wanted and not defaults):
-        refuse("a claim has no StorageClass, so it would take a volume that exists", remedy)
-    implied = defaults if None in wanted or (custom and not named) else []
-    for name in sorted({*filter(None, wanted), *named, *implied}):
+    classes = {body["metadata"]["name"]: body for body in cluster.list("storageclasses")}
+    defaults = [name for name, storage_class in classes.items() if _is_default(storage_class)]
+    remedy = "Use a StorageClass whose reclaimPolicy is Delete."
+    if "" in claim_classes or (None in claim_classes and not defaults):
+        refuse("a PVC has no StorageClass, so it would bind to an existing volume", remedy)
+    used = {name for name in claim_classes if name} | custom_classes
+    if None in claim_classes or (custom_resources and not custom_classes):
+        used.update(defaults)
+    for name in sorted(used):
         if name not in classes:
             refuse(f"there is no StorageClass {name}", remedy)
         if classes[name].get("reclaimPolicy", "Delete") != "Delete":

@@ -39,58 +39,58 @@ _LISTEN = "0A"  # the state in /proc/net/tcp
 _PROC = Path("/proc")
 
 
-def _read(pid: int | str, name: str) -> str:
+def _read_proc(pid: int | str, name: str) -> str:
     try:
         return (_PROC / str(pid) / name).read_text(errors="replace")
     except OSError:  # it has ended
         return ""
 
 
-def _status(pid: int) -> dict[str, list[str]]:
-    pairs = (line.partition(":") for line in _read(pid, "status").splitlines())
+def _proc_status(pid: int) -> dict[str, list[str]]:
+    pairs = (line.partition(":") for line in _read_proc(pid, "status").splitlines())
     return {key: value.split() for key, _, value in pairs}
 
 
 def _is_alive(pid: int) -> bool:
-    return _status(pid).get("State", ["Z"])[0] not in "ZX"
+    return _proc_status(pid).get("State", ["Z"])[0] not in "ZX"
 
 
 def members(container: str) -> list[int]:
     """Return the container's live processes, the oldest first."""
     pids = sorted(int(entry.name) for entry in _PROC.iterdir() if entry.name.isdigit())
-    return [pid for pid in pids if pid != os.getpid() and container in _read(pid, "cgroup") and _is_alive(pid)]
+    return [pid for pid in pids if pid != os.getpid() and container in _read_proc(pid, "cgroup") and _is_alive(pid)]
 
 
 def look(container: str) -> int:
     """Print the target's uid and gid: ptrace and prlimit need the same ones."""
     pids = members(container)
-    if not pids or (not container and "holdfast-crash" in _read(1, "cmdline")):
-        _report("the container's processes are not visible: its runtime ignores targetContainerName")
+    if not pids or (not container and "holdfast-crash" in _read_proc(1, "cmdline")):
+        _print("the container's processes are not visible: its runtime ignores targetContainerName")
         return NO_PROCESS
-    owners = [(int(status["Uid"][0]), int(status["Gid"][0])) for status in map(_status, pids) if status]
+    owners = [(int(status["Uid"][0]), int(status["Gid"][0])) for status in map(_proc_status, pids) if status]
     user, group = min(owners) if container else owners[0]  # root may signal the other users' processes
-    _report(json.dumps({"user": user, "group": group}))
+    _print(json.dumps({"user": user, "group": group}))
     return 0
 
 
 def kill(ports: list[int], container: str) -> int:
-    """Kill the container. This returns only if process 1 is not the container's, or survives."""
+    """Kill the container. Return an exit code, unless this program dies with PID 1."""
     if container:
-        _report("kill(2)")
+        _print("kill(2)")
         return _kill_all(container)
     if _kill_by_ptrace():
         time.sleep(_TIMEOUT_S)
         return SURVIVED
-    signals = [number for number in _WAKE_SIGNALS if _catches(number)]
+    signals = [number for number in _WAKE_SIGNALS if _pid_1_handles(number)]
     addresses = _listening(ports)
-    children = [pid for pid in members("") if pid != 1 and _read(pid, "cgroup") == _read(1, "cgroup")]
-    if not (signals or addresses or children or _catches(signal.SIGTERM)):
+    children = [pid for pid in members("") if pid != 1 and _read_proc(pid, "cgroup") == _read_proc(1, "cgroup")]
+    if not (signals or addresses or children or _pid_1_handles(signal.SIGTERM)):
         return DORMANT
-    _report("RLIMIT_CPU")
+    _print("RLIMIT_CPU")
     resource.prlimit(1, resource.RLIMIT_CPU, (0, 0))
     _keep_busy(signals, addresses, _HEAD_START_S)
     if children:
-        _report("kill(2) of its children")
+        _print("kill(2) of its children")
         _signal(children, signal.SIGKILL)
     _keep_busy(signals, addresses, _TIMEOUT_S)
     return SURVIVED
@@ -108,7 +108,7 @@ def _kill_all(container: str) -> int:
 
 def _kill_by_ptrace() -> bool:
     """Let a child attach to process 1 and exit. Return False if Yama, seccomp or AppArmor forbids it."""
-    _report("PTRACE_O_EXITKILL")
+    _print("PTRACE_O_EXITKILL")
     child = os.fork()
     if not child:
         arguments = map(ctypes.c_long, (_PTRACE_SEIZE, 1, 0, _PTRACE_O_EXITKILL))
@@ -116,12 +116,12 @@ def _kill_by_ptrace() -> bool:
     return os.waitpid(child, 0)[1] == 0
 
 
-def _catches(number: int) -> bool:
-    return bool(int(_status(1)["SigCgt"][0], 16) >> (number - 1) & 1)
+def _pid_1_handles(number: int) -> bool:
+    return bool(int(_proc_status(1)["SigCgt"][0], 16) >> (number - 1) & 1)
 
 
 def _listening(ports: list[int]) -> list[tuple[str, int]]:
-    """Return where process 1 listens. If a change of user has hidden its descriptors, go by `ports`."""
+    """Return the addresses on which PID 1 listens. If its descriptors are unreadable, match by `ports`."""
     descriptors: set[str] = set()
     with contextlib.suppress(OSError):
         for link in (_PROC / "1" / "fd").iterdir():
@@ -129,23 +129,24 @@ def _listening(ports: list[int]) -> list[tuple[str, int]]:
                 descriptors.add(str(link.readlink()))
     addresses = []
     for table in ("net/tcp", "net/tcp6"):
-        for line in _read(1, table).splitlines()[1:]:
+        for line in _read_proc(1, table).splitlines()[1:]:
             columns = line.split()
             if columns[3] != _LISTEN:
                 continue
-            host, port = _address(columns[1])
+            host, port = _parse_address(columns[1])
             if f"socket:[{columns[9]}]" in descriptors or (not descriptors and port in ports):
                 addresses.append((host, port))
     return addresses
 
 
-def _address(text: str) -> tuple[str, int]:
-    host, port = text.split(":")
+def _parse_address(proc_hex: str) -> tuple[str, int]:
+    host, port = proc_hex.split(":")
     packed = b"".join(struct.pack("=I", int(host[start : start + 8], 16)) for start in range(0, len(host), 8))
     return socket.inet_ntop(socket.AF_INET if len(packed) == 4 else socket.AF_INET6, packed), int(port, 16)
 
 
 def _keep_busy(signals: list[int], addresses: list[tuple[str, int]], seconds: float) -> None:
+    """Make PID 1 use CPU time, with signals and connections."""
     deadline = time.monotonic() + seconds
     while time.monotonic() < deadline:
         for number in signals:
@@ -162,7 +163,7 @@ def _signal(pids: list[int], number: int) -> None:
             os.kill(pid, number)
 
 
-def _report(line: str) -> None:
+def _print(line: str) -> None:
     os.write(1, f"{line}\n".encode())
 
 

@@ -31,7 +31,7 @@ _FALLBACK_UID = 10001  # used until the target's user is known, because the `res
 _VERIFIES_PULLS_SINCE = (1, 35)  # from this version on, KubeletEnsureSecretPulledImages is the default
 _PULL_ERRORS = ("ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull")
 _PULL_FIX = "add a Secret for that registry to the pod's imagePullSecrets, or name a public image in `observer.image`"
-_SHELL_FIX = "run the server below an init process, in an image with a shell"
+_SHELL_FIX = "start the server with an init process, in an image that has a shell"
 _COPIED_FROM_TARGET = ("capabilities", "seLinuxOptions", "appArmorProfile")
 
 
@@ -54,12 +54,15 @@ class Agent:
         return cluster.exec(self.place.namespace, self.place.pod, command, container=self.name, within=_COMMAND_S)
 
 
-def attach(cluster: Cluster, place: Place, image: str, why: str) -> Agent:
-    """Start an agent that can kill this container. Without the permission, raise Skipped with `why` it is needed."""
+def attach(cluster: Cluster, place: Place, image: str, why_needed: str) -> Agent:
+    """Start an ephemeral container that can kill the target container.
+
+    Raise Skipped without the RBAC permission. Its message includes `why_needed`.
+    """
     permission = right_for(place.namespace)
     if not cluster.allowed(permission.verb, permission.kind, permission.namespace, permission.subresource):
         raise Skipped(
-            f"a real crash needs an ephemeral container, because {why}, and this account may not {permission}: "
+            f"a real crash needs an ephemeral container, because {why_needed}, and this account may not {permission}: "
             "`holdfast rights` prints the roles to grant"
         )
     pod = cluster.get("pods", place.pod, place.namespace)
@@ -82,7 +85,7 @@ def _start(cluster: Cluster, pod: Json, place: Place, image: str, owner: tuple[i
     try:
         name = add(cluster, pod, place, image, owner)
     except ApiError as error:
-        raise FaultFailed(f"{place} was refused the ephemeral container for a crash: {error}") from error
+        raise FaultFailed(f"could not add the ephemeral container for a crash to {place}: {error}") from error
 
     def read_state(_: Deadline) -> str:
         state = status_of(cluster.get("pods", place.pod, place.namespace), name).get("state", {})
@@ -106,8 +109,8 @@ def _raise_if_start_failed(state: Json, place: Place, image: str) -> None:
         )
     if "terminated" in state or "Err" in reason or "BackOff" in reason:
         raise FaultFailed(
-            f"The ephemeral container for the crash of {place} does not run: {details.get('reason')}, "
-            f"{details.get('message', 'no message')}. Name an image in observer.image that has Python."
+            f"The ephemeral container for the crash of {place} failed to start: {details.get('reason')}, "
+            f"{details.get('message', 'no message')}. Set observer.image to an image that has Python."
         )
 
 

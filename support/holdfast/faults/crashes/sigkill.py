@@ -44,7 +44,7 @@ class PodsKilled(NothingToRevert):
     pods: Sequence[str]
     kind: str = field(default="pods-killed", init=False)
     seconds: float = field(default=0.0, init=False)
-    why: str = field(default="the controllers of the pods make others", init=False)
+    why: str = field(default="the pods' controllers create replacements", init=False)
     _uids: dict[str, str] = field(default_factory=dict, init=False)
     _kills: list[Sigkill] = field(default_factory=list, init=False)
 
@@ -66,8 +66,8 @@ class PodsKilled(NothingToRevert):
         for name in self.pods or [""]:  # an empty list is rejected like a missing pod
             containers = running_containers(bodies.get(name, {}))
             if not containers:
-                sentence = f"Nothing runs in the pod {self.namespace}/{name} that could be killed."
-                raise unsafe_target(sentence, "Wait until the system is whole.")
+                message = f"The pod {self.namespace}/{name} has no running container to kill."
+                raise unsafe_target(message, "Wait until the system is healthy.")
             self._uids[name] = bodies[name]["metadata"]["uid"]
             for container in containers:
                 self._kills.append(Sigkill(Place(self.namespace, name, container), [Processes.CONTAINER]))
@@ -81,6 +81,7 @@ class PodsKilled(NothingToRevert):
         _in_parallel(lambda kill: kill.arm(cluster, image), self._kills)
 
     def traces(self) -> list[str]:
+        """Describe each ephemeral container that was added to prepare the kill."""
         traces: list[str] = []
         for kill in self._kills:
             traces.extend(kill.traces())
@@ -106,7 +107,7 @@ class PodsKilled(NothingToRevert):
 
         seen(remaining_uids, equal_to(set()), within, f"The pods {self.target} must be gone")
         mechanisms = " and ".join(sorted({kill.mechanism for kill in self._kills}))
-        return f"SIGKILL by {mechanisms} ended every container of {self.target}; deleted afterwards, and gone"
+        return f"SIGKILL by {mechanisms} ended every container of {self.target}; each pod was then deleted"
 
 
 @dataclass(slots=True)
@@ -131,12 +132,13 @@ class ProcessesKilled(ExecFault):
         return f"container {state.started}, {state.restarts} restarts"
 
     def remedies(self) -> Sequence[Remedy]:
-        return [ByItself("the container is started again")]
+        return [ByItself("the kubelet restarts the container")]
 
     def arm(self, cluster: Cluster, image: str) -> None:
         self._kill.arm(cluster, image)
 
     def traces(self) -> list[str]:
+        """Describe the ephemeral container that was added to prepare the kill, if any."""
         return self._kill.traces()
 
     def inject(self, cluster: Cluster) -> None:
@@ -145,7 +147,7 @@ class ProcessesKilled(ExecFault):
     def verify_injected(self, cluster: Cluster, within: float) -> str:
         """Prove that the processes are gone. Their container may live on, if a supervisor such as runit runs in it."""
         kill = self._kill
-        outcome = "they are gone" if kill.outlived else kill.await_end(cluster, within)
+        outcome = "the processes are gone" if kill.outlived else kill.await_end(cluster, within)
         return f"SIGKILL by {kill.mechanism} to {self.target}: {outcome}"
 
     def revert(self, cluster: Cluster) -> None:
@@ -220,11 +222,12 @@ class Sigkill:
             raise FaultFailed(f"SIGKILL did not reach {self.place}: {last_line}")
 
     def _fall_back_to_deletion(self, cluster: Cluster, *, dormant: bool) -> None:
-        """Handle a PID 1 that never runs, so that the kernel never checks its CPU limit.
+        """Delete the pod of an idle PID 1 that could not be killed. Raise FaultFailed unless that amounts to a crash.
 
-        A dormant process has no handler for SIGTERM, so the kernel drops that signal. Without a preStop hook, deleting
-        its pod then delivers only SIGKILL, which is a real crash. Any other process already has the CPU limit and could
-        die at any time, so its pod is deleted too, but that does not count as a crash.
+        The kernel checks the CPU limit only while a process runs. A dormant process has no handler for SIGTERM, so the
+        kernel drops that signal. Without a preStop hook, deleting its pod then delivers only SIGKILL, which is a real
+        crash. With one, the pod is left alone. Any other process already has the CPU limit and could die at any time,
+        so its pod is deleted too, but that does not count as a crash.
         """
         has_pre_stop = "preStop" in self._container_spec.get("lifecycle", {})
         deletion_is_crash = dormant and not has_pre_stop
@@ -232,10 +235,10 @@ class Sigkill:
             cluster.delete("pods", self.place.pod, self.place.namespace, grace=BY_FORCE)
         if not deletion_is_crash:
             raise FaultFailed(
-                f"Process 1 of {self.place} was not crashed: ptrace is denied, and it never runs, so no CPU limit ends "
-                "it. Put an init process before it, or set shareProcessNamespace in its pod."
+                f"PID 1 of {self.place} could not be crashed: ptrace is denied, and it is too idle to be killed by a "
+                "CPU time limit. Start it with an init process, or set shareProcessNamespace in its pod."
             )
-        self.mechanism = "the kubelet, to a process 1 that SIGTERM does not reach"
+        self.mechanism = "the kubelet (PID 1 ignores the SIGTERM before it)"
         self.of_process_1 = False
 
     def await_end(self, cluster: Cluster, within: float = _KUBELET_REPORT_S) -> str:
@@ -262,12 +265,14 @@ class Sigkill:
         exit_code = terminations[0].get("exitCode")
         reason = terminations[0].get("reason")
         if reason == "OOMKilled" or (self.of_process_1 and exit_code != KILLED):
-            raise FaultFailed(f"{self.place} has ended otherwise than by the SIGKILL: {reason}, exit code {exit_code}")
+            raise FaultFailed(
+                f"{self.place} terminated, but not from holdfast's SIGKILL: {reason}, exit code {exit_code}"
+            )
         return f"its container ended with exit code {exit_code}"
 
     @property
     def _armed_pod(self) -> Json:
-        """The pod as `arm` has read it."""
+        """The pod object as it was when the kill was prepared."""
         if self._pod is None:
             raise FaultFailed(f"the crash of {self.place} was not prepared")
         return self._pod

@@ -17,14 +17,15 @@ CREDENTIALS = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 
 def main() -> None:
-    """Polls forever."""
-    api, namespace = HttpApi(api_server(os.environ), CREDENTIALS), (CREDENTIALS / "namespace").read_text().strip()
+    """Serve the readiness probe, and poll forever for faults to revert."""
+    api = HttpApi(api_server(os.environ), CREDENTIALS)
+    namespace = (CREDENTIALS / "namespace").read_text().strip()
     janitor = Janitor(api, namespace, name=os.environ["JANITOR_NAME"])
-    readiness, address = Readiness(), os.environ["POD_IP"]
-    listening = socket.create_server(
-        (address, READY_PORT), family=socket.AF_INET6 if ":" in address else socket.AF_INET
-    )
-    threading.Thread(target=readiness.serve, args=(listening,), daemon=True).start()
+    readiness = Readiness()
+    address = os.environ["POD_IP"]
+    family = socket.AF_INET6 if ":" in address else socket.AF_INET
+    listener = socket.create_server((address, READY_PORT), family=family)
+    threading.Thread(target=readiness.serve, args=(listener,), daemon=True).start()
     while True:
         readiness.look(janitor)
         time.sleep(LOOK_EVERY_S)

@@ -1,4 +1,4 @@
-"""The API server as the janitor uses it."""
+"""The janitor's minimal Kubernetes API client."""
 
 from __future__ import annotations
 
@@ -27,48 +27,48 @@ TROUBLE = (OSError, HTTPException, ValueError, KeyError)  # HTTPError and URLErr
 
 
 class Api(Protocol):
-    """What the janitor needs of the cluster."""
+    """The Kubernetes API calls that the janitor makes."""
 
     def list(self, path: str, labels: str) -> tuple[list[Json], datetime]:
-        """Objects, and the API server's time."""
+        """Return the objects that match a label selector, and the API server's current time."""
 
     def get(self, path: str) -> Json | None:
-        """One object, None when it is gone."""
+        """Return the object at an API path, or None if it does not exist."""
 
     def delete(self, path: str) -> None:
-        """Removes an object; one that is gone is no error."""
+        """Delete the object at an API path, if it exists."""
 
     def patch(self, path: str, patch: Sequence[Json]) -> str:
-        """Applies a JSON patch; returns the error, or ""."""
+        """Apply a JSON patch. Return an error message, or "" on success."""
 
     def post(self, path: str, body: Json, **headers: str) -> str:
-        """POSTs JSON to a path of the API server, or to a URL; returns the error, or ""."""
+        """POST JSON to an API path or a full URL. Return an error message, or "" on success."""
 
     def command(self, namespace: str, pod: str, container: str, command: Sequence[str]) -> str:
-        """Execs a command; returns the error, or ""."""
+        """Run a command in a container. Return an error message, or "" on success."""
 
 
 class HttpApi:
-    """The API server, with the token of the janitor's account. It takes no proxy that the pod's variables name."""
+    """An API client that uses the janitor's ServiceAccount token, and ignores proxy environment variables."""
 
     def __init__(self, server: str, credentials: Path) -> None:
         self._server, self._credentials = server, credentials
         authority = credentials / "ca.crt"
         self._tls = ssl.create_default_context(cafile=str(authority)) if server.startswith("https") else None
-        if self._tls:  # the default of Python 3.13; kubectl accepts authorities that fail it, such as older ones of EKS
+        if self._tls:  # Python 3.13 is strict by default, and rejects CAs that kubectl accepts, such as older EKS ones
             self._tls.verify_flags &= ~ssl.VERIFY_X509_STRICT
-        direct, secure = urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=self._tls)
-        self._opener = urllib.request.build_opener(direct, secure)
+        no_proxy = urllib.request.ProxyHandler({})
+        self._opener = urllib.request.build_opener(no_proxy, urllib.request.HTTPSHandler(context=self._tls))
 
     def list(self, path: str, labels: str) -> tuple[list[Json], datetime]:
-        with self._send("GET", f"{path}?{urlencode({'labelSelector': labels})}") as answer:
-            return json.load(answer).get("items") or [], parsedate_to_datetime(answer.headers["Date"])
+        with self._send("GET", f"{path}?{urlencode({'labelSelector': labels})}") as response:
+            return json.load(response).get("items") or [], parsedate_to_datetime(response.headers["Date"])
 
     def get(self, path: str) -> Json | None:
         try:
-            with self._send("GET", path) as answer:
-                found: Json = json.load(answer)
-                return found
+            with self._send("GET", path) as response:
+                resource: Json = json.load(response)
+                return resource
         except urllib.error.HTTPError as error:
             if error.code == 404:  # gone
                 return None
@@ -96,7 +96,7 @@ class HttpApi:
         return ""
 
     def command(self, namespace: str, pod: str, container: str, command: Sequence[str]) -> str:
-        query = [("command", word) for word in command]
+        query = [("command", argument) for argument in command]
         query += [("container", container), ("stdout", "true"), ("stderr", "true")]
         url = f"ws{self._server.removeprefix('http')}/api/v1/namespaces/{namespace}/pods/{pod}/exec?{urlencode(query)}"
         try:
@@ -110,58 +110,61 @@ class HttpApi:
         except (OSError, websocket.WebSocketException) as error:
             return f"{pod}: {error}"
         with contextlib.closing(stream):
-            return _outcome(stream, pod)
+            return _read_exec_error(stream, pod)
 
     def _connect(self) -> socket.socket:
-        """The WebSocket library has no option that keeps it from a proxy."""
+        """Open a direct connection to the API server, since the WebSocket library has no option to bypass a proxy."""
         server = urlsplit(self._server)
-        line = socket.create_connection((server.hostname, server.port), COMMAND_S)
-        return self._tls.wrap_socket(line, server_hostname=server.hostname) if self._tls else line
+        connection = socket.create_connection((server.hostname, server.port), COMMAND_S)
+        return self._tls.wrap_socket(connection, server_hostname=server.hostname) if self._tls else connection
 
     def _send(
         self,
         method: str,
         path: str,
         body: bytes | None = None,
-        content: str = "application/json",
+        content_type: str = "application/json",
         headers: Mapping[str, str] | None = None,
     ) -> Any:
-        ours = path.startswith("/")  # the token goes to the API server alone
-        url = f"{self._server}{path}" if ours else path
+        """Send a request to an API path or a full URL, and return the open response."""
+        to_api_server = path.startswith("/")  # the token goes to the API server alone
+        url = f"{self._server}{path}" if to_api_server else path
         request = urllib.request.Request(url, body, dict(headers or {}), method=method)  # noqa: S310
-        if ours:
+        if to_api_server:
             request.add_header("Authorization", f"Bearer {self._token()}")
-        request.add_header("Content-Type", content)
+        request.add_header("Content-Type", content_type)
         return self._opener.open(request, timeout=CALL_S)
 
     def _token(self) -> str:
         return (self._credentials / "token").read_text().strip()  # read again: it is renewed every hour
 
 
-def _outcome(stream: Any, pod: str) -> str:
-    """The error in the exec status on channel 3, or "". Channels 1 and 2 are stdout and stderr."""
-    end = time.monotonic() + COMMAND_S
+def _read_exec_error(stream: Any, pod: str) -> str:
+    """Read an exec stream until its status arrives. Return an error message, or "" on success."""
+    deadline = time.monotonic() + COMMAND_S
     try:
-        while time.monotonic() < end:  # the limit of the stream holds for each piece
+        while time.monotonic() < deadline:  # the stream's own timeout applies to each frame separately
             frame = stream.recv()
             raw = frame.encode() if isinstance(frame, str) else frame
             if not raw:
-                return f"{pod}: the stream ended without a result"
-            if raw[0] == 3:  # the channel of the result
-                told = json.loads(raw[1:])
-                return "" if told.get("status") == "Success" else f"{pod}: {told.get('message')}"
-        return f"{pod}: the command did not end"
+                return f"{pod}: the exec stream ended without a result"
+            if raw[0] == 3:  # the status channel; 1 and 2 are stdout and stderr
+                result = json.loads(raw[1:])
+                return "" if result.get("status") == "Success" else f"{pod}: {result.get('message')}"
+        return f"{pod}: the command did not end within {COMMAND_S:g} s"
     except (OSError, websocket.WebSocketException, ValueError) as error:
         return f"{pod}: {error}"
 
 
-def is_ready(found: Json) -> bool:
-    """Whether a pod or a node is Ready."""
-    conditions = found.get("status", {}).get("conditions", [])
-    return any(one["type"] == "Ready" and one["status"] == "True" for one in conditions)
+def is_ready(pod_or_node: Json) -> bool:
+    """Return whether a pod or a node is Ready."""
+    conditions = pod_or_node.get("status", {}).get("conditions", [])
+    return any(condition["type"] == "Ready" and condition["status"] == "True" for condition in conditions)
 
 
 def api_server(environment: Mapping[str, str]) -> str:
-    """The API server's URL, from the variables that the kubelet sets."""
+    """Return the API server's URL, from the environment variables that the kubelet sets."""
     host = environment["KUBERNETES_SERVICE_HOST"]
-    return f"https://{f'[{host}]' if ':' in host else host}:{environment['KUBERNETES_SERVICE_PORT']}"
+    if ":" in host:
+        host = f"[{host}]"
+    return f"https://{host}:{environment['KUBERNETES_SERVICE_PORT']}"

@@ -1,4 +1,4 @@
-"""Finds dead runs and expired intents."""
+"""The janitor's poll, which finds dead runs and expired fault records."""
 
 from __future__ import annotations
 
@@ -13,158 +13,191 @@ from datetime import UTC, datetime
 from .api import TROUBLE, Api, Json, is_ready
 from .reverting import PLATFORM_S, Reverter, last_first
 
-SILENT_S = 30.0  # without a Lease renewal until a run is dead; a live one on a busy host has taken 18
-NOTICED_S = 20.0  # seconds after which Kubernetes calls a lost node not ready: its grace period of 16 s and a margin
+SILENT_S = 30.0  # a run is dead after this long without a Lease renewal; a live one on a busy host has taken 18 s
+NOTICED_S = 20.0  # until Kubernetes marks a lost node NotReady: its grace period of 16 s, plus a margin
 OBSERVER_PORT = 8088
 TOKEN_HEADER = "x-holdfast-token"  # noqa: S105 (as the observer reads it)
-_OLD = "janitor"  # the only janitor of earlier releases, whose Leases name none
+_LEGACY_JANITOR = "janitor"  # the only janitor of earlier releases, whose Leases name none
 _INTENT, _RUN = "holdfast.dev/intent", "holdfast.dev/run"
 
 
 @dataclass
 class Janitor:
-    """Polls intents and Leases, and remembers when each Lease last changed.
+    """Reverts faults that have expired, or whose run has stopped renewing its Lease.
 
-    Several versions may run side by side. A run belongs to the one that its Lease names; while that one is not Ready,
-    to the first by name that is.
+    Several versions may run side by side. The janitor that a run's Lease names is responsible for it. While that one is
+    not Ready, the first Ready one in alphabetical order takes over.
     """
 
     api: Api
     namespace: str
     now: Callable[[], float] = time.monotonic
     say: Callable[[str], None] = lambda line: print(line, flush=True)  # noqa: T201 (its log)
-    name: str = _OLD
-    _named: dict[str, str] = field(default_factory=dict)  # run -> the janitor that its Lease names
-    _seen: dict[str, tuple[str, float]] = field(default_factory=dict)
-    _stopped: set[tuple[str, str]] = field(default_factory=set)  # dead runs, and the observers that know it
+    name: str = _LEGACY_JANITOR
+    _janitor_by_run: dict[str, str] = field(default_factory=dict)
+    _lease_versions: dict[str, tuple[str, float]] = field(
+        default_factory=dict
+    )  # Lease -> resourceVersion, and when it appeared
+    _notified: set[tuple[str, str]] = field(default_factory=set)  # a dead run, and the uid of a notified observer
 
     def look(self) -> None:
-        """One poll: reverts what is due. Raises OSError if the API server does not answer."""
-        intents, server_time = self.api.list(self._path("configmaps"), _INTENT)
-        silent = self._silent_for()
-        for intent in sorted(intents, key=lambda one: last_first(one["metadata"]["name"])):
+        """Revert the faults that are due, and clean up after dead runs. Raise OSError if the API server is down."""
+        intents, server_time = self.api.list(self._collection_path("configmaps"), _INTENT)
+        lease_ages = self._read_lease_ages()
+        for intent in sorted(intents, key=lambda record: last_first(record["metadata"]["name"])):
             run = _run_of(intent)
-            left = _seconds_left(intent, server_time)
-            quiet = silent.get(f"run-{run}", float("inf"))
-            # A copy is everybody's: the janitor whose turn it is may be too old to remove it.
+            seconds_left = _seconds_left(intent, server_time)
+            lease_age = lease_ages.get(f"run-{run}", float("inf"))
+            # Every janitor deletes restored copies, because the responsible one may be too old to know how.
             is_copy = '"removal"' in intent.get("data", {}).get("revert", "")
-            if (quiet >= SILENT_S or left <= 0) and (is_copy or self._is_mine(run, intents)):
-                why = "its run is gone" if self._dead(run, silent) else "its time is over"
+            is_due = lease_age >= SILENT_S or seconds_left <= 0
+            if is_due and (is_copy or self._is_responsible_for(run, intents)):
+                reason = "its run has died" if self._is_dead(run, lease_ages) else "it has expired"
+                node_status_current = lease_age >= SILENT_S + NOTICED_S or seconds_left <= -NOTICED_S
                 try:
-                    self._reverter.revert(intent, why, left, quiet >= SILENT_S + NOTICED_S or left <= -NOTICED_S)
+                    self._reverter.revert(intent, reason, seconds_left, node_status_current)
                 except TROUBLE as error:  # the other intents must not wait for this one
                     self.say(f"{intent['metadata']['name']}: not reverted, will be tried again: {error!r}")
-        runs = set(map(_run_of, intents))
-        dead = {run for run in {*runs, *self._named} if self._dead(run, silent) and self._is_mine(run, intents)}
-        # After the reverting, which must not wait for an observer that does not answer.
-        unreached = self._stop_probes(dead)
-        for name, seconds in silent.items():
-            # The Lease is the last trace of the run: keep it while an observer still has to be told.
-            waits = name.removeprefix("run-") in unreached and seconds < SILENT_S + PLATFORM_S
-            if name.removeprefix("run-") in dead - runs and not waits:
-                self._tell_leftovers(name.removeprefix("run-"))
-                self.api.delete(f"{self._leases()}/{name}")
-                self.say(f"{name}: silent for {seconds:.0f} s and nothing left to revert, removed")
+
+        runs_with_faults = set(map(_run_of, intents))
+        known_runs = {*runs_with_faults, *self._janitor_by_run}
+        dead_runs = {
+            run for run in known_runs if self._is_dead(run, lease_ages) and self._is_responsible_for(run, intents)
+        }
+        # This comes after the reverts, which must not wait for an unresponsive observer.
+        unreached = self._stop_probes(dead_runs)
+        for name, lease_age in lease_ages.items():
+            run = name.removeprefix("run-")
+            # The Lease is the last trace of the run, so keep it while an observer still has to be notified.
+            awaits_observer = run in unreached and lease_age < SILENT_S + PLATFORM_S
+            if run in dead_runs - runs_with_faults and not awaits_observer:
+                self._log_leftovers(run)
+                self.api.delete(f"{self._leases_path()}/{name}")
+                self.say(f"{name}: not renewed for {lease_age:.0f} s and nothing left to revert, Lease deleted")
 
     @property
     def _reverter(self) -> Reverter:
         return Reverter(self.api, self.namespace, self.say)
 
-    def _is_mine(self, run: str, intents: Sequence[Json]) -> bool:
-        # Of a run without a Lease, an earlier release's janitor takes the intents whose label is "true".
-        shown = all(one["metadata"]["labels"][_INTENT] == "true" for one in intents if _run_of(one) == run)
-        named = self._named.get(run, _OLD if shown else "")
-        if named == self.name:
+    def _is_responsible_for(self, run: str, intents: Sequence[Json]) -> bool:
+        """Return whether this janitor, and not another version, must clean up after the run."""
+        # If a run has no Lease, an earlier release's janitor takes the intents whose label is "true".
+        visible_to_legacy = all(
+            intent["metadata"]["labels"][_INTENT] == "true" for intent in intents if _run_of(intent) == run
+        )
+        assigned = self._janitor_by_run.get(run, _LEGACY_JANITOR if visible_to_legacy else "")
+        if assigned == self.name:
             return True
-        pods = filter(is_ready, self.api.list(self._path("pods"), "holdfast.dev/role=janitor")[0])
-        ready = {pod["metadata"]["labels"].get("holdfast.dev/instance", _OLD) for pod in pods}
-        return named not in ready and min(ready - {_OLD}, default=self.name) == self.name
+        pods = filter(is_ready, self.api.list(self._collection_path("pods"), "holdfast.dev/role=janitor")[0])
+        ready = {pod["metadata"]["labels"].get("holdfast.dev/instance", _LEGACY_JANITOR) for pod in pods}
+        return assigned not in ready and min(ready - {_LEGACY_JANITOR}, default=self.name) == self.name
 
-    def _tell_leftovers(self, run: str) -> None:
-        """Test data in an application, which only its owner can remove."""
-        for record in self.api.list(self._path("configmaps"), "holdfast.dev/leftovers=true")[0]:
+    def _log_leftovers(self, run: str) -> None:
+        """Log the test data that a dead run has left in an application, which only the team can remove."""
+        for record in self.api.list(self._collection_path("configmaps"), "holdfast.dev/leftovers=true")[0]:
             for text in (record.get("data") or {}).values():
                 with contextlib.suppress(*TROUBLE, TypeError):
-                    if (left := json.loads(text))["run"] == run:
-                        self.say(f"run {run} has left {left['text']}")
+                    if (leftover := json.loads(text))["run"] == run:
+                        self.say(f"run {run} has left {leftover['text']}")
 
     @staticmethod
-    def _dead(run: str, silent: Mapping[str, float]) -> bool:
-        return silent.get(f"run-{run}", float("inf")) >= SILENT_S
+    def _is_dead(run: str, lease_ages: Mapping[str, float]) -> bool:
+        return lease_ages.get(f"run-{run}", float("inf")) >= SILENT_S
 
-    def _stop_probes(self, dead: set[str]) -> set[str]:
-        """Stops the probes and Jobs of dead runs. Returns the runs for which an observer did not answer."""
+    def _stop_probes(self, dead_runs: set[str]) -> set[str]:
+        """Stop the probes and Jobs of dead runs. Return the runs for which an observer could not be reached."""
         unreached: set[str] = set()
-        self._stopped = {(run, pod) for run, pod in self._stopped if run in dead}
-        if not dead:
+        self._notified = {(run, pod) for run, pod in self._notified if run in dead_runs}
+        if not dead_runs:
             return unreached
         jobs = f"/apis/batch/v1/namespaces/{self.namespace}/jobs"
         for role in ("load", "fault"):
             for job in self.api.list(jobs, f"holdfast.dev/role={role}")[0]:
-                if _run_of(job) in dead:
+                if _run_of(job) in dead_runs:
                     self._reverter.delete_job(job["metadata"]["name"])
-        for pod in self.api.list(self._path("pods"), "holdfast.dev/role=observer")[0]:
+        for pod in self.api.list(self._collection_path("pods"), "holdfast.dev/role=observer")[0]:
             name = pod["metadata"]["name"]
-            for run in sorted(dead):
-                stopped = (run, pod["metadata"]["uid"])
-                if stopped in self._stopped or not is_ready(pod):
+            for run in sorted(dead_runs):
+                notification = (run, pod["metadata"]["uid"])
+                if notification in self._notified or not is_ready(pod):
                     continue
-                if problem := self._stop(pod, run):
+                if problem := self._request_probe_stop(pod, run):
                     unreached.add(run)
-                    self.say(f"run-{run} is gone, and {name} could not be told: {problem}")
+                    self.say(f"run-{run} has died, but its probes in {name} could not be stopped: {problem}")
                 else:
-                    self._stopped.add(stopped)
-                    self.say(f"run-{run} is gone: {name} makes no further attempts for it")
+                    self._notified.add(notification)
+                    self.say(f"run-{run} has died: stopped its probes in {name}")
         return unreached
 
-    def _silent_for(self) -> dict[str, float]:
-        """Seconds since each Lease was last seen to change."""
-        leases, _ = self.api.list(self._leases(), "holdfast.dev/run-lease=true")
-        notes = {one["metadata"]["name"]: one["metadata"].get("annotations") or {} for one in leases}
-        self._named = {name.removeprefix("run-"): one.get("holdfast.dev/janitor", _OLD) for name, one in notes.items()}
-        now, seen = self.now(), {}
-        for lease in leases:
-            name, version = lease["metadata"]["name"], lease["metadata"]["resourceVersion"]
-            known = self._seen.get(name)
-            seen[name] = known if known and known[0] == version else (version, now)
-        self._seen = seen
-        return {name: now - since for name, (_, since) in seen.items()}
+    def _read_lease_ages(self) -> dict[str, float]:
+        """Read the runs' Leases, and return the seconds since each was last seen to change, by name.
 
-    def _stop(self, pod: Json, run: str) -> str:
-        """Through the API server; where that reaches no pod port, at the pod's own address."""
+        This also records which janitor each Lease names.
+        """
+        leases, _ = self.api.list(self._leases_path(), "holdfast.dev/run-lease=true")
+        now = self.now()
+        janitors: dict[str, str] = {}
+        versions: dict[str, tuple[str, float]] = {}
+        for lease in leases:
+            name = lease["metadata"]["name"]
+            annotations = lease["metadata"].get("annotations") or {}
+            janitors[name.removeprefix("run-")] = annotations.get("holdfast.dev/janitor", _LEGACY_JANITOR)
+            version = lease["metadata"]["resourceVersion"]
+            previous = self._lease_versions.get(name)
+            versions[name] = previous if previous and previous[0] == version else (version, now)
+        self._janitor_by_run = janitors
+        self._lease_versions = versions
+        return {name: now - since for name, (_, since) in versions.items()}
+
+    def _request_probe_stop(self, pod: Json, run: str) -> str:
+        """Ask an observer pod to stop a run's probes. Return an error message, or "" on success.
+
+        The request goes through the API server's proxy, and to the pod's IP address if that fails.
+        """
         name, address = pod["metadata"]["name"], pod["status"].get("podIP", "")
         try:
-            headers = self._token_for(pod)
+            headers = self._auth_headers(pod)
         except TROUBLE as error:
-            return f"its token cannot be read: {error!r}"
-        problem = self.api.post(f"{self._path('pods')}/{name}:{OBSERVER_PORT}/proxy/stop", {"of": run}, **headers)
+            return f"the observer's token cannot be read: {error!r}"
+        problem = self.api.post(
+            f"{self._collection_path('pods')}/{name}:{OBSERVER_PORT}/proxy/stop", {"of": run}, **headers
+        )
         host = f"[{address}]" if ":" in address else address
         if problem and address:
             return self.api.post(f"http://{host}:{OBSERVER_PORT}/stop", {"of": run}, **headers)
         return problem
 
-    def _token_for(self, pod: Json) -> dict[str, str]:
-        """From the Secret or ConfigMap that an observer's pod names. That of an earlier release names none."""
-        variables = (one for container in pod.get("spec", {}).get("containers", []) for one in container.get("env", []))
-        for kind, where in next((one["valueFrom"] for one in variables if one["name"] == "OBSERVER_TOKEN"), {}).items():
-            secret = kind == "secretKeyRef"
-            found = self.api.get(f"{self._path('secrets' if secret else 'configmaps')}/{where['name']}") or {}
-            kept = found["data"][where["key"]]
-            return {TOKEN_HEADER: base64.b64decode(kept).decode() if secret else kept}
+    def _auth_headers(self, pod: Json) -> dict[str, str]:
+        """Return the header that authenticates to an observer, from the Secret or ConfigMap that its pod refers to.
+
+        The result is empty for an observer of an earlier release, which has no token.
+        """
+        variables: list[Json] = []
+        for container in pod.get("spec", {}).get("containers", []):
+            variables.extend(container.get("env", []))
+        value_from: Json = next((entry["valueFrom"] for entry in variables if entry["name"] == "OBSERVER_TOKEN"), {})
+        for kind, reference in value_from.items():
+            is_secret = kind == "secretKeyRef"
+            path = self._collection_path("secrets" if is_secret else "configmaps")
+            source = self.api.get(f"{path}/{reference['name']}") or {}
+            value = source["data"][reference["key"]]
+            return {TOKEN_HEADER: base64.b64decode(value).decode() if is_secret else value}
         return {}
 
-    def _path(self, plural: str) -> str:
+    def _collection_path(self, plural: str) -> str:
         return f"/api/v1/namespaces/{self.namespace}/{plural}"
 
-    def _leases(self) -> str:
+    def _leases_path(self) -> str:
         return f"/apis/coordination.k8s.io/v1/namespaces/{self.namespace}/leases"
 
 
 def _run_of(body: Json) -> str:
+    """Return the id of the run in an object's labels, or ""."""
     return str(body["metadata"].get("labels", {}).get(_RUN, ""))
 
 
 def _seconds_left(intent: Json, server_time: datetime) -> float:
+    """Return the seconds until a recorded fault expires, which are negative once it has."""
     created = datetime.fromisoformat(intent["metadata"]["creationTimestamp"])
     age = (server_time.astimezone(UTC) - created).total_seconds()
     return float(intent.get("data", {}).get("seconds", 0)) - age

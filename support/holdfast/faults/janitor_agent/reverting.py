@@ -1,4 +1,4 @@
-"""Reverts one intent."""
+"""Carries out the revert steps in one fault's record, which is called an intent."""
 
 from __future__ import annotations
 
@@ -14,120 +14,145 @@ from . import removing
 from .api import Api, Json, is_ready
 from .restoring import MANAGER, is_defective, restore
 
-PLATFORM_S = 60.0  # how long to keep an unreachable observer's run, or the overdue intent of an unreadable node
+# How long to keep the Lease of a run whose observer is unreachable, or the expired intent of an unreadable node.
+PLATFORM_S = 60.0
 
 
 def last_first(name: str) -> int:
-    """Sorts a run's intents by name. A later one records as original what an earlier fault has set."""
+    """Return a sort key for the names of fault records that puts a run's latest fault first.
+
+    Faults must be reverted in that order, because a later one records as original what an earlier one has set.
+    """
     number = name.partition(".")[0].rpartition("-")[2]
     return -int(number) if number.isdecimal() else 0
 
 
 def removals_of(intent: Json) -> list[Json]:
-    """The records of the copy that an intent is about; none for any other fault."""
-    return [one["removal"] for one in json.loads(intent.get("data", {}).get("revert", "[]")) if "removal" in one]
+    """Return the steps in a fault's record that delete a restored copy. Other faults have none."""
+    return [
+        remedy["removal"] for remedy in json.loads(intent.get("data", {}).get("revert", "[]")) if "removal" in remedy
+    ]
 
 
 @dataclass(frozen=True)
-class _Objects:
+class _NamespaceClient:
+    """Adapts the janitor's API client to the interface that `removing.sweep` needs, for one namespace."""
+
     api: Api
     namespace: str
 
     def get(self, kind: str, name: str) -> Json | None:
-        return self.api.get(f"{self._path(kind)}/{name}")
+        return self.api.get(f"{self._collection_path(kind)}/{name}")
 
     def list(self, kind: str) -> list[Json]:
-        return self.api.list(self._path(kind), "")[0]
+        return self.api.list(self._collection_path(kind), "")[0]
 
     def delete(self, kind: str, name: str) -> None:
         grace = f"&gracePeriodSeconds={removing.GRACE_S}" if kind == removing.PODS else ""
-        self.api.delete(f"{self._path(kind)}/{name}?propagationPolicy=Background{grace}")
+        self.api.delete(f"{self._collection_path(kind)}/{name}?propagationPolicy=Background{grace}")
 
-    def _path(self, kind: str) -> str:
+    def _collection_path(self, kind: str) -> str:
         version, _, plural = kind.rpartition("/")
-        return f"/{'apis' if '/' in version else 'api'}/{version}/namespaces/{self.namespace}/{plural}"
+        root = "apis" if "/" in version else "api"
+        return f"/{root}/{version}/namespaces/{self.namespace}/{plural}"
 
 
 @dataclass(frozen=True)
 class Reverter:
-    """Applies the remedies that intents name."""
+    """Carries out the revert steps of recorded faults."""
 
     api: Api
     namespace: str
     say: Callable[[str], None]
 
-    def revert(self, intent: Json, why: str, left: float, noticed: bool) -> None:
-        """Applies the remedies of an intent, and deletes it when all have succeeded."""
+    def revert(self, intent: Json, reason: str, seconds_left: float, node_status_current: bool) -> None:
+        """Carry out the revert steps in a fault's record, and delete the record if all succeed.
+
+        `reason` is for the log. `seconds_left` is the time until the fault expires. `node_status_current` says whether
+        Kubernetes has had time to notice a failed node.
+        """
         data, name = intent.get("data", {}), intent["metadata"]["name"]
         problems = []
         for remedy in json.loads(data.get("revert", "[]")):
             if "removal" in remedy:
-                problems.append(self._remove(remedy["removal"]))
+                problems.append(self._remove_restored_copy(remedy["removal"]))
             elif remedy["by"] == "command":
-                problems.append(self._command(remedy))
-            elif remedy["by"] == "platform" and not self._is_over(remedy["machine"], left, noticed):
-                return  # the platform has armed the end itself; the record stays until the node is back
+                problems.append(self._run_revert_command(remedy))
+            elif remedy["by"] == "platform" and not self._is_node_fault_over(
+                remedy["machine"], seconds_left, node_status_current
+            ):
+                return  # the cluster provider has its own timer; the record stays until the node is back
             elif remedy["by"] == "patch":
-                problems.append(self._patch(remedy))
+                problems.append(self._restore_object(remedy))
             elif remedy["by"] == "deletion":
-                problems.append(self._delete(remedy))
+                problems.append(self._delete_defective_pods(remedy))
             elif remedy["by"] == "job":  # its pod ends the fault as it stops
                 self.delete_job(remedy["name"])
                 problems.append("")
-        what = f"{name}: {data.get('kind')} at {data.get('target')}, {why}"
+        title = f"{name}: {data.get('kind')} at {data.get('target')}, {reason}"
         failed = [problem for problem in problems if problem]
         if failed:
-            self.say(f"{what}: not reverted, will be tried again: {'; '.join(failed)}")
+            self.say(f"{title}: not reverted, will be tried again: {'; '.join(failed)}")
             return
         self.api.delete(f"/api/v1/namespaces/{self.namespace}/configmaps/{name}")
         for removal in removals_of(intent):
-            _Objects(self.api, removal["namespace"]).delete("rbac.authorization.k8s.io/v1/roles", removing.ROLE)
-        self.say(f"{what}: {'reverted' if problems else 'nothing to revert, intent deleted'}")
+            _NamespaceClient(self.api, removal["namespace"]).delete("rbac.authorization.k8s.io/v1/roles", removing.ROLE)
+        outcome = "reverted" if problems else "nothing to revert, record deleted"
+        self.say(f"{title}: {outcome}")
 
-    def _remove(self, removal: Mapping[str, Any]) -> str:
-        left = removing.sweep(removal, _Objects(self.api, removal["namespace"]))
-        return f"{', '.join(left)} must be gone" if left else ""
+    def _remove_restored_copy(self, removal: Mapping[str, Any]) -> str:
+        """Request the deletion of a restored copy. Return a message naming what remains, or "" once it is gone."""
+        remaining = removing.sweep(removal, _NamespaceClient(self.api, removal["namespace"]))
+        return f"waiting for the deletion of {', '.join(remaining)}" if remaining else ""
 
-    def _command(self, remedy: Mapping[str, Any]) -> str:
+    def _run_revert_command(self, remedy: Mapping[str, Any]) -> str:
+        """Run the revert command in its container. Return an error message, or "" if the fault is over."""
         pod = self.api.get(f"/api/v1/namespaces/{remedy['namespace']}/pods/{remedy['pod']}")
         if remedy["uid"] and (pod is None or pod["metadata"]["uid"] != remedy["uid"]):
-            return ""  # replaced meanwhile: what was broken in it is gone with it
+            return ""  # the fault ended with the pod
         if pod is None:
-            return f"{remedy['pod']} is away"  # what is to be reverted is not: its successor will be asked
+            return f"the pod {remedy['pod']} is missing"  # the fault outlives it, so wait for its replacement
         return self.api.command(remedy["namespace"], remedy["pod"], remedy["container"], remedy["command"])
 
-    def _is_over(self, machine: str, left: float, noticed: bool) -> bool:
-        """Whether the node is Ready, and enough time has passed for Kubernetes to have noticed an outage.
+    def _is_node_fault_over(self, node_name: str, seconds_left: float, node_status_current: bool) -> bool:
+        """Return whether the node is Ready, and Kubernetes has had enough time to notice an outage.
 
         A node that stays down keeps its intent, for `holdfast halt` and the next run. If nodes cannot be read, only
         time decides.
         """
-        ready = self._is_ready(machine)
-        return left <= -PLATFORM_S if ready is None else ready and noticed
+        ready = self._is_node_ready(node_name)
+        if ready is None:
+            return seconds_left <= -PLATFORM_S
+        return ready and node_status_current
 
-    def _is_ready(self, machine: str) -> bool | None:
-        """None when that is not known."""
+    def _is_node_ready(self, node_name: str) -> bool | None:
+        """Return whether the node is Ready, or None if it is missing or cannot be read."""
         try:
-            node = self.api.get(f"/api/v1/nodes/{machine}")
+            node = self.api.get(f"/api/v1/nodes/{node_name}")
         except urllib.error.HTTPError:  # RBAC forbids reading nodes
             return None
         return is_ready(node) if node else None
 
-    def _patch(self, remedy: Mapping[str, Any]) -> str:
+    def _restore_object(self, remedy: Mapping[str, Any]) -> str:
+        """Restore a patched object. Return an error message, or "" on success."""
         path = remedy["path"]
         return restore(remedy, lambda: self.api.get(path), partial(self.api.patch, f"{path}?fieldManager={MANAGER}"))
 
-    def _delete(self, remedy: Mapping[str, Any]) -> str:
-        """Done only when a later poll finds none: a controller may make another before it knows of the patch."""
+    def _delete_defective_pods(self, remedy: Mapping[str, Any]) -> str:
+        """Delete a rollout's defective pods. Return a message naming them, or "" if there were none.
+
+        The revert is complete only when a later poll finds none, because a controller may create another before it sees
+        the restored template.
+        """
         path = f"/api/v1/namespaces/{remedy['namespace']}/pods"
         selected, _ = self.api.list(path, remedy.get("among") or remedy["labels"])
         pods = [pod["metadata"] for pod in selected if is_defective(pod, remedy)]
         for pod in pods:
-            if "deletionTimestamp" not in pod:  # else its name may be its successor's by now
+            if "deletionTimestamp" not in pod:  # otherwise its replacement may have that name by now
                 self.api.delete(f"{path}/{pod['name']}")
         names = [pod["name"] for pod in pods]
-        return f"{', '.join(names)} must be gone" if names else ""
+        return f"waiting for the deletion of {', '.join(names)}" if names else ""
 
     def delete_job(self, name: str) -> None:
-        """Deletes one of holdfast's Jobs with its pods."""
+        """Delete one of holdfast's Jobs with its pods."""
         self.api.delete(f"/apis/batch/v1/namespaces/{self.namespace}/jobs/{name}?propagationPolicy=Background")

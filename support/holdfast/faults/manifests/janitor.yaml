@@ -1,8 +1,8 @@
-# Reverts the faults of dead runs. Its affinity is added to this.
+# Reverts the faults of dead runs. holdfast adds a node affinity when it installs this.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: janitor  # of every version: the Roles in the profiles' namespaces name it
+  name: janitor  # shared by all versions, because the RoleBindings in the teams' namespaces refer to it
   namespace: holdfast
   labels: {app.kubernetes.io/managed-by: holdfast}
 ---
@@ -15,7 +15,7 @@ metadata:
 rules:
   - {apiGroups: [""], resources: [configmaps], verbs: [get, list, delete]}
   - {apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, list, delete]}
-  # The probes and the load of a dead run are ended.
+  # To stop the probes and the load Jobs of a dead run.
   - {apiGroups: [""], resources: [pods], verbs: [list]}
   - {apiGroups: [""], resources: [pods/proxy], verbs: [create]}
   - {apiGroups: [""], resources: [secrets], verbs: [get]}  # the observers' tokens
@@ -48,7 +48,7 @@ spec:
       enableServiceLinks: false
       terminationGracePeriodSeconds: 2
       nodeSelector: {kubernetes.io/os: linux}
-      # Not every taint: it would return to a node that is being emptied, and block the upgrade of its node group.
+      # If it tolerated every taint, it would return to a draining node and block the upgrade of that node group.
       tolerations: [{key: node-role.kubernetes.io/control-plane, operator: Exists, effect: NoSchedule}]
       containers:
         - name: janitor
@@ -60,9 +60,9 @@ spec:
             - {name: PYTHONDONTWRITEBYTECODE, value: "1"}
             - {name: JANITOR_NAME, value: THE-NAME}
             - {name: POD_IP, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
-          # Passes only while its last look at the API server has succeeded.
+          # Passes only while its last poll of the API server has succeeded.
           readinessProbe: {httpGet: {path: /, port: 8089}, periodSeconds: 1, timeoutSeconds: 3, failureThreshold: 3}
-          terminationMessagePolicy: FallbackToLogsOnError  # tells what an image lacks
+          terminationMessagePolicy: FallbackToLogsOnError  # shows what a custom image lacks
           resources: {requests: {cpu: 20m, memory: 48Mi}, limits: {memory: 128Mi}}
           securityContext:
             readOnlyRootFilesystem: true

@@ -1,4 +1,4 @@
-# The account of the Job that is armed before a drain, and lifts the cordon if the run does not.
+# The ServiceAccount of the Job that starts before a drain, and uncordons the node if the run does not.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

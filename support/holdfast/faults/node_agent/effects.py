@@ -1,4 +1,4 @@
-"""The faults of the node agent: dropped or late packets, a frozen container, a full volume."""
+"""The node agent's faults: dropped or delayed packets, a frozen container, and a full volume."""
 
 from __future__ import annotations
 
@@ -15,44 +15,53 @@ from holdfast.faults.volumes import described
 from holdfast.kube import Cluster, Json
 from holdfast.kube.meshes import AMBIENT_KUBELET, USE_WAYPOINT, behind_waypoint, services_at
 
-Witness = str | tuple[str, int]  # a place that the fault keeps the pod from reaching
+Witness = str | tuple[str, int]  # an endpoint that the agent connects to from the pod, to prove the fault's effect
 ANYWHERE: Sequence[Witness] = (DNS, API)
 _PROBES = ("readinessProbe", "livenessProbe", "startupProbe")
-_WAYS = ("in", "out")
+_DIRECTIONS = ("in", "out")
 
 
 def both_ways(share: float, **matching: Sequence[Any]) -> list[Json]:
-    """Two rules, as program/nftables.py reads them: this share of the packets is dropped."""
-    return [{"way": way, "share": share, **matching} for way in _WAYS]
+    """Return an inbound and an outbound rule that drop this share (0 to 1) of the matching packets.
+
+    `program/nftables.py` describes the format.
+    """
+    return [{"way": direction, "share": share, **matching} for direction in _DIRECTIONS]
 
 
 def addresses_of(pod: Json) -> list[str]:
-    """Of both families."""
+    """Return the pod's IPv4 and IPv6 addresses."""
     status = pod.get("status", {})
-    return [one["ip"] for one in status.get("podIPs") or []] or list(filter(None, [status.get("podIP")]))
+    if status.get("podIPs"):
+        return [entry["ip"] for entry in status["podIPs"]]
+    return [status["podIP"]] if status.get("podIP") else []
 
 
 def probed_ports(pod: Json, probes: Sequence[str] = _PROBES) -> list[int]:
-    """The ports that the kubelet asks over the network."""
-    found: set[int] = set()
+    """Return the ports to which the kubelet sends the pod's HTTP, TCP and gRPC probes."""
+    ports: set[int] = set()
     for container in (*pod["spec"]["containers"], *pod["spec"].get("initContainers", [])):
-        names = {one.get("name"): one["containerPort"] for one in container.get("ports", [])}
-        ways = (container.get(probe, {}).get(way) for probe in probes for way in ("httpGet", "tcpSocket", "grpc"))
-        found |= {one["port"] if isinstance(one["port"], int) else names.get(one["port"], 0) for one in ways if one}
-    return sorted(found - {0})
+        ports_by_name = {entry.get("name"): entry["containerPort"] for entry in container.get("ports", [])}
+        for probe in probes:
+            for handler_type in ("httpGet", "tcpSocket", "grpc"):
+                if handler := container.get(probe, {}).get(handler_type):
+                    port = handler["port"]
+                    ports.add(port if isinstance(port, int) else ports_by_name.get(port, 0))
+    return sorted(ports - {0})
 
 
-def _network_of(pod: Json, witnesses: Sequence[Witness]) -> Json:
+def _network_plan(pod: Json, witnesses: Sequence[Witness]) -> Json:
+    """Return what the node agent needs to find a pod's network and to prove a fault. Raise Skipped for hostNetwork."""
     if pod["spec"].get("hostNetwork"):
-        raise Skipped(f"{pod['metadata']['name']} uses the network of its node (hostNetwork), which is never touched")
+        raise Skipped(f"{pod['metadata']['name']} uses hostNetwork, and the node agent never changes a node's network")
     return {"uid": pod["metadata"]["uid"], "addresses": addresses_of(pod), "witnesses": list(witnesses)}
 
 
 @dataclass
 class PodsCutOff(AgentFault):
-    """Packets of these pods are dropped by `rules`, also those of open connections."""
+    """Drops the packets of these pods that match `rules`, including those of established connections."""
 
-    what: str  # such as "cut off from the name service"
+    what: str  # a description of the fault for messages
     rules: Sequence[Json]
     witnesses: Sequence[Witness] = ANYWHERE
     probed: bool = True  # whether the kubelet's probes still arrive
@@ -65,21 +74,26 @@ class PodsCutOff(AgentFault):
         return f"{self.named} ({self.what})"
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
-        lost = {address for rule in self.rules if rule["share"] for address in rule.get("addresses", ())}
-        if lost and (services := behind_waypoint(cluster, self.namespace, pod, lost)):
+        blocked: set[str] = set()
+        for rule in self.rules:
+            if rule["share"]:
+                blocked.update(rule.get("addresses", ()))
+        if blocked and (services := behind_waypoint(cluster, self.namespace, pod, blocked)):
             raise Skipped(
-                f"traffic to the Service {services[0]} passes an Istio waypoint, and would go round the cut: "
+                f"traffic to the Service {services[0]} passes an Istio waypoint, and would bypass the partition: "
                 f"label the Service {USE_WAYPOINT}=none, or cut {pod['metadata']['name']} off from the network"
             )
-        node = [KUBELET, *AMBIENT_KUBELET, *filter(None, [pod["status"].get("hostIP")])]
-        spared = both_ways(0, addresses=node, own_ports=probed_ports(pod)) if self.probed else []
-        cut = {"rules": [*spared, *self.rules], "services": services_at(cluster, self.namespace, lost)}
-        return _network_of(pod, self.witnesses) | cut
+        kubelet_addresses = [KUBELET, *AMBIENT_KUBELET]
+        if host_ip := pod["status"].get("hostIP"):
+            kubelet_addresses.append(host_ip)
+        allow_probes = both_ways(0, addresses=kubelet_addresses, own_ports=probed_ports(pod)) if self.probed else []
+        partition = {"rules": [*allow_probes, *self.rules], "services": services_at(cluster, self.namespace, blocked)}
+        return _network_plan(pod, self.witnesses) | partition
 
 
 @dataclass
 class PacketsDelayed(AgentFault):
-    """Every packet leaves these pods `late` seconds later."""
+    """Delays every outgoing packet of these pods by `late` seconds."""
 
     late: float
     kind: str = field(default="packets-delayed", init=False)
@@ -91,12 +105,12 @@ class PacketsDelayed(AgentFault):
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         del cluster
-        return _network_of(pod, ANYWHERE) | {"late": self.late}
+        return _network_plan(pod, ANYWHERE) | {"late": self.late}
 
 
 @dataclass
 class ContainersFrozen(AgentFault):
-    """Every process of one container of each pod stands still, whatever its image has."""
+    """Freezes all processes of one container in each pod. This needs no tools in the container's image."""
 
     container: str
     kind: str = field(default="containers-frozen", init=False)
@@ -108,12 +122,12 @@ class ContainersFrozen(AgentFault):
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         del cluster
-        return _container_of(pod, self.container)
+        return _container_plan(pod, self.container)
 
 
 @dataclass
 class VolumesFilled(AgentFault):
-    """The PersistentVolumeClaim that a container mounts at `folder` has no space left."""
+    """Fills the PersistentVolumeClaim that a container mounts at `folder`."""
 
     container: str
     folder: str
@@ -126,9 +140,9 @@ class VolumesFilled(AgentFault):
 
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
         place = Place(self.namespace, pod["metadata"]["name"], self.container)
-        return _container_of(pod, self.container) | described(cluster, pod, place, self.folder)
+        return _container_plan(pod, self.container) | described(cluster, pod, place, self.folder)
 
 
-def _container_of(pod: Json, name: str) -> Json:
-    """The runtime's id; the agent finds no process for an empty one."""
+def _container_plan(pod: Json, name: str) -> Json:
+    """Return the part of the node agent's plan that holds a container's runtime id. An empty id matches no process."""
     return {"container": status_of(pod, name).get("containerID", "").rpartition("/")[2]}

@@ -1,4 +1,4 @@
-"""What all faults of the node agent share: one agent on each node concerned, armed before the fault is timed."""
+"""The base class of the node agent's faults. It starts one agent per affected node before the fault is timed."""
 
 from __future__ import annotations
 
@@ -29,17 +29,18 @@ RIGHTS = (
     Permission("get", "pods", NAMESPACE, "log"),
     Permission("create", "pods", NAMESPACE, "exec"),
 )
-_SANDBOXED = re.compile("gvisor|runsc|kata|firecracker", re.IGNORECASE)  # their packets and processes pass the node by
-_CLOSING_S = 0.5  # seconds after the timer of the agents
-_END_S = 3.0  # seconds for the word to end; then the deletion of the Job does it
-_AT_ONCE = 64  # nodes
+# The packets and processes of these runtimes bypass the node's kernel.
+_SANDBOXED = re.compile("gvisor|runsc|kata|firecracker", re.IGNORECASE)
+_EXPIRY_MARGIN_S = 0.5  # after the agents' own timers have expired
+_END_TIMEOUT_S = 3.0  # if the "end" command times out, deleting the Job ends the fault
+_MAX_PARALLEL_NODES = 64
 
 T = TypeVar("T")
 R = TypeVar("R")
 
 
 def why_no_agent(cluster: Cluster, profile: Profile) -> str:
-    """Why the node agent may not run; empty when it may."""
+    """Return why the profile or the account's RBAC permissions rule out the node agent, or "" if they allow it."""
     if not profile.allow.node_agent:
         return (
             "it needs the node agent, a privileged pod, which the profile does not allow (`allow: {node_agent: ...}`)"
@@ -59,7 +60,7 @@ class JobSettings:
 
 @dataclass
 class AgentFault(ABC):
-    """One effect in these pods for `seconds`. A subclass says what the agent must know of each pod."""
+    """A fault that node agents apply to `pods` for `seconds`. A subclass supplies the parameters for each pod."""
 
     settings: JobSettings
     namespace: str
@@ -69,17 +70,18 @@ class AgentFault(ABC):
     effect: ClassVar[str]
     _plans: dict[str, dict[str, Json]] = field(default_factory=dict, init=False)  # node -> pod -> plan
     _jobs: dict[str, ArmedJob] = field(default_factory=dict, init=False)
-    _closing: threading.Timer | None = field(default=None, init=False, compare=False)
+    _expiry_timer: threading.Timer | None = field(default=None, init=False, compare=False)
     _ended: bool = field(default=False, init=False)
-    _trouble: list[str] = field(default_factory=list, init=False)
-    _ending: threading.Lock = field(default_factory=threading.Lock, init=False, compare=False)
+    _revert_problems: list[str] = field(default_factory=list, init=False)
+    _revert_lock: threading.Lock = field(default_factory=threading.Lock, init=False, compare=False)
 
     @abstractmethod
     def plan_of(self, cluster: Cluster, pod: Json) -> Json:
-        """Raises Skipped where the fault cannot work."""
+        """Return the node agent's parameters for this pod. Raise Skipped if the fault cannot work there."""
 
     @property
     def named(self) -> str:
+        """The target pods for messages, as "<namespace>/<pod>, <pod>"."""
         return f"{self.namespace}/{', '.join(self.pods)}"
 
     def rights(self) -> Sequence[Permission]:
@@ -90,9 +92,10 @@ class AgentFault(ABC):
         for name in self.pods:
             pod = cluster.get("pods", name, self.namespace)
             if pod.get("status", {}).get("phase") != "Running":
-                raise unsafe_target(f"The pod {name} does not run.", "Wait until the system is whole.")
-            if _SANDBOXED.search(runtime := pod["spec"].get("runtimeClassName", "")):
-                raise Skipped(f"{name} runs in a sandbox ({runtime}), into which the node agent cannot reach")
+                raise unsafe_target(f"The pod {name} is not running.", "Wait until the system is healthy.")
+            runtime = pod["spec"].get("runtimeClassName", "")
+            if _SANDBOXED.search(runtime):
+                raise Skipped(f"{name} runs in a sandbox ({runtime}), which the node agent cannot enter")
             self._plans.setdefault(pod["spec"]["nodeName"], {})[name] = self.plan_of(cluster, pod)
         self._jobs = {node: ArmedJob("agent", self.settings.run, self.settings.source) for node in self._plans}
         return f"running on {', '.join(self._plans)}"
@@ -101,30 +104,34 @@ class AgentFault(ABC):
         return [job.remedy for job in self._jobs.values()]
 
     def arm(self, cluster: Cluster, image: str) -> None:
+        """Start an agent on each affected node, and wait until all are ready to inject the fault."""
         del image
 
-        def start(node: str) -> None:
+        def start_agent(node: str) -> None:
             plan = {"effect": self.effect, "seconds": self.seconds, "pods": self._plans[node]}
             self._jobs[node].start(cluster, plan, *placed_on(node))
 
         try:
-            _at_once(start, self._jobs)
+            _parallel_map(start_agent, self._jobs)
             self.timing()
         except BaseException as error:
-            with contextlib.suppress(ApiError):  # then they give up by themselves
-                _at_once(lambda job: job.remove(cluster), self._jobs.values())
+            with contextlib.suppress(ApiError):  # Jobs that cannot be deleted time out by themselves
+                _parallel_map(lambda job: job.remove(cluster), self._jobs.values())
             if isinstance(error, Skipped):
-                raise Skipped(error.explanation.prefixed("the node agent cannot do it: ")) from error
+                raise Skipped(error.explanation.prefixed("the node agent cannot inject this fault: ")) from error
             raise
 
     def inject(self, cluster: Cluster) -> None:
-        _at_once(lambda job: job.ask(cluster, "begin"), self._jobs.values())
-        self._closing = threading.Timer(self.seconds + _CLOSING_S, self._close, [cluster])
-        self._closing.daemon = True
-        self._closing.start()
+        _parallel_map(lambda job: job.ask(cluster, "begin"), self._jobs.values())
+        self._expiry_timer = threading.Timer(self.seconds + _EXPIRY_MARGIN_S, self._revert_on_expiry, [cluster])
+        self._expiry_timer.daemon = True
+        self._expiry_timer.start()
 
-    def _close(self, cluster: Cluster) -> None:
-        """Asks the agents whether they have seen it through, while they still answer: the scenario may ask later."""
+    def _revert_on_expiry(self, cluster: Cluster) -> None:
+        """Revert the expired fault while the agents can still confirm that it lasted its full duration.
+
+        They may have exited by the time that the scenario reverts it.
+        """
         with contextlib.suppress(ApiError, Refusal):  # the scenario's own revert tries again
             self.revert(cluster)
 
@@ -132,42 +139,56 @@ class AgentFault(ABC):
         proofs: dict[str, str] = {}
         doubts: dict[str, str] = {}
 
-        def look(_: Deadline) -> list[str]:
-            for answer in _at_once(lambda job: job.ask(cluster, "proof"), self._jobs.values()):
-                proofs.update({pod: proof for pod, proof in answer["proofs"].items() if proof})
-                doubts.update({pod: f": {doubt}" for pod, doubt in answer.get("doubts", {}).items() if doubt})
+        def list_unproved_pods(_: Deadline) -> list[str]:
+            for response in _parallel_map(lambda job: job.ask(cluster, "proof"), self._jobs.values()):
+                proofs.update({pod: proof for pod, proof in response["proofs"].items() if proof})
+                doubts.update({pod: f": {doubt}" for pod, doubt in response.get("doubts", {}).items() if doubt})
             return [pod + doubts.get(pod, "") for pod in self.pods if pod not in proofs]
 
-        seen(look, equal_to([]), min(within, self.seconds), f"The fault must show its effect in each of {self.named}")
+        seen(
+            list_unproved_pods,
+            equal_to([]),
+            min(within, self.seconds),
+            f"The fault must show its effect in each of {self.named}",
+        )
         return "by the node agent; " + "; ".join(f"{pod}: {proof}" for pod, proof in proofs.items())
 
     def revert(self, cluster: Cluster) -> None:
-        """Thread-safe. An agent that was told to end begins nothing any more."""
-        if self._closing:
-            self._closing.cancel()
-        with self._ending:
-            if not self._ended:
-                self._trouble = list(filter(None, _at_once(lambda job: self._end(cluster, job), self._jobs.values())))
-                self._ended = True
-            _at_once(lambda job: job.remove(cluster), self._jobs.values())
+        """Tell the agents to end the fault, and delete their Jobs.
 
-    def _end(self, cluster: Cluster, job: ArmedJob) -> str:
+        This is thread-safe: an agent rejects a "begin" that arrives afterwards.
+        """
+        if self._expiry_timer:
+            self._expiry_timer.cancel()
+        with self._revert_lock:
+            if not self._ended:
+                results = _parallel_map(lambda job: self._end_on_node(cluster, job), self._jobs.values())
+                self._revert_problems = [problem for problem in results if problem]
+                self._ended = True
+            _parallel_map(lambda job: job.remove(cluster), self._jobs.values())
+
+    def _end_on_node(self, cluster: Cluster, job: ArmedJob) -> str:
+        """Tell one agent to end the fault. Return a description of what went wrong, or ""."""
         try:
-            left = job.ask(cluster, "end", _END_S)["left"]
+            affected_pods = job.ask(cluster, "end", _END_TIMEOUT_S)["left"]
         except (FaultFailed, ApiError) as error:
-            lost = f"the node agent was lost, so the fault may have ended too early ({error})"
-            return "" if job.has_kept_running(cluster) else lost  # only slow: it ends the fault as its Job goes
-        return f"the fault goes on in {', '.join(left)}" if left else ""
+            if job.has_kept_running(cluster):  # it is only slow, and ends the fault when its Job is deleted
+                return ""
+            return f"the node agent was lost, so the fault may have ended too early ({error})"
+        return f"the fault is still active in {', '.join(affected_pods)}" if affected_pods else ""
 
     def verify_reverted(self, cluster: Cluster, within: float) -> str:
-        """Their pods are not waited for: they hold nothing any more."""
+        """Raise FaultFailed if an agent had a problem ending the fault.
+
+        This does not wait for the agents' pods to terminate, since they no longer affect anything.
+        """
         del cluster, within
-        if self._trouble:
-            trouble, self._trouble = self._trouble, []
-            raise FaultFailed("; ".join(trouble))
-        return f"the node agent has ended it in {self.named}"
+        if self._revert_problems:
+            problems, self._revert_problems = self._revert_problems, []
+            raise FaultFailed("; ".join(problems))
+        return f"the node agent has ended the fault in {self.named}"
 
 
-def _at_once(act: Callable[[T], R], things: Iterable[T]) -> list[R]:
-    with ThreadPoolExecutor(_AT_ONCE) as pool:
-        return list(pool.map(act, things))
+def _parallel_map(function: Callable[[T], R], items: Iterable[T]) -> list[R]:
+    with ThreadPoolExecutor(_MAX_PARALLEL_NODES) as pool:
+        return list(pool.map(function, items))

@@ -1,4 +1,4 @@
-"""A Job that is started before a fault and ends it, whatever becomes of the run and the janitor."""
+"""A Job that is started before a fault, and ends it even if both the run and the janitor die."""
 
 from __future__ import annotations
 
@@ -26,22 +26,22 @@ from holdfast.observer.install import NAMESPACE, why_refused
 from holdfast.observer.own_pods import PROBES, container_status, outside_mesh
 from holdfast.profiles.observer import OWN_IMAGE, Source
 
-_CODE = "/opt/agent"
-_JOB = "holdfast.dev/job"
-_START_S = 60.0  # the observer has brought the image to every node
-_COMMAND_S = 20.0
-_SPARE_S = 3600  # for which a Job may try to end its fault, if the API server is away
+_CODE_DIRECTORY = "/opt/agent"
+_JOB_LABEL = "holdfast.dev/job"
+_START_TIMEOUT_S = 60.0  # the observer has already pulled the image on every node
+_COMMAND_TIMEOUT_S = 20.0
+_REVERT_ALLOWANCE_S = 3600  # how long a Job keeps trying to end its fault while the API server is down
 
 
 def placed_on(node: str) -> tuple[Json, Json]:
-    """The `pod` and `security` of the node agent."""
+    """Return the pod spec fields and the container security context for a privileged agent on this node."""
     pod = {"hostPID": True, "automountServiceAccountToken": False, "terminationGracePeriodSeconds": 10}
     return pod | {"nodeName": node}, {"privileged": True, "runAsUser": 0, "runAsNonRoot": False}
 
 
 @dataclass(slots=True)
 class ArmedJob:
-    """Runs one module of `program`, whose code travels in the pod's annotations: nothing outlives the Job."""
+    """A Job that runs one module of `program`. The code is in the pod's annotations, so nothing outlives the Job."""
 
     module: str
     run: str
@@ -54,42 +54,53 @@ class ArmedJob:
 
     @property
     def remedy(self) -> ByJob:
+        """The revert step that deletes this Job, and so ends its fault."""
         return ByJob(NAMESPACE, self.name)
 
-    def start(self, cluster: Cluster, plan: Mapping[str, Any], pod: Json, security: Json) -> None:
-        """Waits until it is armed. Raises Skipped when it is not admitted or says that it cannot work; FaultFailed."""
-        with admitting("its Job", NAMESPACE):
-            job = cluster.create("jobs", self.body(plan, pod, security), NAMESPACE)
+    def start(self, cluster: Cluster, plan: Mapping[str, Any], pod_overrides: Json, security_context: Json) -> None:
+        """Create the Job, and wait until its program logs that it is ready.
 
-        def look(_: Deadline) -> str:
-            pods = cluster.list("pods", NAMESPACE, f"{_JOB}={self.name}")
-            if not pods and (words := why_refused(cluster, job)):
-                if is_unanswered(words):  # its controller tries again
-                    return words
-                exempt = ", or have the namespace exempted from that policy" if denial(words) else ""
+        Raise Skipped if admission control denies it or the program cannot work there, and FaultFailed on a timeout.
+        """
+        with admitting("its Job", NAMESPACE):
+            job = cluster.create("jobs", self.body(plan, pod_overrides, security_context), NAMESPACE)
+
+        def read_progress(_: Deadline) -> str:
+            pods = cluster.list("pods", NAMESPACE, f"{_JOB_LABEL}={self.name}")
+            if not pods and (rejection := why_refused(cluster, job)):
+                if is_unanswered(rejection):  # its controller tries again
+                    return rejection
+                exempt = ", or have the namespace exempted from that policy" if denial(rejection) else ""
                 remedy = f"see `holdfast rights`{exempt}"
-                raise Skipped(f"its pod is not admitted in the namespace {NAMESPACE} ({words}): {remedy}")
-            return self._progress(cluster, pods[-1]) if pods else "no pod"
+                raise Skipped(f"its pod is not admitted in the namespace {NAMESPACE} ({rejection}): {remedy}")
+            return self._startup_progress(cluster, pods[-1]) if pods else "no pod"
 
         try:
-            reason = f"The Job {NAMESPACE}/{self.name} must be armed"
-            eventually(look, equal_to(ARMED), _START_S, reason, retrying=(ApiError,), pause=briskly(0.2))
+            reason = f"The Job {NAMESPACE}/{self.name} must start and log that it is armed"
+            eventually(
+                read_progress, equal_to(ARMED), _START_TIMEOUT_S, reason, retrying=(ApiError,), pause=briskly(0.2)
+            )
         except AssertionError as error:
             raise FaultFailed(explanation_of(error)) from error
 
-    def _progress(self, cluster: Cluster, pod: Json) -> str:
-        self._pod, status = pod["metadata"]["name"], pod.get("status", {})
+    def _startup_progress(self, cluster: Cluster, pod: Json) -> str:
+        """Return the last log line of the Job's pod, or why it has not started, and remember the pod's name.
+
+        Raise Skipped if the program reports that the fault is impossible.
+        """
+        self._pod = pod["metadata"]["name"]
+        status = pod.get("status", {})
         state = container_status(pod, self.module).get("state", {})
         if not state or "waiting" in state:
             return str(state.get("waiting") or status.get("message") or status.get("conditions") or "not started")
-        last = cluster.logs(NAMESPACE, self._pod, self.module, tail=1).strip()
-        if last.startswith(IMPOSSIBLE):
-            raise Skipped(last.removeprefix(IMPOSSIBLE))
-        return last
+        last_line = cluster.logs(NAMESPACE, self._pod, self.module, tail=1).strip()
+        if last_line.startswith(IMPOSSIBLE):
+            raise Skipped(last_line.removeprefix(IMPOSSIBLE))
+        return last_line
 
-    def body(self, plan: Mapping[str, Any], pod: Json, security: Json) -> Json:
-        """`pod`: more of the pod's spec. `security`: the securityContext of its container."""
-        files = {f"holdfast.dev/{one.name}": one for one in sorted(Path(program.__file__).parent.glob("[a-z]*.py"))}
+    def body(self, plan: Mapping[str, Any], pod_overrides: Json, security_context: Json) -> Json:
+        """Return the Job's manifest. `plan` is passed to the program as a JSON argument."""
+        files = {f"holdfast.dev/{path.name}": path for path in sorted(Path(program.__file__).parent.glob("[a-z]*.py"))}
         folder = program.__name__.replace(".", "/")
         items = [
             {"path": f"{folder}/{file.name}", "fieldRef": {"fieldPath": f"metadata.annotations['{key}']"}}
@@ -101,10 +112,13 @@ class ArmedJob:
             "image": self.source.image or OWN_IMAGE,
             "imagePullPolicy": "IfNotPresent",
             "command": [*self._command, json.dumps({**plan, "name": self.name})],
-            "workingDir": _CODE,
+            "workingDir": _CODE_DIRECTORY,
             "resources": {"requests": {"cpu": "0", "memory": "0"}, "limits": {"memory": "256Mi"}},  # fits a full node
-            "securityContext": security | {"readOnlyRootFilesystem": True},
-            "volumeMounts": [{"name": "code", "mountPath": _CODE}, {"name": "home", "mountPath": "/run/agent"}],
+            "securityContext": security_context | {"readOnlyRootFilesystem": True},
+            "volumeMounts": [
+                {"name": "code", "mountPath": _CODE_DIRECTORY},
+                {"name": "home", "mountPath": "/run/agent"},
+            ],
             **PROBES,
         }
         spec = {
@@ -114,17 +128,17 @@ class ArmedJob:
             "containers": [container],
             "volumes": [{"name": "code", "downwardAPI": {"items": items}}, {"name": "home", "emptyDir": {}}],
         }
-        notes = {key: file.read_text(encoding="utf-8") for key, file in files.items()} | KEEP_POD
+        annotations = {key: file.read_text(encoding="utf-8") for key, file in files.items()} | KEEP_POD
         return {
             "apiVersion": "batch/v1",
             "kind": "Job",
             "metadata": {"name": self.name, "namespace": NAMESPACE, "labels": labels},
             "spec": {
                 "ttlSecondsAfterFinished": 0,
-                "activeDeadlineSeconds": int(PATIENCE_S + plan["seconds"] + LINGER_S) + _SPARE_S,
+                "activeDeadlineSeconds": int(PATIENCE_S + plan["seconds"] + LINGER_S) + _REVERT_ALLOWANCE_S,
                 "template": {
-                    "metadata": outside_mesh({"labels": labels | {_JOB: self.name}, "annotations": notes}),
-                    "spec": spec | self.source.opening() | pod,
+                    "metadata": outside_mesh({"labels": labels | {_JOB_LABEL: self.name}, "annotations": annotations}),
+                    "spec": spec | self.source.opening() | pod_overrides,
                 },
             },
         }
@@ -133,20 +147,23 @@ class ArmedJob:
     def _command(self) -> list[str]:
         return ["python3", "-S", "-B", "-m", f"{program.__name__}.{self.module}"]
 
-    def ask(self, cluster: Cluster, word: str, within: float = _COMMAND_S) -> Json:
-        """Raises FaultFailed or ApiError."""
-        came = cluster.exec(NAMESPACE, self._pod, [*self._command, "ask", word], container=self.module, within=within)
-        if came.code or not came.stdout.strip():
-            raise FaultFailed(f"{self._pod} does not answer: {came.stderr.strip().rpartition(chr(10))[2]}")
-        answer: Json = json.loads(came.stdout)
-        if "error" in answer:
-            raise FaultFailed(f"{self._pod}: {answer['error']}")
-        return answer
+    def ask(self, cluster: Cluster, request: str, within: float = _COMMAND_TIMEOUT_S) -> Json:
+        """Send "begin", "proof" or "end" to the agent, and return its response. May raise FaultFailed or ApiError."""
+        result = cluster.exec(
+            NAMESPACE, self._pod, [*self._command, "ask", request], container=self.module, within=within
+        )
+        if result.code or not result.stdout.strip():
+            last_line = result.stderr.strip().rpartition("\n")[2]
+            raise FaultFailed(f"{self._pod} does not respond: {last_line}")
+        response: Json = json.loads(result.stdout)
+        if "error" in response:
+            raise FaultFailed(f"{self._pod}: {response['error']}")
+        return response
 
     def has_kept_running(self, cluster: Cluster) -> bool:
-        """Whether the container that was armed still runs, as far as the API server knows."""
+        """Return whether the Job's original container is still running, as far as the API server knows."""
         with contextlib.suppress(ApiError):
-            for pod in cluster.list("pods", NAMESPACE, f"{_JOB}={self.name}"):
+            for pod in cluster.list("pods", NAMESPACE, f"{_JOB_LABEL}={self.name}"):
                 status = container_status(pod, self.module)
                 if (
                     pod["metadata"]["name"] == self._pod
@@ -157,5 +174,5 @@ class ArmedJob:
         return False
 
     def remove(self, cluster: Cluster) -> None:
-        """Its program ends the fault when its pod is told to stop. Idempotent."""
+        """Delete the Job, whose program ends the fault on SIGTERM. This is idempotent."""
         cluster.delete("jobs", self.name, NAMESPACE)

@@ -12,13 +12,14 @@ from support.tests.marks import marks_tests
 @pytest.fixture(scope="package")
 @marks_tests("servers")
 def whole_node() -> Iterator[Node]:
-    with a_node() as made:
-        yield made
+    """A simulated node that all tests of this package share."""
+    with a_node() as shared_node:
+        yield shared_node
 
 
 @pytest.fixture
 def node(whole_node: Node) -> Iterator[Node]:
-    """Without the agents of earlier tests."""
+    """The shared node, whose agents are removed after each test."""
     yield whole_node
     whole_node.reset()
 
@@ -26,5 +27,6 @@ def node(whole_node: Node) -> Iterator[Node]:
 @pytest.fixture(scope="package")
 @marks_tests("servers")
 def pods(whole_node: Node) -> Pods:
+    """A target pod, two peers, and stand-ins for DNS and the API server, all on the node's bridge."""
     victim = whole_node.pod(number=10, systemd=True)
     return Pods(victim, *(whole_node.pod(number=number) for number in (11, 12, NAME_SERVER, API_SERVER)))

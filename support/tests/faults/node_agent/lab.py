@@ -1,4 +1,4 @@
-"""A node as far as the kernel goes: namespaces and cgroups of its own, with no route to anywhere else.
+"""A simulated node made of real namespaces and cgroups, with no route to anywhere else.
 
 Its API server is in memory, and runs each Job's real command on the code that the Job carries.
 """
@@ -35,32 +35,32 @@ from holdfast.profiles.observer import Source
 from support.tests.fakes.faults_fakes import FakeCluster, Json
 
 HANDS = JobSettings("run", Source())
-LONG_S = 600.0  # of a fault that no timer ends during a test
-PATIENCE_S = 60.0  # for what takes milliseconds on an idle machine
+LONG_S = 600.0  # a fault duration that never expires during a test
+PATIENCE_S = 60.0  # the timeout for things that take milliseconds on an idle machine
 NODE, NAME_SERVER, API_SERVER = 1, 53, 44  # the last part of their addresses
 _OWN_NAMESPACES = ["unshare", "--pid", "--fork", "--mount-proc"]
 _IDLE = "echo; read _"
 
 
 def address(number: int, version: int = 4) -> str:
-    """Of the ranges for documentation."""
+    """Return the IPv4 or IPv6 address with this host number, in the ranges reserved for documentation."""
     return f"192.0.2.{number}" if version == 4 else f"2001:db8::{number}"
 
 
-def until(holds: Callable[[], object], what: str) -> None:
-    eventually(lambda _: bool(holds()), equal_to(True), PATIENCE_S, what, pause=steadily(0.02))
+def until(condition: Callable[[], object], expectation: str) -> None:
+    eventually(lambda _: bool(condition()), equal_to(True), PATIENCE_S, expectation, pause=steadily(0.02))
 
 
 def child_of(pid: int) -> int:
     return int(Path(f"/proc/{pid}/task/{pid}/children").read_text())
 
 
-def unpack(job: Json, folder: Path, changed: Mapping[str, str]) -> list[str]:
-    """Writes the Job's files as the kubelet does, with these texts replaced. Returns its command."""
+def unpack(job: Json, folder: Path, replacements: Mapping[str, str]) -> list[str]:
+    """Write the Job's files as the kubelet would, with these text replacements, and return its command."""
     template = job["spec"]["template"]
     for item in template["spec"]["volumes"][0]["downwardAPI"]["items"]:
         text = template["metadata"]["annotations"][item["fieldRef"]["fieldPath"].split("'")[1]]
-        for old, new in changed.items():
+        for old, new in replacements.items():
             text = text.replace(old, new)
         (folder / item["path"]).parent.mkdir(parents=True, exist_ok=True)
         (folder / item["path"]).write_text(text)
@@ -69,7 +69,7 @@ def unpack(job: Json, folder: Path, changed: Mapping[str, str]) -> list[str]:
 
 @dataclass
 class Pod:
-    """One container, whose process 1 has the id `pid` on this machine. `runtime` ends when that has been reaped."""
+    """A pod with one container, whose PID 1 is `pid` on this machine. `runtime` exits once that is reaped."""
 
     name: str
     number: int
@@ -79,70 +79,75 @@ class Pod:
 
     def socket(self, kind: int, version: int = 4) -> socket.socket:
         with Network(self.pid).entered():
-            made = socket.socket(socket.AF_INET if version == 4 else socket.AF_INET6, kind)
-        made.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        made.settimeout(PATIENCE_S)
-        return made
+            pod_socket = socket.socket(socket.AF_INET if version == 4 else socket.AF_INET6, kind)
+        pod_socket.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        pod_socket.settimeout(PATIENCE_S)
+        return pod_socket
 
     def run(self, script: str) -> None:
         subprocess.run(["nsenter", f"--target={self.pid}", "--net", "--mount", "sh", "-ec", script], check=True)
 
     def states(self) -> list[str]:
-        """Of all threads, as ps shows them."""
+        """Return the state of each thread, as `ps` shows it."""
         threads = (self.cgroup / "cgroup.threads").read_text().split()
-        return [Path(f"/proc/{one}/stat").read_text().rpartition(") ")[2][0] for one in threads]
+        return [Path(f"/proc/{thread}/stat").read_text().rpartition(") ")[2][0] for thread in threads]
 
 
 class Agent:
-    """The container of one Job."""
+    """A running node agent, which stands for the container of one Job."""
 
-    def __init__(self, node: Node, job: Json, changed: Mapping[str, str]) -> None:
+    def __init__(self, node: Node, job: Json, replacements: Mapping[str, str]) -> None:
         self._node, self.home = node, Path(tempfile.mkdtemp(dir=node.folder))
-        self._command = unpack(job, self.home, changed)
+        self._command = unpack(job, self.home, replacements)
         self.start()
 
     def start(self) -> None:
         server = {"KUBERNETES_SERVICE_HOST": address(API_SERVER), "KUBERNETES_SERVICE_PORT": "443"}
-        self._how: dict[str, Any] = {"cwd": self.home, "env": os.environ | server | {"AGENT_HOME": str(self.home)}}
+        self._process_options: dict[str, Any] = {
+            "cwd": self.home,
+            "env": os.environ | server | {"AGENT_HOME": str(self.home)},
+        }
         command = [*self._node.enter, f"--wd={self.home}", *self._node.confining, "unshare", "--net"]
         with (self.home / "log").open("w") as log:
-            self.process = subprocess.Popen([*command, *self._command], stdout=log, stderr=log, **self._how)
+            self.process = subprocess.Popen([*command, *self._command], stdout=log, stderr=log, **self._process_options)
 
     def signal(self, number: int) -> None:
-        """Returns when it has ended."""
-        with contextlib.suppress(OSError, ValueError):  # it has already
+        """Send the agent a signal, and wait until it exits."""
+        with contextlib.suppress(OSError, ValueError):  # it has already exited
             if self.process.poll() is None:
                 os.kill(child_of(self.process.pid), number)
         self.process.wait(PATIENCE_S)
 
     def run(self, command: Sequence[str]) -> ExecResult:
-        came = subprocess.run([sys.executable, *command[1:]], capture_output=True, text=True, check=False, **self._how)
-        return ExecResult(came.stdout, came.stderr, came.returncode)
+        result = subprocess.run(
+            [sys.executable, *command[1:]], capture_output=True, text=True, check=False, **self._process_options
+        )
+        return ExecResult(result.stdout, result.stderr, result.returncode)
 
-    def ask(self, word: str) -> Json:
-        """As its command `ask` does, but without the start of an interpreter."""
-        with socket.socket(socket.AF_UNIX) as line:
-            line.connect(str(self.home / "socket"))
-            line.sendall(word.encode())
-            return dict(json.loads(line.makefile().read()))
+    def ask(self, request: str) -> Json:
+        """Send a request straight to the agent's socket, which is faster than running its `ask` command."""
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.connect(str(self.home / "socket"))
+            connection.sendall(request.encode())
+            return dict(json.loads(connection.makefile().read()))
 
 
 class Node(FakeCluster):
-    """Its pods are in the namespace "shop"."""
+    """A fake cluster with one node, whose pods are real processes in the Kubernetes namespace "shop"."""
 
     def __init__(self, folder: Path, cgroup: Path) -> None:
         super().__init__()
         self.folder, self.cgroup, self._pods = folder, cgroup, list[Pod]()
         self.agents: dict[str, Agent] = {}
-        self.changed: dict[str, str] = {}  # in the code of the next agents
-        self.confining: list[str] = []  # a command that runs the next agents
+        self.changed: dict[str, str] = {}  # text replacements for the code of the next agents
+        self.confining: list[str] = []  # a command that wraps the next agents
         self.really_execs = False
         self.itself = self._start("node", NODE, [*_OWN_NAMESPACES, "--net", "sh", "-c", _IDLE], cgroup)
         self.enter = ["nsenter", f"--target={self.itself.pid}", "--pid", "--mount", "--net"]
         (folder / "resolv.conf").write_text(f"search shop\nnameserver {address(NAME_SERVER)}\n")
 
     def _start(self, name: str, number: int, command: Sequence[str], cgroup: Path) -> Pod:
-        """The command prints a line when it is ready, and ends when its input does."""
+        """Start a pod. Its command must print a line when it is ready, and exit when its input is closed."""
         runtime = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         assert runtime.stdout
         assert runtime.stdout.readline(), f"{name} has not started"
@@ -151,21 +156,23 @@ class Node(FakeCluster):
         return self._pods[-1]
 
     def connect(self) -> None:
-        bridge = f"ip link add pods type bridge; {_addressed('pods', NODE)}"
+        """Create the node's bridge and its resolv.conf."""
+        bridge = f"ip link add pods type bridge; {_link_setup_script('pods', NODE)}"
         self.itself.run(f"{bridge}; mount --bind {self.folder}/resolv.conf /etc/resolv.conf")
 
     def pod(self, *command: str, number: int = 0, own_network: bool = True, systemd: bool = False) -> Pod:
-        """With a `number` it is on the node's bridge. `systemd`: its cgroup is spelt as that driver does."""
+        """Start a pod. `number` gives it an address on the bridge, and `systemd` that cgroup driver's naming."""
         uid, container, name = str(uuid.uuid4()), secrets.token_hex(32), f"pod-{len(self._pods)}"
         cgroup = self.cgroup / f"pod{uid.replace('-', '_' if systemd else '-')}" / container
         cgroup.mkdir(parents=True)
         joining = ["sh", "-c", f'echo 0 > {cgroup}/cgroup.procs && exec "$@"', "sh"]
-        inner = [*_OWN_NAMESPACES, *["--net"] * own_network, *joining, *(command or ("sh", "-c", _IDLE))]
-        made = self._start(name, number, [*self.enter, *inner], cgroup)
+        network_flag = ["--net"] if own_network else []
+        inner = [*_OWN_NAMESPACES, *network_flag, *joining, *(command or ("sh", "-c", _IDLE))]
+        pod = self._start(name, number, [*self.enter, *inner], cgroup)
         if number:
-            link = f"ip link add to{number} up master pods type veth peer name eth0 netns {made.pid}"
+            link = f"ip link add to{number} up master pods type veth peer name eth0 netns {pod.pid}"
             subprocess.run(["nsenter", f"--target={self.itself.pid}", "--net", *link.split()], check=True)
-            made.run(_addressed("eth0", number))
+            pod.run(_link_setup_script("eth0", number))
         main = {
             "name": "main",
             "ports": [{"name": "health", "containerPort": 8081}],
@@ -180,14 +187,14 @@ class Node(FakeCluster):
         }
         spec = {"nodeName": "node", "containers": [main], "volumes": [claim]}
         self.put("pods", {"metadata": {"name": name, "uid": uid}, "spec": spec, "status": status}, "shop")
-        return made
+        return pod
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
         name = body["metadata"]["name"]
         self.agents[name] = Agent(self, body, self.changed)
         metadata = {"name": name, "labels": body["spec"]["template"]["metadata"]["labels"]}
-        own = {"name": body["spec"]["template"]["spec"]["containers"][0]["name"], "state": {"running": {}}}
-        self.put("pods", {"metadata": metadata, "status": {"containerStatuses": [own]}}, NAMESPACE)
+        container_status = {"name": body["spec"]["template"]["spec"]["containers"][0]["name"], "state": {"running": {}}}
+        self.put("pods", {"metadata": metadata, "status": {"containerStatuses": [container_status]}}, NAMESPACE)
         return super().create(kind, body, namespace)
 
     def logs(self, namespace: str, pod: str, container: str, tail: int) -> str:
@@ -211,7 +218,7 @@ class Node(FakeCluster):
         return [*self.agents.values()][-1]
 
     def begin(self, fault: AgentFault) -> str:
-        """Returns the proof."""
+        """Arm and inject the fault, and return the proof of its effect."""
         self.arm(fault)
         fault.inject(self.as_cluster())
         return fault.verify_injected(self.as_cluster(), PATIENCE_S)
@@ -222,7 +229,7 @@ class Node(FakeCluster):
 
     def reset(self) -> None:
         for timer in threading.enumerate():  # a fault that its test has not reverted would do so during a later one
-            if isinstance(timer, threading.Timer) and any(one is self for one in timer.args):
+            if isinstance(timer, threading.Timer) and any(argument is self for argument in timer.args):
                 timer.cancel()
                 timer.join(PATIENCE_S)
         for name in self.agents:
@@ -230,37 +237,38 @@ class Node(FakeCluster):
         self.agents, self.changed, self.confining, self.really_execs = {}, {}, [], False
 
     def close(self) -> None:
-        """Every process ends with process 1 of the node."""
+        """Kill the node's PID 1, which ends all its processes."""
         os.kill(self.itself.pid, signal.SIGKILL)
-        for one in reversed(self._pods):
-            one.runtime.communicate(timeout=PATIENCE_S)
+        for pod in reversed(self._pods):
+            pod.runtime.communicate(timeout=PATIENCE_S)
 
 
-def _addressed(device: str, number: int) -> str:
+def _link_setup_script(device: str, number: int) -> str:
+    """Return the shell commands that bring a device up with its IPv4 and IPv6 addresses."""
     both = f"ip addr add {address(number)}/24 dev {device}; ip addr add {address(number, 6)}/64 dev {device} nodad"
     return f"ip link set lo up; ip link set {device} up; {both}"
 
 
 def _own_cgroup() -> Path:
-    """Skips the test where no node can be made."""
+    """Return this process's cgroup directory. Skip the test if a node cannot be simulated here."""
     if os.geteuid() or not shutil.which("ip"):
         pytest.skip("needs root and iproute2")
-    tried = subprocess.run([*_OWN_NAMESPACES, "--net", "true"], capture_output=True, text=True, check=False)
-    if tried.returncode:
-        pytest.skip(f"no namespaces can be made here: {tried.stderr.strip()}")
+    result = subprocess.run([*_OWN_NAMESPACES, "--net", "true"], capture_output=True, text=True, check=False)
+    if result.returncode:
+        pytest.skip(f"no namespaces can be made here: {result.stderr.strip()}")
     mounted = re.search(r"^\S+ (\S+) cgroup2 rw", Path("/proc/mounts").read_text(), re.MULTILINE)
-    own = re.search(r"^0::/(.*)", Path("/proc/self/cgroup").read_text(), re.MULTILINE)
-    if not (mounted and own):
+    membership = re.search(r"^0::/(.*)", Path("/proc/self/cgroup").read_text(), re.MULTILINE)
+    if not (mounted and membership):
         pytest.skip("no cgroup2 file system is mounted for writing")
-    return Path(mounted[1], own[1])
+    return Path(mounted[1], membership[1])
 
 
 @contextlib.contextmanager
 def a_node() -> Iterator[Node]:
-    with contextlib.ExitStack() as made:
+    with contextlib.ExitStack() as stack:
         cgroup = Path(tempfile.mkdtemp(prefix="holdfast-test-", dir=_own_cgroup()))
-        made.callback(lambda: [os.rmdir(one) for one, _, _ in os.walk(cgroup, topdown=False)])
-        node = Node(Path(made.enter_context(tempfile.TemporaryDirectory())), cgroup)  # short: it holds sockets
-        made.callback(node.close)
+        stack.callback(lambda: [os.rmdir(directory) for directory, _, _ in os.walk(cgroup, topdown=False)])
+        node = Node(Path(stack.enter_context(tempfile.TemporaryDirectory())), cgroup)  # short: it holds sockets
+        stack.callback(node.close)
         node.connect()
         yield node

@@ -27,8 +27,9 @@ class Pods(NamedTuple):
     api_server: Pod
 
 
-def cut(pod: Pod, rules: Sequence[Any], **more: Any) -> PodsCutOff:
-    return PodsCutOff(HANDS, "shop", [pod.name], LONG_S, "cut off", rules, **more)
+def cut(pod: Pod, rules: Sequence[Any], **options: Any) -> PodsCutOff:
+    """Return a fault that drops the pod's packets by these rules."""
+    return PodsCutOff(HANDS, "shop", [pod.name], LONG_S, "cut off", rules, **options)
 
 
 def both(pod: Pod) -> list[str]:
@@ -36,14 +37,14 @@ def both(pod: Pod) -> list[str]:
 
 
 def needs_netem() -> None:
-    tried = "tc qdisc add dev lo root netem delay 1ms"
-    if subprocess.run(["unshare", "--net", *tried.split()], capture_output=True, check=False).returncode:
+    command = "tc qdisc add dev lo root netem delay 1ms"
+    if subprocess.run(["unshare", "--net", *command.split()], capture_output=True, check=False).returncode:
         pytest.skip("this kernel has no netem")
 
 
 @contextlib.contextmanager
 def datagrams(source: Pod, target: Pod, version: int, ports: tuple[int, int]) -> Iterator[list[socket.socket]]:
-    """A sender and its receiver. Port 0 is any."""
+    """Yield a connected UDP sender and its receiver. Port 0 selects a free port."""
     with source.socket(socket.SOCK_DGRAM, version) as sender, target.socket(socket.SOCK_DGRAM, version) as receiver:
         sender.bind((address(source.number, version), ports[0]))
         receiver.bind((address(target.number, version), ports[1]))
@@ -52,6 +53,7 @@ def datagrams(source: Pod, target: Pod, version: int, ports: tuple[int, int]) ->
 
 
 def comes(receiver: socket.socket, within: float = _LOST_S) -> bool:
+    """Return whether data arrives at the socket in time."""
     return bool(select.select([receiver], [], [], within)[0])
 
 
@@ -65,6 +67,7 @@ def _arrives(source: Pod, target: Pod, version: int, ports: tuple[int, int], wit
 
 
 def passes(source: Pod, target: Pod, version: int = 4, ports: tuple[int, int] = (0, 0)) -> bool:
+    """Return whether a UDP packet from one pod reaches the other."""
     return _arrives(source, target, version, ports, PATIENCE_S / 6)
 
 
@@ -73,7 +76,7 @@ def is_lost(source: Pod, target: Pod, version: int = 4, ports: tuple[int, int] =
 
 
 def takes(source: Pod, target: Pod) -> float:
-    """Seconds for one packet."""
+    """Return the seconds that one packet takes from one pod to the other."""
     with datagrams(source, target, 4, (0, 0)) as (sender, receiver):
         begun = time.monotonic()
         sender.send(b".")
@@ -83,7 +86,7 @@ def takes(source: Pod, target: Pod) -> float:
 
 @contextlib.contextmanager
 def connection(source: Pod, target: Pod, version: int = 4, port: int = 0) -> Iterator[list[socket.socket]]:
-    """Both ends of an open TCP connection."""
+    """Yield both ends of an open TCP connection."""
     with target.socket(socket.SOCK_STREAM, version) as server, source.socket(socket.SOCK_STREAM, version) as client:
         server.bind((address(target.number, version), port))
         server.listen()

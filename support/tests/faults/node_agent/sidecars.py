@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from support.tests.faults.node_agent.lab import Node, Pod, address, until
 
 ENVOY = Path(sysconfig.get_path("purelib"), "envoy/_bin/envoy")
-SERVICE = "198.51.100.1"  # before the peer. It has no route: only the proxy knows it
+SERVICE = "198.51.100.1"  # the peer's Service address, which only the proxy can route
 PORT = 5432
 _TYPE = "type.googleapis.com/envoy.extensions.filters."
 
@@ -22,7 +22,7 @@ class Mesh(NamedTuple):
     outbound: int
     inbound: int
     tunnel: int  # the port at which the proxy reaches the peer
-    exempt: str  # what nft knows the proxy's own packets by
+    exempt: str  # the nft match for the proxy's own packets
     user: int = 0
     group: int = 0
     mark: int = 0
@@ -36,7 +36,7 @@ MESHES = {
 
 
 def redirect(pod: Pod, mesh: Mesh) -> None:
-    """All TCP, but for the port of the kubelet's probe."""
+    """Redirect all of the pod's TCP traffic to its proxy, except for the port of the kubelet's probe."""
     pod.run(f"""nft -f - << END
         table inet mesh
         flush table inet mesh
@@ -55,11 +55,14 @@ def redirect(pod: Pod, mesh: Mesh) -> None:
 
 
 def meshed(node: Node, number: int, mesh: Mesh, peer: Pod, via_gateway: Pod, gateway: Pod) -> Pod:
-    """Its proxy reaches `peer`, also as SERVICE, at the tunnel's port; and `via_gateway` only through `gateway`."""
+    """Start a pod with an Envoy sidecar.
+
+    It routes `peer` and `SERVICE` to the peer's tunnel port, and `via_gateway` only through `gateway`.
+    """
     routes = {SERVICE: (peer, mesh.tunnel), address(peer.number): (peer, mesh.tunnel)}
     routes[address(via_gateway.number)] = (gateway, PORT)
     settings = node.folder / f"envoy-{number}.json"
-    settings.write_text(json.dumps(_settings(mesh, routes)))
+    settings.write_text(json.dumps(_envoy_config(mesh, routes)))
     caps = "+dac_read_search,+net_admin"  # to be started from root's home, and to set a mark
     user = f"setpriv --reuid {mesh.user} --regid {mesh.group} --clear-groups --inh-caps {caps} --ambient-caps {caps}"
     envoy = f'{ENVOY} --config-yaml "$(cat {settings})" --concurrency 1 --disable-hot-restart --log-level error'
@@ -75,8 +78,8 @@ def meshed(node: Node, number: int, mesh: Mesh, peer: Pod, via_gateway: Pod, gat
     return pod
 
 
-def _settings(mesh: Mesh, routes: dict[str, tuple[Pod, int]]) -> dict[str, Any]:
-    def at(host: str, port: int) -> dict[str, Any]:
+def _envoy_config(mesh: Mesh, routes: dict[str, tuple[Pod, int]]) -> dict[str, Any]:
+    def socket_address(host: str, port: int) -> dict[str, Any]:
         return {"address": {"socket_address": {"address": host, "port_value": port}}}
 
     def chain(cluster: str) -> dict[str, Any]:
@@ -86,8 +89,8 @@ def _settings(mesh: Mesh, routes: dict[str, tuple[Pod, int]]) -> dict[str, Any]:
     def listener(port: int, hosts: list[str]) -> dict[str, Any]:
         original = {"name": "original", "typed_config": {"@type": f"{_TYPE}listener.original_dst.v3.OriginalDst"}}
         matches = {host: {"prefix_ranges": [{"address_prefix": host, "prefix_len": 32}]} for host in hosts}
-        return at("0.0.0.0", port) | {
-            "additional_addresses": [at("::", port)],
+        return socket_address("0.0.0.0", port) | {
+            "additional_addresses": [socket_address("::", port)],
             "listener_filters": [original],
             "filter_chains": [chain(host) | {"filter_chain_match": match} for host, match in matches.items()],
             "default_filter_chain": chain("original"),
@@ -97,7 +100,7 @@ def _settings(mesh: Mesh, routes: dict[str, tuple[Pod, int]]) -> dict[str, Any]:
     common = {"connect_timeout": "60s", "upstream_bind_config": {"socket_options": [mark]}}
     clusters = [common | {"name": "original", "type": "ORIGINAL_DST", "lb_policy": "CLUSTER_PROVIDED"}]
     for host, (pod, port) in routes.items():
-        endpoints = [{"lb_endpoints": [{"endpoint": at(address(pod.number), port)}]}]
+        endpoints = [{"lb_endpoints": [{"endpoint": socket_address(address(pod.number), port)}]}]
         clusters.append(common | {"name": host, "load_assignment": {"cluster_name": host, "endpoints": endpoints}})
     listeners = [listener(mesh.outbound, list(routes)), listener(mesh.inbound, [])]
     return {"static_resources": {"listeners": listeners, "clusters": clusters}}
@@ -113,7 +116,7 @@ def listening(pod: Pod, port: int) -> Iterator[socket.socket]:
 
 @contextlib.contextmanager
 def proxied(source: Pod, host: str, server: socket.socket) -> Iterator[list[socket.socket]]:
-    """Both ends of a connection to `host`, which the proxy has brought to `server`."""
+    """Yield both ends of a connection to `host`, which the proxy has routed to `server`."""
     with source.socket(socket.SOCK_STREAM) as client:
         client.connect((host, PORT))
         with server.accept()[0] as accepted:

@@ -33,7 +33,7 @@ def own_cgroup(node: Node) -> Path:
     return own
 
 
-def test_it_finds_a_pod_from_a_cgroup_namespace_of_its_own(node: Node, pods: Pods, own_cgroup: Path) -> None:
+def test_the_agent_finds_a_pod_from_its_own_cgroup_namespace(node: Node, pods: Pods, own_cgroup: Path) -> None:
     node.begin(cut(pods.victim, both_ways(1)))
     assert (own_cgroup / "cgroup.procs").read_text()
     assert is_lost(pods.victim, pods.peer)
@@ -58,7 +58,7 @@ def test_a_volume_larger_than_its_memory_is_filled(node: Node, own_cgroup: Path)
     assert "oom_kill 0" in (own_cgroup / "memory.events").read_text()
 
 
-def test_a_container_that_is_throttled_is_frozen_and_goes_on(node: Node, own_cgroup: Path) -> None:
+def test_a_throttled_container_is_frozen_and_resumed(node: Node, own_cgroup: Path) -> None:
     pod = node.pod("sh", "-c", "echo; while :; do :; done")
     (pod.cgroup.parent / "cpu.max").write_text("10000 100000")
     until(lambda: "nr_throttled 0" not in (pod.cgroup.parent / "cpu.stat").read_text(), "It must be throttled")
@@ -79,7 +79,7 @@ def test_a_frozen_container_ends_by_cgroup_kill_as_runc_does_it(node: Node) -> N
 
 
 @needs_yama
-def test_yama_lets_it_hold_a_process_that_is_not_its_child(node: Node) -> None:
+def test_yama_lets_the_agent_freeze_a_process_that_is_not_its_child(node: Node) -> None:
     if PTRACE_SCOPE.read_text().strip() not in ("1", "2"):
         pytest.skip("Yama does not restrict ptrace to children here")
     assert "all 6 threads" in node.begin(frozen(server(node)))

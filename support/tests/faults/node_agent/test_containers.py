@@ -71,7 +71,7 @@ def is_full(pod: Pod) -> bool:
     return False
 
 
-def test_every_thread_of_one_container_stands_still_and_loses_neither_input_nor_a_signal(node: Node) -> None:
+def test_a_freeze_stops_every_thread_and_loses_neither_input_nor_signals(node: Node) -> None:
     pod, neighbour = server(node), node.pod()
     said, heard = pod.runtime.stdin, pod.runtime.stdout
     fault, node.really_execs = frozen(pod), True
@@ -96,7 +96,7 @@ def test_a_frozen_container_can_be_killed_and_its_runtime_learns_of_it(node: Nod
     node.end(fault)
 
 
-def test_a_container_that_is_held_already_is_skipped_and_stays_held(node: Node) -> None:
+def test_an_already_frozen_container_is_skipped_and_stays_frozen(node: Node) -> None:
     node.begin(frozen(pod := node.pod()))
     with pytest.raises(Skipped, match="a debugger is attached"):
         node.arm(frozen(pod))
@@ -121,7 +121,7 @@ def test_a_full_ext4_volume_has_no_reserve_for_root_and_no_new_file(node: Node) 
     fault = filled(pod)
     assert "bytes are free" in node.begin(fault)
     assert is_full(pod)
-    assert sorted(one.name for one in volume(pod).iterdir()) == ["lost+found", "old"]
+    assert sorted(entry.name for entry in volume(pod).iterdir()) == ["lost+found", "old"]
     node.end(fault)
     assert not is_full(pod)
     assert (volume(pod) / "old").read_text() == "kept\n"
@@ -133,14 +133,14 @@ DISK = "mount -t tmpfs -o size=4m disk /mnt"
 @pytest.mark.parametrize(
     ("mount", "claimed", "why"),
     [
-        (DISK, 3, f"no size of its own .{4 * MIB} bytes where {3 * MIB} are claimed"),
-        (DISK, 5, "no size of its own"),
+        (DISK, 3, f"not have the size of its PVC .{4 * MIB} bytes where {3 * MIB} are claimed"),
+        (DISK, 5, "not have the size of its PVC"),
         (f"{DISK}; mkdir /mnt/pvc-1; mount --bind /mnt/pvc-1 /mnt", 4, "only the directory /pvc-1 "),
         (f"{DISK}; mkdir /mnt/theirs; mount --bind /mnt/theirs /srv", 4, "same file system as /srv"),
     ],
     ids=["larger", "smaller", "a directory", "shared"],
 )
-def test_a_volume_that_is_not_its_claims_alone_is_refused(node: Node, mount: str, claimed: int, why: str) -> None:
+def test_a_volume_on_a_shared_file_system_is_refused(node: Node, mount: str, claimed: int, why: str) -> None:
     pod = with_volume(node, mount, f"{claimed}Mi")
     with pytest.raises(Skipped, match=why):
         node.arm(filled(pod))
@@ -175,7 +175,7 @@ def test_arming_changes_nothing_and_a_killed_agent_leaves_nothing(node: Node, ma
         node.end(fault)
 
 
-def test_the_timer_ends_it_and_it_cannot_begin_again(node: Node, made: Made) -> None:
+def test_the_timer_ends_the_fault_and_it_cannot_begin_again(node: Node, made: Made) -> None:
     fault, holds = made
     fault.seconds = 0.7
     agent, begun = node.arm(fault), time.monotonic()
@@ -186,7 +186,7 @@ def test_the_timer_ends_it_and_it_cannot_begin_again(node: Node, made: Made) -> 
     node.end(fault)
 
 
-def test_the_deletion_of_its_job_ends_what_the_kernel_would_leave(node: Node, pods: Pods) -> None:
+def test_deleting_the_job_removes_what_the_kernel_would_leave(node: Node, pods: Pods) -> None:
     node.changed = {"_OWNER = 2": "_OWNER = 0"}
     node.begin(fault := PodsCutOff(HANDS, "shop", [pods.victim.name], LONG_S, "cut off", both_ways(1)))
     node.delete("jobs", fault.remedies()[0].name, "holdfast")
@@ -202,6 +202,6 @@ def test_an_agent_that_was_told_to_end_begins_nothing(node: Node) -> None:
     assert pod.states() != ["t"]
 
 
-def test_an_agent_that_is_never_told_to_begin_leaves(node: Node) -> None:
+def test_an_agent_exits_if_it_never_receives_begin(node: Node) -> None:
     node.changed = {"PATIENCE_S = 120.0": "PATIENCE_S = 0.2"}
     assert node.arm(frozen(node.pod())).process.wait(PATIENCE_S) == 0

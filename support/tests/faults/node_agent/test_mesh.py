@@ -18,7 +18,7 @@ from support.tests.faults.node_agent.packets import VERSIONS, Pods, both, comes,
 from support.tests.faults.node_agent.sidecars import ENVOY, MESHES, PORT, SERVICE, listening, meshed, proxied, redirect
 
 pytestmark = pytest.mark.skipif(not (ENVOY.exists() and shutil.which("nft")), reason="needs nft and Envoy")
-PAST = "no longer answers it past its mesh's proxy"
+PAST = "is no longer reachable (bypassing the mesh's proxy)"
 In = Callable[[str], Pod]
 
 
@@ -38,7 +38,7 @@ def cut_from(pod: Pod, other: Pod, version: int = 4) -> PodsCutOff:
 
 
 @pytest.mark.parametrize("mesh", MESHES)
-def test_a_partition_is_proved_and_holds_the_proxys_open_connection_to_a_service(
+def test_a_partition_is_proved_and_blocks_the_proxys_open_connection(
     node: Node, pods: Pods, pod_in: In, mesh: str
 ) -> None:
     pod = pod_in(mesh)
@@ -62,7 +62,7 @@ def test_a_partition_is_proved_over_ipv6(node: Node, pods: Pods, pod_in: In) -> 
     assert PAST in node.begin(cut_from(pod_in("istio"), pods.peer, 6))
 
 
-def test_a_cut_from_all_holds_what_comes_in_through_the_proxy_but_for_the_spared(
+def test_full_isolation_blocks_proxied_inbound_traffic_except_from_exempt_addresses(
     node: Node, pods: Pods, pod_in: In
 ) -> None:
     pod = pod_in("istio")
@@ -75,45 +75,47 @@ def test_a_cut_from_all_holds_what_comes_in_through_the_proxy_but_for_the_spared
 
 
 @pytest.mark.parametrize("mesh", MESHES)
-def test_a_silent_name_service_is_proved(node: Node, pods: Pods, pod_in: In, mesh: str) -> None:
+def test_a_dns_outage_is_proved(node: Node, pods: Pods, pod_in: In, mesh: str) -> None:
     proof = node.begin(cut(pod_in(mesh), [{"way": "in", "share": 1, "other_ports": [53]}], witnesses=[DNS]))
     assert proof.endswith(f":53 {PAST}")
     assert is_lost(pods.name_server, pod_in(mesh), ports=(53, 0))
 
 
-def test_the_proof_tells_of_a_dns_proxy_in_the_pod(node: Node, pod_in: In) -> None:
+def test_the_proof_mentions_a_dns_proxy_in_the_pod(node: Node, pod_in: In) -> None:
     with listening(pod := pod_in("istio"), 15053):
         proof = node.begin(cut(pod, [{"way": "in", "share": 1, "other_ports": [53]}], witnesses=[DNS]))
     assert proof.endswith("still answers for the names that it knows")
 
 
-def test_a_loss_is_proved(node: Node, pod_in: In) -> None:
+def test_packet_loss_is_proved(node: Node, pod_in: In) -> None:
     assert "nftables has dropped" in node.begin(cut(pod_in("istio"), [{"way": "in", "share": 0.9}]))
 
 
 @pytest.mark.parametrize("mesh", MESHES)
-def test_a_delay_is_proved_and_meets_what_the_proxy_sends(node: Node, pods: Pods, pod_in: In, mesh: str) -> None:
+def test_a_delay_is_proved_and_affects_the_proxys_traffic(node: Node, pods: Pods, pod_in: In, mesh: str) -> None:
     needs_netem()
     pod = pod_in(mesh)
     with listening(pods.peer, MESHES[mesh].tunnel) as server, proxied(pod, SERVICE, server) as (near, far):
-        assert "past its mesh's proxy takes" in node.begin(PacketsDelayed(HANDS, "shop", [pod.name], LONG_S, 1.0))
+        assert "(bypassing the mesh's proxy) takes" in node.begin(
+            PacketsDelayed(HANDS, "shop", [pod.name], LONG_S, 1.0)
+        )
         near.send(b".")
         assert not comes(far)
         assert comes(far, PATIENCE_S)
 
 
-def test_a_cut_that_the_proxy_goes_round_is_not_proved(node: Node, pods: Pods, pod_in: In) -> None:
+def test_a_partition_that_the_proxy_bypasses_is_not_proved(node: Node, pods: Pods, pod_in: In) -> None:
     pod = pod_in("istio")
     node.arm(fault := cut_from(pod, pods.client))
     fault.inject(node.as_cluster())
     with listening(pods.victim, PORT) as gateway, proxied(pod, address(pods.client.number), gateway) as (near, far):
         near.send(b"ok")
         assert far.recv(2) == b"ok"
-        with pytest.raises(FaultFailed, match="may reach them through a gateway: let it go there directly"):
+        with pytest.raises(FaultFailed, match="may reach them through a gateway: route that traffic directly"):
             fault.verify_injected(node.as_cluster(), 0.1)
 
 
-def test_nor_is_it_where_the_proxy_goes_round_only_to_the_service(node: Node, pods: Pods, pod_in: In) -> None:
+def test_a_partition_is_not_proved_if_only_service_traffic_bypasses_it(node: Node, pods: Pods, pod_in: In) -> None:
     """Istio routes by Service, and passes a connection to a pod's address on as it is."""
     service = address(pods.client.number)
     spec = {"clusterIP": service, "ports": [{"port": PORT}]}
@@ -127,20 +129,18 @@ def test_nor_is_it_where_the_proxy_goes_round_only_to_the_service(node: Node, po
 
 
 @pytest.mark.parametrize(("mesh", "told"), [("linkerd", "Linkerd .* port 4143"), ("ambient", "Istio .* port 15008")])
-def test_a_cut_of_one_port_is_skipped_where_a_tunnel_would_pass_it(
-    node: Node, pod_in: In, mesh: str, told: str
-) -> None:
-    with pytest.raises(Skipped, match=f"{told}.*: cut it off from a whole workload"):
+def test_blocking_one_port_is_skipped_if_a_tunnel_would_bypass_it(node: Node, pod_in: In, mesh: str, told: str) -> None:
+    with pytest.raises(Skipped, match=f"{told}.*: cut the pod off from a whole workload"):
         node.arm(cut(pod_in(mesh), [{"way": "out", "share": 1, "other_ports": [PORT]}], witnesses=[]))
 
 
 @pytest.mark.parametrize("mesh", ["linkerd", "ambient"])
-def test_but_one_port_of_an_address_outside_the_mesh_is_cut(node: Node, pods: Pods, pod_in: In, mesh: str) -> None:
+def test_one_port_of_an_address_outside_the_mesh_can_be_blocked(node: Node, pods: Pods, pod_in: In, mesh: str) -> None:
     rules = both_ways(1, addresses=both(pods.victim), other_ports=[PORT])
     assert PAST in node.begin(cut(pod_in(mesh), rules, witnesses=[(address(pods.victim.number), PORT)]))
 
 
-def test_a_proxy_that_cannot_be_passed_skips_it_with_the_remedy(node: Node, pods: Pods) -> None:
+def test_the_fault_is_skipped_with_a_remedy_if_the_proxy_intercepts_everything(node: Node, pods: Pods) -> None:
     pod, mesh = node.pod(number=40), MESHES["istio"]._replace(exempt="meta mark 7")
     with listening(pod, mesh.outbound):
         redirect(pod, mesh)

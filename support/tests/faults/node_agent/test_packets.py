@@ -36,7 +36,7 @@ def test_a_partition_cuts_these_addresses_both_ways_and_open_connections_too(
     other = address(peer.number, version)
     fault = cut(victim, both_ways(1, addresses=[other]), witnesses=[(other, 1)])
     with connection(victim, peer, version) as (near, far):
-        assert f"{other}{']' * (version == 6)}:1 no longer answers it" in node.begin(fault)
+        assert f"{other}{']' * (version == 6)}:1 is no longer reachable" in node.begin(fault)
         near.send(b"out")
         far.send(b"in")
         assert (comes(far), comes(near)) == (False, False)
@@ -51,7 +51,7 @@ def test_a_partition_cuts_these_addresses_both_ways_and_open_connections_too(
         assert (far.recv(9), near.recv(9)) == (b"out", b"in"), "nothing has reset the connection"
 
 
-def test_a_cut_from_all_spares_named_addresses_the_probes_of_the_kubelet_and_loopback(node: Node, pods: Pods) -> None:
+def test_full_isolation_exempts_named_addresses_kubelet_probes_and_loopback(node: Node, pods: Pods) -> None:
     victim, peer, client = pods[:3]
     victim.run("ip neigh flush all")  # so that the spared ones must be found anew
     node.begin(cut(victim, [*both_ways(0, addresses=both(client)), *both_ways(1)]))
@@ -74,10 +74,10 @@ def test_a_pod_without_any_network_fails_its_probes_and_its_node_is_untouched(no
     assert passes(pods.peer, node.itself)
 
 
-def test_a_silent_name_service_gets_the_queries_and_only_its_answers_are_lost(node: Node, pods: Pods) -> None:
+def test_a_dns_outage_drops_only_the_responses(node: Node, pods: Pods) -> None:
     victim, server = pods.victim, pods.name_server
     proof = node.begin(cut(victim, [{"way": "in", "share": 1, "other_ports": [53]}], witnesses=[DNS]))
-    assert f"{address(server.number)}:53 no longer answers it" in proof
+    assert f"{address(server.number)}:53 is no longer reachable" in proof
     for version in VERSIONS:
         assert passes(victim, server, version, (0, 53))
         assert is_lost(server, victim, version, (53, 0))
@@ -97,7 +97,7 @@ def test_a_share_of_the_packets_is_lost(node: Node, pods: Pods, share: float) ->
             while comes(receiver, 0.2 if number == sent else 0):
                 came += len(receiver.recv(1))
     assert 1 - came / sent == pytest.approx(share, abs=6 * (share * (1 - share) / sent) ** 0.5)
-    dropped, seen = (int(one) for one in fault.verify_injected(node.as_cluster(), 9).split() if one.isdigit())
+    dropped, seen = (int(word) for word in fault.verify_injected(node.as_cluster(), 9).split() if word.isdigit())
     assert (dropped, seen) == (pytest.approx(sent - came, abs=20), pytest.approx(sent, abs=20))
 
 
@@ -108,12 +108,12 @@ def test_hundreds_of_addresses_fit_into_one_transaction(node: Node, pods: Pods) 
     assert passes(pods.victim, pods.peer, 6)
 
 
-def test_there_is_no_proof_while_the_witness_answers(node: Node, pods: Pods) -> None:
+def test_there_is_no_proof_while_the_test_endpoint_responds(node: Node, pods: Pods) -> None:
     fault = cut(pods.victim, both_ways(1, addresses=both(pods.peer)), witnesses=[API])
     node.arm(fault)
     fault.inject(node.as_cluster())
     assert is_lost(pods.victim, pods.peer)
-    with raises_explained(FaultFailed, headline="its effect", observation=":443 still answers it"):
+    with raises_explained(FaultFailed, headline="its effect", observation=":443 is still reachable"):
         fault.verify_injected(node.as_cluster(), 0.1)
 
 
@@ -156,7 +156,7 @@ def fastest(source: Pod, target: Pod) -> float:
     return min(takes(source, target) for _ in range(5))
 
 
-def test_packets_leave_late_and_come_in_on_time(node: Node, pods: Pods, record_property: Any) -> None:
+def test_only_outgoing_packets_are_delayed(node: Node, pods: Pods, record_property: Any) -> None:
     fault = delay(pods)
     record_property("proof", proof := node.begin(fault))
     record_property("seconds", late := fastest(pods.victim, pods.peer))

@@ -24,7 +24,10 @@ from support.tests.faults.node_agent.lab import LONG_S, PATIENCE_S, unpack, unti
 pytestmark = pytest.mark.process
 
 JOB = ArmedJob("uncordon", "run", Source())
-QUICKLY = {"_CALL_S, _LOOK_S = 5.0, 1.0": "_CALL_S, _LOOK_S = 60.0, 0.02", "LINGER_S = 15.0": "LINGER_S = 0.0"}
+QUICKLY = {
+    "_REQUEST_TIMEOUT_S, _POLL_INTERVAL_S = 5.0, 1.0": "_REQUEST_TIMEOUT_S, _POLL_INTERVAL_S = 60.0, 0.02",
+    "LINGER_S = 15.0": "LINGER_S = 0.0",
+}
 
 
 @dataclass
@@ -106,7 +109,7 @@ def start(api: Api, tmp_path: Path) -> Iterator[Start]:
         yield begin
 
 
-def test_the_time_counts_from_the_cordon_and_then_it_is_lifted(api: Api, start: Start) -> None:
+def test_the_node_is_uncordoned_when_the_cordon_expires(api: Api, start: Start) -> None:
     job = start(0.01)
     api.await_looks()
     api.cordon(JOB.name)
@@ -114,7 +117,7 @@ def test_the_time_counts_from_the_cordon_and_then_it_is_lifted(api: Api, start: 
     assert (api.cordoned, api.by) == (False, None)
 
 
-def test_its_deletion_lifts_the_cordon_also_when_the_api_server_is_away_at_first(api: Api, start: Start) -> None:
+def test_deleting_the_job_uncordons_even_if_the_api_server_is_down_at_first(api: Api, start: Start) -> None:
     job = start()
     api.cordon(JOB.name)
     api.await_looks()
@@ -138,7 +141,7 @@ def test_the_cordon_of_somebody_else_stays(api: Api, start: Start, by: str | Non
     assert (api.cordoned, api.patches) == (True, 0)
 
 
-def test_a_cordon_that_changes_hands_between_look_and_patch_stays(api: Api, start: Start) -> None:
+def test_a_cordon_taken_over_between_read_and_patch_stays(api: Api, start: Start) -> None:
     job = start(0.01)
     api.before_patch = lambda: api.cordon(None)
     api.cordon(JOB.name)
@@ -146,7 +149,7 @@ def test_a_cordon_that_changes_hands_between_look_and_patch_stays(api: Api, star
     assert (api.cordoned, api.patches) == (True, 0)
 
 
-def test_it_leaves_when_the_run_has_lifted_the_cordon(api: Api, start: Start) -> None:
+def test_the_job_exits_when_the_run_has_uncordoned_the_node(api: Api, start: Start) -> None:
     job = start()
     api.cordon(JOB.name)
     api.await_looks()
@@ -154,7 +157,7 @@ def test_it_leaves_when_the_run_has_lifted_the_cordon(api: Api, start: Start) ->
     assert (job.wait(PATIENCE_S), api.patches) == (0, 0)
 
 
-def test_it_leaves_when_the_node_is_gone(api: Api, start: Start) -> None:
+def test_the_job_exits_when_the_node_is_gone(api: Api, start: Start) -> None:
     job = start()
     api.await_looks()
     api.refusing = {"GET": 404}
@@ -162,11 +165,11 @@ def test_it_leaves_when_the_node_is_gone(api: Api, start: Start) -> None:
     assert job.wait(PATIENCE_S) == 0
 
 
-def test_it_is_not_armed_without_the_right_to_patch(api: Api, start: Start) -> None:
+def test_the_job_is_not_armed_without_permission_to_patch(api: Api, start: Start) -> None:
     api.refusing = {"PATCH": 403}
     assert start(says="impossible: its Job cannot patch the node (HTTP Error 403").wait(PATIENCE_S) == 1
 
 
-def test_its_token_goes_to_no_server_of_another_authority(api: Api, start: Start) -> None:
+def test_the_token_is_not_sent_to_a_server_with_an_untrusted_certificate(api: Api, start: Start) -> None:
     start(says="impossible: ", trusts=False)
     assert api.looks == 0

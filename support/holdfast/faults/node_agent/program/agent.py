@@ -1,9 +1,9 @@
-"""The node agent: makes one fault in some pods of its node when it is told to, and ends it by its own timer.
+"""The node agent: injects one fault into pods on its node on request, and ends it by its own timer.
 
-    agent PLAN    prepares, logs "armed" or "impossible: REASON", and waits
-    agent ask WORD    says begin, proof or end to the waiting one, and prints its answer
+    agent PLAN           prepares the fault, logs "armed" or "impossible: REASON", and waits
+    agent ask REQUEST    sends begin, proof or end to the waiting agent, and prints its response
 
-It listens on no port: only who may exec into its pod can speak to it, and the targets are fixed in its Job.
+It listens on no port, so controlling it requires exec into its pod. Its targets are fixed in its Job.
 """
 
 from __future__ import annotations
@@ -20,82 +20,102 @@ from pathlib import Path
 from typing import Any, Protocol
 
 ARMED, IMPOSSIBLE = "armed", "impossible: "  # lines of the log
-PATIENCE_S = 120.0  # for which it waits to be told to begin
-LINGER_S = 15.0  # for which it still answers after its timer has ended the fault
+PATIENCE_S = 120.0  # how long it waits for "begin"
+LINGER_S = 15.0  # how long it still responds after its timer has ended the fault
 _HOME = Path(os.environ.get("AGENT_HOME", "/run/agent"))
 _TICK_S = 0.05
 
 
 class Effect(Protocol):
-    """What is done to one pod."""
+    """A fault in one pod. If it has a method `tend`, the agent calls that periodically."""
 
     def prepare(self) -> None:
-        """Changes nothing. Raises Impossible."""
+        """Check that the fault can work, without affecting the pod. Raise Impossible if it cannot."""
 
-    def begin(self) -> None: ...
+    def begin(self) -> None:
+        """Inject the fault."""
 
     def proof(self) -> str:
-        """What shows that it is in effect; empty while nothing does. An attribute `doubt` may then say why."""
+        """Return evidence that the fault is in effect, or "" if there is none. An attribute `doubt` may say
+        why not.
+        """
 
     def end(self) -> None:
-        """Idempotent, and right also in a new process that has not begun it."""
+        """End the fault. This must be idempotent, and must also work after a restart of the agent."""
 
-    def is_over(self) -> bool: ...
+    def is_over(self) -> bool:
+        """Return whether the fault no longer affects the pod."""
 
 
 class Agent:
-    """The effects of one plan, by pod, and when they end."""
+    """Starts, proves and ends a fault in several pods, and enforces its duration."""
 
     def __init__(self, effects: Mapping[str, Effect], seconds: float) -> None:
-        self._effects, self._seconds = effects, seconds
-        self._ends, self._leaves = float("inf"), time.monotonic() + PATIENCE_S
+        self._effects = effects
+        self._seconds = seconds
+        self._expires_at = float("inf")
+        self._exits_at = time.monotonic() + PATIENCE_S
         self._ended = False
 
-    def serve(self, listening: socket.socket) -> None:
-        """One thread does all: only the one that has attached to a process can let it go."""
-        listening.settimeout(_TICK_S)
-        while time.monotonic() < self._leaves:
-            if time.monotonic() >= self._ends:
+    def serve(self, listener: socket.socket) -> None:
+        """Handle requests until it is time to exit, and end the fault when it expires.
+
+        This is single-threaded, because only the thread that has attached with ptrace can detach.
+        """
+        listener.settimeout(_TICK_S)
+        while time.monotonic() < self._exits_at:
+            if time.monotonic() >= self._expires_at:
                 self.end()
             for effect in self._effects.values():
-                getattr(effect, "tend", tuple)()
-            with contextlib.suppress(TimeoutError, ConnectionError), listening.accept()[0] as line:
-                line.settimeout(1.0)
-                line.sendall(json.dumps(self._answer(line.recv(16).decode())).encode())
+                if hasattr(effect, "tend"):
+                    effect.tend()
+            with contextlib.suppress(TimeoutError, ConnectionError), listener.accept()[0] as connection:
+                connection.settimeout(1.0)
+                response = self._handle_request(connection.recv(16).decode())
+                connection.sendall(json.dumps(response).encode())
 
-    def _answer(self, word: str) -> dict[str, Any]:
-        if word == "end":
+    def _handle_request(self, request: str) -> dict[str, Any]:
+        """Carry out a "begin", "proof" or "end" request, and return the response."""
+        if request == "end":
             self.end()
-            return {"left": [pod for pod, one in self._effects.items() if not one.is_over()]}
+            return {"left": [pod for pod, effect in self._effects.items() if not effect.is_over()]}
         if self._ended:
             return {"error": "the fault is over already"}
         try:
-            if word == "begin":
+            if request == "begin":
                 self._begin()
                 return {}
-            proofs = {pod: one.proof() for pod, one in self._effects.items()}
-            return {"proofs": proofs, "doubts": {pod: getattr(one, "doubt", "") for pod, one in self._effects.items()}}
+            proofs = {pod: effect.proof() for pod, effect in self._effects.items()}
+            return {
+                "proofs": proofs,
+                "doubts": {pod: getattr(effect, "doubt", "") for pod, effect in self._effects.items()},
+            }
         except OSError as error:
             self.end()
             return {"error": str(error)}
 
     def _begin(self) -> None:
-        """The end is set first."""
-        if self._ends == float("inf"):
-            self._ends = time.monotonic() + self._seconds
-            self._leaves = self._ends + LINGER_S
+        """Set the expiry timer, and then inject the fault in every pod. A second call does nothing."""
+        if self._expires_at == float("inf"):
+            self._expires_at = time.monotonic() + self._seconds
+            self._exits_at = self._expires_at + LINGER_S
             for effect in self._effects.values():
                 effect.begin()
 
     def end(self) -> None:
+        """End the fault in every pod, even if that fails in some."""
         self._ended = True
-        with contextlib.ExitStack() as each:  # also after one has failed
+        with contextlib.ExitStack() as stack:
             for effect in self._effects.values():
-                each.callback(effect.end)
+                stack.callback(effect.end)
 
 
 def run(plan: Mapping[str, Any]) -> None:
-    """After a restart of its container it only removes what the kernel has not: netem, a table before Linux 5.12."""
+    """Prepare the planned fault, serve requests, and end the fault on exit.
+
+    After a container restart, only remove what the kernel has left: a netem qdisc, or an nftables table before Linux
+    5.12.
+    """
     from holdfast.faults.node_agent.program import container, kernel, network  # here: `ask` must start quickly
 
     kinds: Mapping[str, Callable[[str, Mapping[str, Any]], Effect]] = {
@@ -104,36 +124,38 @@ def run(plan: Mapping[str, Any]) -> None:
         "freeze": container.Freezing,
         "fill": container.Filling,
     }
-    address, effects = _HOME / "socket", dict[str, Effect]()
+    address = _HOME / "socket"
+    effects: dict[str, Effect] = {}
     restarted = address.exists()
-    for pod, own in plan["pods"].items():
+    for pod, pod_plan in plan["pods"].items():
         try:
-            effects[pod] = kinds[plan["effect"]](plan["name"], own)
+            effects[pod] = kinds[plan["effect"]](plan["name"], pod_plan)
             if not restarted:
                 effects[pod].prepare()
         except (kernel.Impossible, OSError) as error:
             if not restarted:
-                _say(f"{IMPOSSIBLE}{pod}: {error}")
+                _print(f"{IMPOSSIBLE}{pod}: {error}")
                 time.sleep(LINGER_S)  # for its log to be read
                 return
     agent = Agent(effects, plan["seconds"])
     try:
         if not restarted:
-            with socket.create_server(str(address), family=socket.AF_UNIX) as listening:
-                _say(ARMED)
-                agent.serve(listening)
+            with socket.create_server(str(address), family=socket.AF_UNIX) as listener:
+                _print(ARMED)
+                agent.serve(listener)
     finally:
         agent.end()
 
 
-def ask(word: str) -> None:
-    with socket.socket(socket.AF_UNIX) as line:
-        line.connect(str(_HOME / "socket"))
-        line.sendall(word.encode())
-        _say(line.makefile().read())
+def ask(request: str) -> None:
+    """Send a request to the running agent over its Unix socket, and print the response."""
+    with socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(str(_HOME / "socket"))
+        connection.sendall(request.encode())
+        _print(connection.makefile().read())
 
 
-def _say(line: str) -> None:
+def _print(line: str) -> None:
     os.write(1, f"{line}\n".encode())
 
 

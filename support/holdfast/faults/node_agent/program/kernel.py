@@ -13,7 +13,7 @@ from pathlib import Path
 LIBC = ctypes.CDLL(None, use_errno=True)
 PROC = Path("/proc")
 REQUEST, ACK, EXCL, CREATE, APPEND, DUMP = 0x1, 0x4, 0x200, 0x400, 0x800, 0x300  # flags of a netlink message
-_ERROR, _DONE = 2, 3  # its types
+_ERROR, _DONE = 2, 3  # types of netlink messages
 _NESTED = 0x8000
 _NEWNET = 0x40000000
 _CAP_ACK, _SOL_NETLINK, _SNDBUFFORCE, _RCVBUFFORCE = 10, 270, 32, 33
@@ -21,11 +21,11 @@ _BUFFER = 8 << 20  # bytes: a transaction is one datagram, with a few rules for 
 
 
 class Impossible(Exception):
-    """This fault cannot be made on this node or pod; nothing was changed. The text is the reason."""
+    """The fault cannot be injected on this node or pod, for the reason in the message. Nothing was changed."""
 
 
 def read(pid: int | str, name: str) -> str:
-    """A file of a process; empty when that has ended."""
+    """Return the content of /proc/<pid>/<name>, or "" if the process has exited."""
     try:
         return (PROC / str(pid) / name).read_text(errors="replace")
     except OSError:
@@ -33,61 +33,72 @@ def read(pid: int | str, name: str) -> str:
 
 
 def state(pid: int | str) -> str:
-    """The letter that ps shows; X when it is gone."""
+    """Return the process state as the letter that `ps` shows, or "X" if the process is gone."""
     return (read(pid, "stat").rpartition(") ")[2] or "X")[0]
 
 
 def members(identity: str) -> list[int]:
-    """The living processes whose cgroup is named after this pod UID or container id."""
+    """Return the PIDs of the live processes whose cgroup is named after this pod UID or container id."""
+    if not identity:
+        return []
     spellings = (identity, identity.replace("-", "_"))  # the second is systemd's
-    pids = sorted(int(one.name) for one in PROC.iterdir() if one.name.isdigit())
-    found = (pid for pid in pids if identity and any(map(read(pid, "cgroup").__contains__, spellings)))
-    # The runtime's own: one that it is starting still has the node's namespaces, and CRI-O's monitor keeps them.
-    return [pid for pid in found if state(pid) not in "ZX" and not read(pid, "comm").startswith(("runc", "conmon"))]
+    pids: list[int] = []
+    for pid in sorted(int(entry.name) for entry in PROC.iterdir() if entry.name.isdigit()):
+        cgroup = read(pid, "cgroup")
+        if not any(spelling in cgroup for spelling in spellings) or state(pid) in "ZX":
+            continue
+        # Skip the runtime's processes: runc starts in the node's namespaces, and CRI-O's monitor stays in them.
+        if not read(pid, "comm").startswith(("runc", "conmon")):
+            pids.append(pid)
+    return pids
 
 
 class Network:
-    """A network namespace. It stays the pod's when its containers restart."""
+    """A handle to a process's network namespace, which stays valid when the pod's containers restart."""
 
     def __init__(self, pid: int | str) -> None:
         self._file = os.open(PROC / str(pid) / "ns/net", os.O_RDONLY)
 
     @classmethod
     def of_pod(cls, uid: str, addresses: Sequence[str] = ()) -> Network:
-        """The one with its address: a pod may run containers of its own. Raises Impossible for the node's."""
-        node, pids = (PROC / "1/ns/net").stat().st_ino, members(uid)
+        """Return a pod's network namespace. Raise Impossible if it is the node's, or cannot be found.
+
+        It is identified by the pod's address, because a pod may run nested containers with namespaces of their own.
+        """
+        node_inode = (PROC / "1/ns/net").stat().st_ino
+        pids = members(uid)
         for pid in pids:
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-                found = cls(pid)
-                if os.fstat(found._file).st_ino != node and all(map(found._has, addresses[:1])):
-                    return found
+                network = cls(pid)
+                if os.fstat(network._file).st_ino != node_inode and all(map(network._has_address, addresses[:1])):
+                    return network
         raise Impossible("it uses the network of its node" if pids else "none of its processes is visible on its node")
 
-    def _has(self, address: str) -> bool:
-        with self.entered(), socket.socket(family_of(address), socket.SOCK_DGRAM) as line:
+    def _has_address(self, address: str) -> bool:
+        with self.entered(), socket.socket(family_of(address), socket.SOCK_DGRAM) as udp_socket:
             try:
-                line.bind((address, 0))
+                udp_socket.bind((address, 0))
             except OSError:
                 return False
         return True
 
     @contextlib.contextmanager
     def entered(self) -> Iterator[None]:
-        """A socket that is made meanwhile stays in it."""
-        home = os.open(PROC / "thread-self/ns/net", os.O_RDONLY)
+        """Switch this thread to the network namespace for the block. Sockets created in the block stay in it."""
+        original = os.open(PROC / "thread-self/ns/net", os.O_RDONLY)
         try:
-            _checked(LIBC.setns(self._file, _NEWNET))
+            _check_libc_result(LIBC.setns(self._file, _NEWNET))
             yield
         finally:
-            _checked(LIBC.setns(home, _NEWNET))
-            os.close(home)
+            _check_libc_result(LIBC.setns(original, _NEWNET))
+            os.close(original)
 
 
 @contextlib.contextmanager
 def scratch_network() -> Iterator[None]:
-    """Meanwhile this thread is in a new, empty network namespace: to try what the kernel can do."""
+    """Run the block in a new, empty network namespace, to test harmlessly what the kernel supports."""
     with Network("thread-self").entered():
-        _checked(LIBC.unshare(_NEWNET))
+        _check_libc_result(LIBC.unshare(_NEWNET))
         yield
 
 
@@ -95,13 +106,14 @@ def family_of(address: str) -> socket.AddressFamily:
     return socket.AF_INET6 if ":" in address else socket.AF_INET
 
 
-def _checked(result: int) -> None:
+def _check_libc_result(result: int) -> None:
+    """Raise OSError with the current errno if a libc call has returned a non-zero result."""
     if result:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
 
 
 def attribute(kind: int, value: bytes | str | int) -> bytes:
-    """A number is sent in network order, as nftables wants it."""
+    """Encode a netlink attribute. Integers are in network byte order, as nftables expects."""
     if isinstance(value, int):
         value = struct.pack("!I", value & 0xFFFFFFFF)
     raw = f"{value}\0".encode() if isinstance(value, str) else value
@@ -109,10 +121,12 @@ def attribute(kind: int, value: bytes | str | int) -> bytes:
 
 
 def nested(kind: int, *inner: bytes) -> bytes:
+    """Encode a netlink attribute that contains other attributes."""
     return attribute(kind | _NESTED, b"".join(inner))
 
 
 def attributes(raw: bytes) -> Iterator[tuple[int, bytes]]:
+    """Decode netlink attributes, and yield the type and payload of each."""
     while len(raw) >= 4:
         length, kind = struct.unpack_from("HH", raw)
         yield kind & ~_NESTED, raw[4:length]
@@ -120,11 +134,12 @@ def attributes(raw: bytes) -> Iterator[tuple[int, bytes]]:
 
 
 def message(kind: int, flags: int, body: bytes) -> bytes:
+    """Encode a netlink request with its header."""
     return struct.pack("IHHII", 16 + len(body), kind, REQUEST | flags, 0, 0) + body
 
 
 class Netlink:
-    """One socket of the network namespace in which it is made."""
+    """A netlink socket, bound to the network namespace in which it is created."""
 
     def __init__(self, protocol: int) -> None:
         self._socket = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, protocol)
@@ -135,15 +150,18 @@ class Netlink:
         self._socket.setblocking(False)
 
     def ask(self, *messages: bytes) -> list[bytes]:
-        """The bodies of the answers, which the kernel has queued when `send` returns. Raises OSError for a refusal."""
+        """Send netlink messages and return the bodies of the responses. Raise OSError if the kernel rejects one."""
         self._socket.send(b"".join(messages))
-        answers = list(self._received())
-        for code in (-struct.unpack_from("i", body)[0] for kind, body in answers if kind == _ERROR):
-            if code:
-                raise OSError(code, os.strerror(code))
-        return [body for kind, body in answers if kind not in (_ERROR, _DONE)]
+        responses = list(self._receive_queued())  # the kernel has queued them all by the time that `send` returns
+        for kind, body in responses:
+            if kind == _ERROR:
+                code = -struct.unpack_from("i", body)[0]
+                if code:  # 0 is an acknowledgement
+                    raise OSError(code, os.strerror(code))
+        return [body for kind, body in responses if kind not in (_ERROR, _DONE)]
 
-    def _received(self) -> Iterator[tuple[int, bytes]]:
+    def _receive_queued(self) -> Iterator[tuple[int, bytes]]:
+        """Yield the type and body of each queued netlink message, without blocking."""
         with contextlib.suppress(BlockingIOError):
             while raw := self._socket.recv(1 << 16):
                 while raw:

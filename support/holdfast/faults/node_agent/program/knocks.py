@@ -1,7 +1,8 @@
-"""Tries TCP connections from inside a pod, also past the proxy of a service mesh.
+"""Makes test TCP connections from inside a pod, bypassing the proxy of a service mesh if there is one.
 
-A mesh redirects every connection to its proxy, which accepts it whatever the network does. Only the proxy's own are
-exempt: by its user or group (Istio's sidecar, Linkerd), or by a mark (Istio's ztunnel). So a knock poses as the proxy.
+A mesh redirects every connection to its proxy, which accepts it whatever the network does. Only the proxy's own
+connections are exempt: by its user or group (Istio's sidecar, Linkerd), or by a packet mark (Istio's ztunnel). A test
+connection therefore uses the proxy's identity.
 """
 
 from __future__ import annotations
@@ -17,8 +18,8 @@ from typing import NamedTuple
 from holdfast.faults.node_agent.program import kernel
 from holdfast.faults.node_agent.program.kernel import LIBC, PROC, Network
 
-KNOCK_S = 0.5  # seconds for a connection inside the cluster, which takes milliseconds
-_ZTUNNEL = 0x539  # its mark
+KNOCK_S = 0.5  # a connection inside the cluster takes milliseconds
+_ZTUNNEL_MARK = 0x539
 _LISTEN = "0A"  # the state in /proc/net/tcp
 _OWNER = re.compile(r"^Uid:.*\t(\d+)\nGid:.*\t(\d+)$", re.MULTILINE)  # fsuid and fsgid, which the rules compare
 
@@ -26,7 +27,7 @@ Place = tuple[str, int]
 
 
 class Caller(NamedTuple):
-    """Whose a socket is, in the eyes of the pod's rules."""
+    """The owner and packet mark of a socket, which a mesh's redirection rules match on."""
 
     user: int = 0
     group: int = 0
@@ -37,72 +38,80 @@ ANYBODY = Caller()
 
 
 class PacketRoute(NamedTuple):
-    """To a place, so that the packets leave the pod."""
+    """An endpoint, and the socket identity with which packets to it really leave the pod."""
 
     place: Place
     caller: Caller
-    answered: bool  # before the fault
+    answered: bool  # whether the endpoint responded before the fault
 
     @property
     def proxied(self) -> bool:
-        """Whether a proxy takes the application's connections to this place."""
+        """Whether a mesh's proxy intercepts the application's connections to this endpoint."""
         return self.caller != ANYBODY
 
 
 class Knocks:
-    """From the pod with this UID."""
+    """Makes test TCP connections from the network namespace of the pod with this UID."""
 
     def __init__(self, network: Network, uid: str) -> None:
         self._network, self._uid = network, uid
 
-    def way_to(self, place: Place) -> PacketRoute | None:
-        """None if the pod itself accepts the connection, whoever makes it."""
-        for caller in self._callers():
-            with self.trying(place, caller) as (line, took):
-                if took is None or not self._ends_here(line):
-                    return PacketRoute(place, caller, took is not None)
+    def way_to(self, endpoint: Place) -> PacketRoute | None:
+        """Find a socket identity whose connections to the endpoint leave the pod. Return None if a proxy intercepts
+        all.
+        """
+        for caller in self._candidate_identities():
+            with self.trying(endpoint, caller) as (connection, elapsed):
+                if elapsed is None or not self._is_accepted_locally(connection):
+                    return PacketRoute(endpoint, caller, elapsed is not None)
         return None
 
-    def seconds(self, way: PacketRoute, within: float = KNOCK_S) -> float | None:
-        with self.trying(way.place, way.caller, within) as (_, took):
-            return took
+    def seconds(self, route: PacketRoute, within: float = KNOCK_S) -> float | None:
+        """Return the seconds until a connection over this route is accepted or refused, or None without a response."""
+        with self.trying(route.place, route.caller, within) as (_, elapsed):
+            return elapsed
 
     @contextlib.contextmanager
     def trying(
-        self, place: Place, caller: Caller, within: float = KNOCK_S
+        self, endpoint: Place, caller: Caller, within: float = KNOCK_S
     ) -> Iterator[tuple[socket.socket, float | None]]:
-        """The socket, and the seconds until its connection was accepted or refused; None for silence."""
-        with self._network.entered(), _posing(caller):
-            line = socket.socket(kernel.family_of(place[0]))
-        with line:
-            line.setsockopt(socket.SOL_SOCKET, socket.SO_MARK, caller.mark)
-            line.settimeout(within)
-            begun, took = time.monotonic(), None
+        """Connect, and yield the socket and the seconds until it was accepted or refused (None without a response)."""
+        with self._network.entered(), _socket_owner(caller):
+            connection = socket.socket(kernel.family_of(endpoint[0]))
+        with connection:
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_MARK, caller.mark)
+            connection.settimeout(within)
+            started = time.monotonic()
+            elapsed = None
             with contextlib.suppress(OSError):
                 with contextlib.suppress(ConnectionRefusedError):
-                    line.connect(place)
-                took = time.monotonic() - begun
-            yield line, took
+                    connection.connect(endpoint)
+                elapsed = time.monotonic() - started
+            yield connection, elapsed
 
     def listening(self) -> set[int]:
-        """The pod's TCP ports."""
-        return {int(own.partition(":")[2], 16) for own, _, state in self._sockets() if state == _LISTEN}
+        """Return the TCP ports on which the pod listens."""
+        return {int(local.partition(":")[2], 16) for local, _, state in self._sockets() if state == _LISTEN}
 
-    def _callers(self) -> Iterator[Caller]:
+    def _candidate_identities(self) -> Iterator[Caller]:
+        """Yield the socket identities that may bypass a mesh: the default, each user in the pod, and
+        ztunnel's mark.
+        """
         yield ANYBODY
-        found = (_OWNER.search(kernel.read(pid, "status")) for pid in kernel.members(self._uid))
-        yield from sorted({Caller(int(one[1]), int(one[2])) for one in found if one} - {ANYBODY})
-        yield Caller(mark=_ZTUNNEL)
+        matches = (_OWNER.search(kernel.read(pid, "status")) for pid in kernel.members(self._uid))
+        yield from sorted({Caller(int(match[1]), int(match[2])) for match in matches if match} - {ANYBODY})
+        yield Caller(mark=_ZTUNNEL_MARK)
 
-    def _ends_here(self, line: socket.socket) -> bool:
-        """Whether the accepting end is among the pod's sockets. An IPv6 socket shows an IPv4 peer in its last word."""
-        host, port = line.getsockname()[:2]
-        words = struct.iter_unpack("I", socket.inet_pton(line.family, host))
-        near = "".join(f"{word:08X}" for (word,) in words) + f":{port:04X}"
-        return any(other.endswith(near) for _, other, _ in self._sockets())
+    def _is_accepted_locally(self, connection: socket.socket) -> bool:
+        """Return whether a socket in the same pod, such as a proxy's, has accepted this connection."""
+        host, port = connection.getsockname()[:2]
+        words = struct.iter_unpack("I", socket.inet_pton(connection.family, host))
+        local_hex = "".join(f"{word:08X}" for (word,) in words) + f":{port:04X}"
+        # Compare only the end, because an IPv6 socket shows an IPv4 peer in its last 32 bits.
+        return any(remote.endswith(local_hex) for _, remote, _ in self._sockets())
 
     def _sockets(self) -> Iterator[list[str]]:
-        """Own address, other address and state of each."""
+        """Yield the local address, remote address and state of each TCP socket in the pod, as /proc shows them."""
         for name in ("tcp", "tcp6"):
             with contextlib.suppress(FileNotFoundError):  # a kernel without IPv6
                 with self._network.entered():
@@ -112,8 +121,8 @@ class Knocks:
 
 
 @contextlib.contextmanager
-def _posing(caller: Caller) -> Iterator[None]:
-    """A socket that is made meanwhile is the caller's."""
+def _socket_owner(caller: Caller) -> Iterator[None]:
+    """Give the sockets that are created in the block this user and group."""
     group, user = LIBC.setfsgid(caller.group), LIBC.setfsuid(caller.user)
     try:
         yield

@@ -1,4 +1,4 @@
-"""Drops or delays the packets of one pod, inside its own network namespace, and shows that by trying a connection."""
+"""Drops or delays packets inside one pod's network namespace, and proves that with a test connection."""
 
 from __future__ import annotations
 
@@ -15,118 +15,145 @@ from holdfast.faults.node_agent.program import kernel, nftables
 from holdfast.faults.node_agent.program.kernel import Impossible, Netlink, Network
 from holdfast.faults.node_agent.program.knocks import ANYBODY, KNOCK_S, Knocks, PacketRoute, Place
 
-KUBELET = "kubelet"  # among the addresses of a rule: the one from which the node reaches this pod
-API, DNS = "api", "dns"  # among the witnesses
+KUBELET = "kubelet"  # a placeholder in a rule's addresses, for the one from which the node reaches this pod
+API, DNS = "api", "dns"  # placeholders in a plan's witnesses
 _DNS_PORT, _DNS_PROXY = 53, 15053  # the second is Istio's, in the pod
 _TUNNELS = {4143: "Linkerd", 15008: "Istio"}  # the one port at which their proxies reach each other
-_SERVICES = 4  # that are tried: each may take KNOCK_S
+_MAX_TESTED_SERVICES = 4  # each may take a full connection timeout
 _NEWQDISC, _DELQDISC, _ROOT, _HANDLE = 36, 37, 0xFFFFFFFF, 0x48460000
-_QUEUE = 100_000  # packets that may be on their way: netem drops what is beyond
+_QUEUE_LIMIT = 100_000  # in packets; netem drops any beyond it
 
 
-class _InNetwork:
-    """`witnesses` are places that the pod can reach, and that the fault concerns; one that answers is enough."""
+class _NetworkEffect:
+    """The base class of faults in a pod's network namespace.
+
+    The plan's `witnesses` are endpoints that the fault affects. One that responds beforehand is enough to prove it.
+    """
 
     def __init__(self, plan: Mapping[str, Any]) -> None:
-        self._plan, self._network = plan, Network.of_pod(plan["uid"], plan["addresses"])
-        self._knocks = Knocks(self._network, plan["uid"])
-        self._witnesses = [place for one in plan["witnesses"] for place in _places(one)]
-        self._way: PacketRoute | None = None  # to the first that answers, else to a silent one
+        self._plan = plan
+        self._network = Network.of_pod(plan["uid"], plan["addresses"])
+        self._tester = Knocks(self._network, plan["uid"])
+        self._witnesses: list[Place] = []
+        for witness in plan["witnesses"]:
+            self._witnesses.extend(_resolve_witness(witness))
+        self._route: PacketRoute | None = None
         self.doubt = ""  # why the last proof was empty
 
-    def _find_way(self) -> None:
-        for way in filter(None, map(self._knocks.way_to, self._witnesses)):
-            if way.answered or not self._way:
-                self._way = way
-            if way.answered:
+    def _choose_route(self) -> None:
+        """Choose the route for test connections: to the first endpoint that responds, or else to one that does not."""
+        for endpoint in self._witnesses:
+            route = self._tester.way_to(endpoint)
+            if route is None:
+                continue
+            if route.answered or not self._route:
+                self._route = route
+            if route.answered:
                 return
 
-    def _demand_way(self) -> None:
-        if self._witnesses and not self._way:
+    def _require_route(self) -> None:
+        """Raise Impossible if a proxy in the pod intercepts every test connection."""
+        if self._witnesses and not self._route:
+            endpoint = self._witnesses[0]
             raise Impossible(
-                f"a proxy in it takes every connection to {_shown(self._witnesses[0])}, also of its own user, so the "
-                f"fault could not be proved: exclude port {self._witnesses[0][1]} from the mesh's outbound redirection"
+                f"a proxy in the pod intercepts every connection to {_format_endpoint(endpoint)}, so the "
+                f"fault could not be proved: exclude port {endpoint[1]} from the mesh's outbound redirection"
             )
 
     @property
-    def _past(self) -> str:
-        return " past its mesh's proxy" if self._way and self._way.proxied else ""
+    def _bypass_note(self) -> str:
+        """A remark for messages if test connections bypass a mesh's proxy, or else ""."""
+        return " (bypassing the mesh's proxy)" if self._route and self._route.proxied else ""
 
 
-class Dropping(_InNetwork):
-    """Packets are dropped by `rules`."""
+class Dropping(_NetworkEffect):
+    """Drops a pod's packets with nftables, according to the plan's `rules`."""
 
     def __init__(self, name: str, plan: Mapping[str, Any]) -> None:
         super().__init__(plan)
-        self._name, self._rules = name, [self._resolved(rule) for rule in plan["rules"]]
-        self._dropping = [rule for rule in self._rules if rule["share"]]
-        self._for_all = all(rule["share"] == 1 for rule in self._dropping)
-        self._may_go_round, self._remark = False, ""
+        self._name = name
+        self._rules = [self._resolve_kubelet(rule) for rule in plan["rules"]]
+        self._drop_rules = [rule for rule in self._rules if rule["share"]]
+        self._is_total_loss = all(rule["share"] == 1 for rule in self._drop_rules)
+        self._may_use_gateway = False
+        self._remark = ""
         with self._network.entered():
             self._table = nftables.Table(name)
 
-    def _resolved(self, rule: nftables.Rule) -> nftables.Rule:
+    def _resolve_kubelet(self, rule: nftables.Rule) -> nftables.Rule:
+        """Return the rule with the "kubelet" placeholder replaced by the node's real source addresses."""
         if KUBELET not in rule.get("addresses", ()):
             return rule
-        sources = [found for one in self._plan["addresses"] for found in _source_towards(one)]
+        sources: list[str] = []
+        for address in self._plan["addresses"]:
+            sources.extend(_node_source_addresses(address))
         return {**rule, "addresses": sorted({*rule["addresses"], *sources} - {KUBELET})}
 
     def prepare(self) -> None:
+        """Raise Impossible if the kernel rejects the rules, or a service mesh would defeat them or their proof."""
         try:
             with kernel.scratch_network():
                 nftables.Table(self._name).make(self._rules)
         except OSError as error:
-            raise Impossible(f"the kernel of its node does not take the nftables rules ({error.strerror})") from error
-        listening = self._knocks.listening()
-        # With addresses, the ports are those of a store outside the cluster, to which no tunnel leads.
-        tunnelled = [rule for rule in self._dropping if "addresses" not in rule or "own_ports" in rule]
-        ports = {port for rule in tunnelled for key in ("own_ports", "other_ports") for port in rule.get(key, ())}
-        if ports - {_DNS_PORT} and (tunnel := min(listening & _TUNNELS.keys(), default=0)):
+            raise Impossible(f"the kernel of its node rejects the nftables rules ({error.strerror})") from error
+        listening = self._tester.listening()
+        ports: set[int] = set()
+        for rule in self._drop_rules:
+            # A rule with addresses and only remote ports is for a store outside the cluster, which has no tunnel.
+            if "addresses" not in rule or "own_ports" in rule:
+                ports.update(rule.get("own_ports", ()), rule.get("other_ports", ()))
+        tunnel = min(listening & _TUNNELS.keys(), default=0)
+        if tunnel and ports - {_DNS_PORT}:
             raise Impossible(
-                f"{_TUNNELS[tunnel]} carries its connections through port {tunnel}, so a cut of single ports would "
-                "miss them: cut it off from a whole workload, or take the pod out of the mesh"
+                f"{_TUNNELS[tunnel]} tunnels the pod's connections through port {tunnel}, so blocking single ports "
+                "would miss them: cut the pod off from a whole workload, or take it out of the mesh"
             )
         if _DNS_PORT in ports and _DNS_PROXY in listening:
             self._remark = "; the mesh's DNS proxy in the pod still answers for the names that it knows"
-        self._find_way()
-        if self._for_all:
-            self._demand_way()
-            self._may_go_round = bool(self._past) and all("addresses" in rule for rule in self._dropping)
+        self._choose_route()
+        if self._is_total_loss:
+            self._require_route()
+            self._may_use_gateway = bool(self._bypass_note) and all("addresses" in rule for rule in self._drop_rules)
 
     def begin(self) -> None:
         self._table.make(self._rules)
 
     def proof(self) -> str:
-        if self._may_go_round and not self._meets_proxy():
+        """Return evidence that packets are dropped. If there is none, return "" and put the reason in `doubt`."""
+        if self._may_use_gateway and not self._drops_proxy_traffic():
             self.doubt = (
-                "its mesh's proxy has sent nothing to the addresses that are cut off, and may reach them through a "
-                "gateway: let it go there directly, or cut the pod off from the network"
+                "its mesh's proxy has sent nothing to the blocked addresses, and may reach them through a "
+                "gateway: route that traffic directly, or cut the pod off from the network"
             )
             return ""
-        way, self._may_go_round = self._way, False
-        answers = way is not None and self._knocks.seconds(way) is not None
-        if way and answers and self._for_all:
-            self.doubt = f"{_shown(way.place)} still answers it"
+        self._may_use_gateway = False
+        route = self._route
+        responds = route is not None and self._tester.seconds(route) is not None
+        if route and responds and self._is_total_loss:
+            self.doubt = f"{_format_endpoint(route.place)} is still reachable"
             return ""
         if not (dropped := self._table.counted(nftables.DROPPED)):
             self.doubt = "no packet has been dropped"
             return ""
-        if not self._for_all:
+        if not self._is_total_loss:
             return f"nftables has dropped {dropped} of {self._table.counted(nftables.SEEN)} packets"
-        silent = f", and {_shown(way.place)} no longer answers it{self._past}" if way and way.answered else ""
-        return f"nftables has dropped {dropped} packets{silent}{self._remark}"
+        evidence = f"nftables has dropped {dropped} packets"
+        if route and route.answered:
+            evidence += f", and {_format_endpoint(route.place)} is no longer reachable{self._bypass_note}"
+        return evidence + self._remark
 
-    def _meets_proxy(self) -> bool:
-        """Whether the rules hit what the proxy sends. Asked before any knock past it, which would count, too.
+    def _drops_proxy_traffic(self) -> bool:
+        """Return whether the rules drop the packets that the mesh's proxy sends.
 
-        A mesh routes by Service: it passes a connection to a pod's address on, also where the Service has a gateway.
+        Call this before any test connection that bypasses the proxy, whose packets would be counted too. It connects
+        to Services, because a mesh forwards a connection to a pod's address directly even if its Service has a gateway.
         """
-        assert self._way is not None
-        with contextlib.ExitStack() as lines:
-            for host, port in self._plan["services"][:_SERVICES] or [self._way.place]:
-                lines.enter_context(self._knocks.trying((host, port), ANYBODY))
-            until = time.monotonic() + KNOCK_S
-            while not (dropped := self._table.counted(nftables.DROPPED)) and time.monotonic() < until:
+        assert self._route is not None
+        with contextlib.ExitStack() as connections:
+            for host, port in self._plan["services"][:_MAX_TESTED_SERVICES] or [self._route.place]:
+                connections.enter_context(self._tester.trying((host, port), ANYBODY))
+            deadline = time.monotonic() + KNOCK_S
+            while not (dropped := self._table.counted(nftables.DROPPED)) and time.monotonic() < deadline:
                 time.sleep(0.01)
         return bool(dropped)
 
@@ -137,78 +164,89 @@ class Dropping(_InNetwork):
         return not self._table.exists()
 
 
-class Delaying(_InNetwork):
-    """Every packet leaves `late` seconds later."""
+class Delaying(_NetworkEffect):
+    """Delays every outgoing packet of a pod with netem, by the plan's `late` seconds."""
 
     def __init__(self, _: str, plan: Mapping[str, Any]) -> None:
         super().__init__(plan)
-        self._late = float(plan["late"])
+        self._delay_s = float(plan["late"])
         with self._network.entered():
-            self._link = Netlink(socket.NETLINK_ROUTE)
+            self._netlink = Netlink(socket.NETLINK_ROUTE)
             self._devices = [index for index, name in socket.if_nameindex() if name != "lo"]
 
     def prepare(self) -> None:
+        """Raise Impossible if the kernel lacks netem, or no endpoint responds with which to measure the delay."""
         try:
             with kernel.scratch_network():
-                Netlink(socket.NETLINK_ROUTE).ask(self._netem(1))
+                Netlink(socket.NETLINK_ROUTE).ask(self._add_netem_request(1))
         except FileNotFoundError as error:
             raise Impossible("the kernel of its node has no netem (sch_netem)") from error
-        self._find_way()
-        self._demand_way()
-        if not (self._way and self._way.answered):
-            raise Impossible("it reaches neither the name service nor the API server, so no delay could be proved")
+        self._choose_route()
+        self._require_route()
+        if not (self._route and self._route.answered):
+            raise Impossible("it reaches neither DNS nor the API server, so no delay could be proved")
 
-    def _netem(self, device: int) -> bytes:
-        """Refused where the device has a queueing discipline of somebody else."""
-        options = struct.pack("6I", int(self._late * 1e9) >> 6, _QUEUE, 0, 0, 0, 0)  # ticks of 64 ns
+    def _add_netem_request(self, device: int) -> bytes:
+        """Return the netlink request that adds the netem qdisc. The kernel rejects it if the device already has a
+        qdisc.
+        """
+        options = struct.pack("6I", int(self._delay_s * 1e9) >> 6, _QUEUE_LIMIT, 0, 0, 0, 0)  # ticks of 64 ns
         body = _qdisc(device) + kernel.attribute(2, options)
         return kernel.message(_NEWQDISC, kernel.ACK | kernel.CREATE | kernel.EXCL, body)
 
     def begin(self) -> None:
         for device in self._devices:
-            self._link.ask(self._netem(device))
+            self._netlink.ask(self._add_netem_request(device))
 
     def proof(self) -> str:
-        assert self._way is not None
-        took, shown = self._knocks.seconds(self._way, self._late + KNOCK_S), _shown(self._way.place)
-        if took is None or took < self._late:
-            self.doubt = f"{shown} does not answer it" if took is None else f"{shown} answers it in time"
+        """Return evidence that a connection is delayed. If there is none, return "" and put the reason in `doubt`."""
+        assert self._route is not None
+        elapsed = self._tester.seconds(self._route, self._delay_s + KNOCK_S)
+        endpoint = _format_endpoint(self._route.place)
+        if elapsed is None or elapsed < self._delay_s:
+            self.doubt = f"{endpoint} does not respond" if elapsed is None else f"{endpoint} responds without the delay"
             return ""
-        return f"netem: a connection to {shown}{self._past} takes {took * 1000:.0f} ms"
+        return f"netem: a connection to {endpoint}{self._bypass_note} takes {elapsed * 1000:.0f} ms"
 
     def end(self) -> None:
-        """The kernel refuses where the root discipline is not this one."""
+        """Remove the netem qdisc from each device. The kernel leaves any other root qdisc alone."""
         for device in self._devices:
             with contextlib.suppress(OSError):
-                self._link.ask(kernel.message(_DELQDISC, kernel.ACK, _qdisc(device)))
+                self._netlink.ask(kernel.message(_DELQDISC, kernel.ACK, _qdisc(device)))
 
     def is_over(self) -> bool:
-        found = self._link.ask(kernel.message(_NEWQDISC + 2, kernel.DUMP, bytes(20)))  # RTM_GETQDISC
-        return all(struct.unpack_from("I", one, 8)[0] != _HANDLE for one in found)
+        qdiscs = self._netlink.ask(kernel.message(_NEWQDISC + 2, kernel.DUMP, bytes(20)))  # RTM_GETQDISC
+        return all(struct.unpack_from("I", qdisc, 8)[0] != _HANDLE for qdisc in qdiscs)
 
 
 def _qdisc(device: int) -> bytes:
+    """Encode the part of a netlink request that identifies holdfast's netem qdisc on a device."""
     return struct.pack("BxxxiIII", 0, device, _HANDLE, _ROOT, 0) + kernel.attribute(1, "netem")
 
 
-def _shown(place: Place) -> str:
-    return f"[{place[0]}]:{place[1]}" if ":" in place[0] else f"{place[0]}:{place[1]}"
+def _format_endpoint(endpoint: Place) -> str:
+    host, port = endpoint
+    return f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
 
 
-def _source_towards(address: str) -> list[str]:
-    """By the node's routes. Connecting a datagram socket sends nothing."""
+def _node_source_addresses(address: str) -> list[str]:
+    """Return a list with the source address that the node uses to reach `address`, or an empty list without a route.
+
+    This sends nothing, because it only connects a UDP socket.
+    """
     with Network(1).entered():
-        line = socket.socket(kernel.family_of(address), socket.SOCK_DGRAM)
-    with line, contextlib.suppress(OSError):
-        line.connect((address, 9))
-        return [line.getsockname()[0].partition("%")[0]]
+        udp_socket = socket.socket(kernel.family_of(address), socket.SOCK_DGRAM)
+    with udp_socket, contextlib.suppress(OSError):
+        udp_socket.connect((address, 9))
+        return [udp_socket.getsockname()[0].partition("%")[0]]
     return []
 
 
-def _places(witness: Any) -> list[Place]:
+def _resolve_witness(witness: Any) -> list[Place]:
+    """Resolve "api", "dns" or a host and port to a list of at most one endpoint for test connections."""
     if witness == API:
         return [(os.environ["KUBERNETES_SERVICE_HOST"], int(os.environ["KUBERNETES_SERVICE_PORT"]))]
     if witness == DNS:
         lines = (line.split() for line in Path("/etc/resolv.conf").read_text().splitlines())
-        return [(words[1], 53) for words in lines if words[:1] == ["nameserver"]][:1]
+        return [(columns[1], 53) for columns in lines if columns[:1] == ["nameserver"]][:1]
     return [(witness[0], witness[1])]

@@ -1,4 +1,4 @@
-"""One nftables table that drops packets, made by netlink: the image has no `nft`.
+"""Builds an nftables table that drops packets. It uses netlink, because the image has no `nft`.
 
 The table belongs to its socket (Linux 5.12), so the kernel removes it when this process ends, also by SIGKILL.
 """
@@ -25,133 +25,167 @@ from holdfast.faults.node_agent.program.kernel import (
     nested,
 )
 
-# way: "in" or "out". addresses: of the other end. own_ports, other_ports: of TCP and UDP. Each matches all when absent.
-# share: of the matching packets that are dropped, from 0 to 1. The first rule that matches decides.
+# The first rule that matches a packet decides. A rule has these keys:
+# - way: the direction, "in" or "out".
+# - share: the fraction of matching packets to drop, from 0 to 1.
+# - addresses: the remote addresses; all if absent.
+# - own_ports, other_ports: the local and the remote TCP and UDP ports; all if absent.
 Rule = Mapping[str, Any]
 
-DROPPED, SEEN = "dropped", "seen"  # chains that count
+DROPPED, SEEN = "dropped", "seen"  # the chains that have packet counters
 _NETFILTER, _NFTABLES, _INET = 12, 10, 1
 _BEGIN, _END = 16, 17
 _NEWTABLE, _GETTABLE, _DELTABLE, _NEWCHAIN, _NEWRULE, _GETRULE = 0, 1, 2, 3, 6, 7
 _OWNER = 2
-# Before conntrack and after NAT: a sidecar's redirection is not in the way, and forwarded packets are met, too.
+# Before conntrack and after NAT, so that a sidecar's redirection does not interfere and forwarded packets match too.
 _HOOKS = {"in": (0, -450), "out": (4, 450)}
-_DEVICE = {"in": 4, "out": 5}  # keys of `meta`, as the next two
+_DEVICE = {"in": 4, "out": 5}  # these and the next two are keys of the `meta` expression
 _NFPROTO, _L4PROTO = 15, 16
 _NETWORK, _TRANSPORT = 1, 2
 _DROP, _ACCEPT, _GOTO = 0, 1, -4
 _EQUAL, _LESS = 0, 2
 _LOOPBACK = struct.pack("I", 1)
-_PARTS = 10_000  # of a share
+_RANDOM_RANGE = 10_000
 
 
 class Table:
-    """In the network namespace in which it is made."""
+    """An nftables table in the network namespace in which this object is created."""
 
     def __init__(self, name: str) -> None:
-        self._name, self._link = attribute(1, name), Netlink(_NETFILTER)
+        self._name = attribute(1, name)
+        self._netlink = Netlink(_NETFILTER)
 
     def make(self, rules: Sequence[Rule]) -> None:
-        """In one transaction."""
-        content = [
-            *(self._chain(way, hook) for way, hook in _HOOKS.items()),
-            *map(self._chain, (DROPPED, SEEN)),
-            self._rule(DROPPED, _expression("counter"), _verdict(_DROP)),
-            *(self._rule(way, _meta(key, _LOOPBACK), _verdict(_ACCEPT)) for way, key in _DEVICE.items()),
-            # Neighbour discovery, without which the spared addresses could not be reached either.
-            *(self._rule(way, _meta(_L4PROTO, bytes([socket.IPPROTO_ICMPV6])), _verdict(_ACCEPT)) for way in _HOOKS),
-            *(one for rule in rules for one in self._rules(rule)),
-        ]
+        """Create the table with its chains and these rules, in one transaction."""
+        content = [self._chain_message(direction, hook) for direction, hook in _HOOKS.items()]
+        content += [self._chain_message(DROPPED), self._chain_message(SEEN)]
+        content.append(self._rule_message(DROPPED, _expression("counter"), _verdict(_DROP)))
+        for direction, key in _DEVICE.items():
+            content.append(self._rule_message(direction, _match_meta(key, _LOOPBACK), _verdict(_ACCEPT)))
+        # Allow neighbour discovery, without which the exempt addresses could not be reached either.
+        is_icmpv6 = _match_meta(_L4PROTO, bytes([socket.IPPROTO_ICMPV6]))
+        content.extend(self._rule_message(direction, is_icmpv6, _verdict(_ACCEPT)) for direction in _HOOKS)
+        for rule in rules:
+            content.extend(self._expand_rule(rule))
         try:
-            self._change(_message(_NEWTABLE, CREATE, self._name, attribute(2, _OWNER)), *content)
-        except OSError:  # an older kernel; any other refusal comes again
-            self._change(_message(_NEWTABLE, CREATE, self._name), *content)
+            self._commit(_message(_NEWTABLE, CREATE, self._name, attribute(2, _OWNER)), *content)
+        except OSError:  # an older kernel lacks the owner flag; any other error will be raised again
+            self._commit(_message(_NEWTABLE, CREATE, self._name), *content)
 
     def remove(self) -> None:
-        """Idempotent."""
+        """Delete the table, if it exists."""
         with contextlib.suppress(FileNotFoundError):
-            self._change(_message(_DELTABLE, 0, self._name))
+            self._commit(_message(_DELTABLE, 0, self._name))
 
     def exists(self) -> bool:
         try:
-            return bool(self._link.ask(_message(_GETTABLE, 0, self._name)))
+            return bool(self._netlink.ask(_message(_GETTABLE, 0, self._name)))
         except OSError as error:
             if error.errno != errno.ENOENT:
                 raise
             return False
 
     def counted(self, chain: str) -> int:
-        """The packets that have reached DROPPED, or SEEN, where a share of them is chosen."""
-        rules = self._link.ask(_message(_GETRULE, DUMP, self._name, attribute(2, chain)))
-        found = [dict(attributes(one)) for rule in rules for _, one in attributes(dict(attributes(rule[4:]))[4])]
-        counters = (dict(attributes(one[2])) for one in found if one[1] == b"counter\0")
-        return sum(struct.unpack("!Q", one[2])[0] for one in counters)
+        """Return a chain's packet count: `DROPPED` for dropped packets, `SEEN` for all that were subject to random
+        loss.
+        """
+        rules = self._netlink.ask(_message(_GETRULE, DUMP, self._name, attribute(2, chain)))
+        packets = 0
+        for rule in rules:
+            expressions = dict(attributes(rule[4:]))[4]  # NFTA_RULE_EXPRESSIONS, after the 4-byte header
+            for _, encoded in attributes(expressions):
+                expression = dict(attributes(encoded))
+                if expression[1] == b"counter\0":  # NFTA_EXPR_NAME
+                    counter = dict(attributes(expression[2]))  # NFTA_EXPR_DATA
+                    packets += struct.unpack("!Q", counter[2])[0]  # NFTA_COUNTER_PACKETS
+        return packets
 
-    def _rules(self, rule: Rule) -> Iterator[bytes]:
-        way, share = rule["way"], rule["share"]
+    def _expand_rule(self, rule: Rule) -> Iterator[bytes]:
+        """Yield the netlink messages that add one of the plan's rules, for each combination of address and ports."""
+        direction, share = rule["way"], rule["share"]
         if 0 < share < 1:
-            yield self._rule(SEEN, _expression("counter"), _by_chance(share), _verdict(_GOTO, DROPPED))
-        verdict = _verdict(_GOTO, DROPPED if share == 1 else SEEN) if share else _verdict(_ACCEPT)
-        own, other = (2, 0) if way == "in" else (0, 2)  # offsets of the destination and the source port
+            yield self._rule_message(SEEN, _expression("counter"), _match_randomly(share), _verdict(_GOTO, DROPPED))
+        verdict = _verdict(_ACCEPT)
+        if share:
+            verdict = _verdict(_GOTO, DROPPED if share == 1 else SEEN)
+        # The source port is at offset 0 of the transport header, and the destination port at 2.
+        local_offset, remote_offset = (2, 0) if direction == "in" else (0, 2)
         for matches in product(
-            [_address(way, one) for one in rule["addresses"]] if "addresses" in rule else [b""],
-            _ports(own, rule["own_ports"]) if "own_ports" in rule else [b""],
-            _ports(other, rule["other_ports"]) if "other_ports" in rule else [b""],
+            [_match_address(direction, address) for address in rule["addresses"]] if "addresses" in rule else [b""],
+            _match_ports(local_offset, rule["own_ports"]) if "own_ports" in rule else [b""],
+            _match_ports(remote_offset, rule["other_ports"]) if "other_ports" in rule else [b""],
         ):
-            yield self._rule(way, *matches, verdict)
+            yield self._rule_message(direction, *matches, verdict)
 
-    def _chain(self, name: str, hook: tuple[int, int] | None = None) -> bytes:
+    def _chain_message(self, name: str, hook: tuple[int, int] | None = None) -> bytes:
+        """Return the netlink message that adds a chain. `hook` is the hook number and priority of a base chain."""
         base = [nested(4, attribute(1, hook[0]), attribute(2, hook[1])), attribute(7, "filter")] if hook else []
         return _message(_NEWCHAIN, CREATE, self._name, attribute(3, name), *base)
 
-    def _rule(self, chain: str, *expressions: bytes) -> bytes:
+    def _rule_message(self, chain: str, *expressions: bytes) -> bytes:
+        """Return the netlink message that appends a rule to a chain."""
         return _message(_NEWRULE, CREATE | APPEND, self._name, attribute(2, chain), nested(4, *expressions))
 
-    def _change(self, *messages: bytes) -> None:
-        edge = struct.pack("!BBH", 0, 0, _NFTABLES)
-        self._link.ask(message(_BEGIN, 0, edge), *messages, message(_END, 0, edge))
+    def _commit(self, *messages: bytes) -> None:
+        """Send the messages as one nftables transaction."""
+        batch_header = struct.pack("!BBH", 0, 0, _NFTABLES)
+        self._netlink.ask(message(_BEGIN, 0, batch_header), *messages, message(_END, 0, batch_header))
 
 
 def _message(command: int, flags: int, *content: bytes) -> bytes:
+    """Encode an nftables netlink request for the `inet` family."""
     return message(_NFTABLES << 8 | command, flags, struct.pack("!BBH", _INET, 0, 0) + b"".join(content))
 
 
 def _expression(name: str, *values: int | bytes) -> bytes:
-    """The values are its attributes 1, 2, ...; bytes are nested ones. The first is a register, 0 for a verdict."""
+    """Encode an nftables expression whose attributes 1, 2, ... have these values.
+
+    Bytes become nested attributes. The first value is a register, which is 0 for a verdict.
+    """
     numbered = enumerate(values, 1)
     data = (nested(kind, value) if isinstance(value, bytes) else attribute(kind, value) for kind, value in numbered)
     return nested(1, attribute(1, name), nested(2, *data))
 
 
-def _compared(value: bytes, operator: int = _EQUAL) -> bytes:
+def _compare(value: bytes, operator: int = _EQUAL) -> bytes:
+    """Encode an nftables expression that compares register 1 with a value."""
     return _expression("cmp", 1, operator, attribute(1, value))
 
 
-def _meta(key: int, value: bytes) -> bytes:
-    return _expression("meta", 1, key) + _compared(value)
+def _match_meta(key: int, value: bytes) -> bytes:
+    """Encode an nftables match on a packet's metadata, such as its interface or protocol."""
+    return _expression("meta", 1, key) + _compare(value)
 
 
-def _payload(header: int, offset: int, value: bytes) -> bytes:
-    return _expression("payload", 1, header, offset, len(value)) + _compared(value)
+def _match_payload(header: int, offset: int, value: bytes) -> bytes:
+    """Encode an nftables match on the bytes at an offset of a packet header."""
+    return _expression("payload", 1, header, offset, len(value)) + _compare(value)
 
 
-def _address(way: str, text: str) -> bytes:
+def _match_address(direction: str, text: str) -> bytes:
+    """Encode an nftables match on the remote IP address of an inbound or outbound packet."""
     address = ipaddress.ip_address(text)
-    family, source = (socket.AF_INET, 12) if address.version == 4 else (socket.AF_INET6, 8)
-    offset = source if way == "in" else source + len(address.packed)
-    return _meta(_NFPROTO, bytes([family])) + _payload(_NETWORK, offset, address.packed)
+    family, source_offset = (socket.AF_INET, 12) if address.version == 4 else (socket.AF_INET6, 8)
+    offset = source_offset if direction == "in" else source_offset + len(address.packed)
+    return _match_meta(_NFPROTO, bytes([family])) + _match_payload(_NETWORK, offset, address.packed)
 
 
-def _ports(offset: int, ports: Sequence[int]) -> list[bytes]:
-    protocols = [_meta(_L4PROTO, bytes([one])) for one in (socket.IPPROTO_TCP, socket.IPPROTO_UDP)]
-    return [one + _payload(_TRANSPORT, offset, struct.pack("!H", port)) for port in ports for one in protocols]
+def _match_ports(offset: int, ports: Sequence[int]) -> list[bytes]:
+    """Encode one nftables match for each port over TCP and over UDP, at this offset of the transport header."""
+    protocols = [_match_meta(_L4PROTO, bytes([protocol])) for protocol in (socket.IPPROTO_TCP, socket.IPPROTO_UDP)]
+    return [
+        protocol + _match_payload(_TRANSPORT, offset, struct.pack("!H", port))
+        for port, protocol in product(ports, protocols)
+    ]
 
 
-def _by_chance(share: float) -> bytes:
-    """A random number, put into network order because `cmp` compares bytes."""
-    drawn = _expression("numgen", 1, _PARTS, 1) + _expression("byteorder", 1, 1, 1, 4, 4)
-    return drawn + _compared(struct.pack("!I", round(share * _PARTS)), _LESS)
+def _match_randomly(share: float) -> bytes:
+    """Encode an nftables match that selects this share (0 to 1) of the packets at random."""
+    # The random number is converted to network byte order, because `cmp` compares bytes.
+    drawn = _expression("numgen", 1, _RANDOM_RANGE, 1) + _expression("byteorder", 1, 1, 1, 4, 4)
+    return drawn + _compare(struct.pack("!I", round(share * _RANDOM_RANGE)), _LESS)
 
 
 def _verdict(code: int, chain: str = "") -> bytes:
+    """Encode an nftables verdict: accept, drop, or go to `chain`."""
     return _expression("immediate", 0, nested(2, attribute(1, code), attribute(2, chain) if chain else b""))

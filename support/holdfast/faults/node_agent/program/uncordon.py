@@ -1,4 +1,4 @@
-"""Lifts one cordon when its time is over or this pod is deleted, if the node still bears the mark of that fault.
+"""Uncordons a node when the drain expires or this pod is deleted, if the node still has that drain's annotation.
 
 uncordon PLAN    logs "armed" or "impossible: REASON", and waits
 """
@@ -21,99 +21,114 @@ from typing import Any
 
 from holdfast.faults.node_agent.program.agent import ARMED, IMPOSSIBLE, LINGER_S, PATIENCE_S
 
-MARK = "holdfast.dev/cordoned-by"  # annotation of the node: the name of this Job
-ADDED = "holdfast.dev/added-with-cordon"  # another: those of KEEP_NODE that the node did not have before
+MARK = "holdfast.dev/cordoned-by"  # a node annotation with the name of this Job
+ADDED = "holdfast.dev/added-with-cordon"  # a node annotation that lists which of `KEEP_NODE` holdfast has added
 # A cordon does not keep node autoscalers from removing a node that has become empty or underused.
 KEEP_NODE = ("karpenter.sh/do-not-disrupt", "cluster-autoscaler.kubernetes.io/scale-down-disabled")
 _MANAGER = "holdfast"  # the field manager of the run's writes
 _CREDENTIALS = Path("/var/run/secrets/kubernetes.io/serviceaccount")
-_CALL_S, _LOOK_S = 5.0, 1.0
-_TROUBLE = (OSError, HTTPException, ValueError)
+_REQUEST_TIMEOUT_S, _POLL_INTERVAL_S = 5.0, 1.0
+_REQUEST_ERRORS = (OSError, HTTPException, ValueError)
 
 
-def cordoning(node: Mapping[str, Any], name: str) -> dict[str, Any]:
-    """The merge patch that begins this fault's cordon, valid for that version of the node. Others' annotations stay."""
-    notes = node["metadata"].get("annotations") or {}
-    added = [key for key in KEEP_NODE if key not in notes or key in _added(notes)]
-    ours = {MARK: name, ADDED: ",".join(added), **dict.fromkeys(added, "true")}
-    metadata = {"resourceVersion": node["metadata"]["resourceVersion"], "annotations": ours}
+def cordoning(node: Mapping[str, Any], job_name: str) -> dict[str, Any]:
+    """Return the merge patch that cordons a node for this Job, and keeps autoscalers from removing the node.
+
+    It applies only to this resourceVersion of the node, and keeps the annotations that others have set.
+    """
+    annotations = node["metadata"].get("annotations") or {}
+    added = [key for key in KEEP_NODE if key not in annotations or key in _added_annotations(annotations)]
+    new_annotations = {MARK: job_name, ADDED: ",".join(added), **dict.fromkeys(added, "true")}
+    metadata = {"resourceVersion": node["metadata"]["resourceVersion"], "annotations": new_annotations}
     return {"metadata": metadata, "spec": {"unschedulable": True}}
 
 
-def _added(notes: Mapping[str, str]) -> list[str]:
-    return [key for key in KEEP_NODE if key in notes.get(ADDED, "").split(",")]
+def _added_annotations(annotations: Mapping[str, str]) -> list[str]:
+    """Return the keys of the autoscaler annotations that holdfast added with its cordon."""
+    return [key for key in KEEP_NODE if key in annotations.get(ADDED, "").split(",")]
 
 
-def lifting(node: Mapping[str, Any], name: str) -> dict[str, Any] | None:
-    """The merge patch that ends this fault's cordon, valid for that version of the node; None when it has none."""
-    notes = node["metadata"].get("annotations") or {}
-    if notes.get(MARK) != name:
+def lifting(node: Mapping[str, Any], job_name: str) -> dict[str, Any] | None:
+    """Return the merge patch that removes this Job's cordon, or None if the node does not have it.
+
+    It applies only to this resourceVersion of the node.
+    """
+    annotations = node["metadata"].get("annotations") or {}
+    if annotations.get(MARK) != job_name:
         return None
-    removed = dict.fromkeys([MARK, ADDED, *_added(notes)])
+    removed = dict.fromkeys([MARK, ADDED, *_added_annotations(annotations)])
     metadata = {"resourceVersion": node["metadata"]["resourceVersion"], "annotations": removed}
     return {"metadata": metadata, "spec": {} if _is_taken_over(node) else {"unschedulable": None}}
 
 
 def _is_taken_over(node: Mapping[str, Any]) -> bool:
-    """Whether somebody else has cordoned it since: kubectl leaves our annotation on the node."""
-    others = (one for one in node["metadata"].get("managedFields") or [] if one.get("manager") != _MANAGER)
-    return any("f:unschedulable" in one.get("fieldsV1", {}).get("f:spec", {}) for one in others)
+    """Return whether somebody else has since cordoned the node. kubectl would leave holdfast's annotation in place."""
+    other_managers = (
+        entry for entry in node["metadata"].get("managedFields") or [] if entry.get("manager") != _MANAGER
+    )
+    return any("f:unschedulable" in entry.get("fieldsV1", {}).get("f:spec", {}) for entry in other_managers)
 
 
 class Node:
-    """One node at the API server."""
+    """A minimal API client that reads and patches one node."""
 
     def __init__(self, name: str) -> None:
         host, port = os.environ["KUBERNETES_SERVICE_HOST"], os.environ["KUBERNETES_SERVICE_PORT"]
-        self._url = f"https://{f'[{host}]' if ':' in host else host}:{port}/api/v1/nodes/{name}"
+        if ":" in host:
+            host = f"[{host}]"
+        self._url = f"https://{host}:{port}/api/v1/nodes/{name}"
         tls = ssl.create_default_context(cafile=str(_CREDENTIALS / "ca.crt"))
-        tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # as kubectl
-        direct = urllib.request.ProxyHandler({})  # whatever the cluster has put into the pod's variables
+        tls.verify_flags &= ~ssl.VERIFY_X509_STRICT  # accept the same CAs as kubectl
+        direct = urllib.request.ProxyHandler({})  # ignore proxy variables that the cluster may have injected
         self._opener = urllib.request.build_opener(direct, urllib.request.HTTPSHandler(context=tls))
 
     def send(self, patch: Mapping[str, Any] | None = None, query: str = "") -> Any:
-        """Reads or patches it."""
+        """Apply a merge patch to the node, or only read it if `patch` is None. Return the node."""
         token = (_CREDENTIALS / "token").read_text().strip()
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/merge-patch+json"}
         body, method = (None, "GET") if patch is None else (json.dumps(patch).encode(), "PATCH")
         request = urllib.request.Request(self._url + query, body, headers, method=method)  # noqa: S310
-        with self._opener.open(request, timeout=_CALL_S) as answer:
-            return json.load(answer)
+        with self._opener.open(request, timeout=_REQUEST_TIMEOUT_S) as response:
+            return json.load(response)
 
 
-def wait(node: Node, name: str, seconds: float) -> None:
-    """Until the cordon has lasted so long, was lifted, or has not come."""
-    ends, begun = time.monotonic() + PATIENCE_S, False
-    while time.monotonic() < ends:
-        with contextlib.suppress(*_TROUBLE):
-            if not lifting(node.send(), name):
-                ends = 0.0 if begun else ends
-            elif not begun:
-                ends, begun = time.monotonic() + seconds, True
-        time.sleep(_LOOK_S)
+def wait(node: Node, job_name: str, seconds: float) -> None:
+    """Block until this Job's cordon has lasted `seconds`, has been removed, or has failed to appear in time."""
+    deadline = time.monotonic() + PATIENCE_S
+    was_cordoned = False
+    while time.monotonic() < deadline:
+        with contextlib.suppress(*_REQUEST_ERRORS):
+            is_cordoned = bool(lifting(node.send(), job_name))
+            if was_cordoned and not is_cordoned:
+                deadline = 0.0
+            elif is_cordoned and not was_cordoned:
+                deadline = time.monotonic() + seconds
+                was_cordoned = True
+        time.sleep(_POLL_INTERVAL_S)
 
 
-def lift(node: Node, name: str) -> None:
-    """Tries until it is done, or the node is gone."""
+def lift(node: Node, job_name: str) -> None:
+    """Remove this Job's cordon, retrying until that succeeds or the node is gone."""
     while True:
         try:
-            if patch := lifting(node.send(), name):
+            if patch := lifting(node.send(), job_name):
                 node.send(patch)
             return
-        except _TROUBLE as error:
+        except _REQUEST_ERRORS as error:
             if isinstance(error, urllib.error.HTTPError) and error.code == 404:
                 return
-            time.sleep(_LOOK_S / 4)
+            time.sleep(_POLL_INTERVAL_S / 4)
 
 
 def run(node: Node, plan: Mapping[str, Any]) -> None:
+    """Check that the node can be patched, log "armed", and uncordon the node on expiry or SIGTERM."""
     try:
         node.send()
         node.send({}, "?dryRun=All")
-    except _TROUBLE as error:
+    except _REQUEST_ERRORS as error:
         os.write(1, f"{IMPOSSIBLE}its Job cannot patch the node ({error})\n".encode())
         time.sleep(LINGER_S)  # for its log to be read
-        sys.exit(1)  # to be started again: it may have been armed before
+        sys.exit(1)  # get restarted, because an earlier container may have been armed and its cordon may remain
     try:
         os.write(1, f"{ARMED}\n".encode())
         wait(node, plan["name"], plan["seconds"])
@@ -124,5 +139,5 @@ def run(node: Node, plan: Mapping[str, Any]) -> None:
 
 if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
-    told = json.loads(sys.argv[1])
-    run(Node(told["node"]), told)
+    job_plan = json.loads(sys.argv[1])
+    run(Node(job_plan["node"]), job_plan)
