@@ -25,5 +25,5 @@ class Change:
 
     @property
     def without_copy(self) -> str:
-        """The text to print when `copy` is withheld."""
+        """The text to print when the ready-to-paste command or YAML is withheld."""
         return self.in_words or self.text.removesuffix(self.into).strip()

@@ -17,7 +17,7 @@ _CONTEXT_PLACEHOLDER = "CONTEXT_OF_THE_TESTED_CLUSTER"
 
 
 def choice() -> Mapping[str, str]:
-    """Return the platform, kubeconfig, context and profile, as the reader of a printed command knows them."""
+    """Return the platform, kubeconfig, context and profile that the user selected, for use in printed commands."""
     if STARTED_WITH in os.environ:
         return dict(json.loads(os.environ[STARTED_WITH]))
     chosen = {}
@@ -49,7 +49,7 @@ def patch(namespace: str, target: str, body: object, kind: str = "") -> str:
     return kubectl(namespace, "patch", target, *type_flag, "-p", json.dumps(body))
 
 
-def holdfast_test(*words: str, profile: str = "") -> str:
+def holdfast_test(*arguments: str, profile: str = "") -> str:
     """Return a `holdfast test` command like that of this run. `profile` selects one of the run's profiles."""
     if variable := _platform_variable():
         command = [variable, "holdfast", "test"]
@@ -58,7 +58,7 @@ def holdfast_test(*words: str, profile: str = "") -> str:
     command.extend(_profile_flag(profile))
     if STARTED_WITH in os.environ:
         command.append("--in-cluster")
-    return shlex.join([*command, *words])
+    return shlex.join([*command, *arguments])
 
 
 def all_of(*commands: str) -> str:
@@ -85,6 +85,7 @@ def _context_flag() -> list[str]:
 
 
 def _profile_flag(selected: str) -> list[str]:
+    """Return the `--profile` arguments for the selected profile, or for all of the run's. The default needs none."""
     profiles = choice()["profile"].split(",")
     matching = [profile for profile in profiles if profile and selected.endswith(profile)]
     if matching:

@@ -37,7 +37,7 @@ class Rule:
         code: The name in reports. It is stable from release to release; the wording is not.
         fix: What to change, in words that fit every installation.
         stops: What holdfast refuses to do while the finding holds.
-        explains: The promises whose red results offer the fix. If left out, they are the promises at risk.
+        explains: The promises whose failures show this fix. By default, they are the promises at risk.
             A check that observes the finding as the cause of its failure offers the fix in any case.
         summary: The finding's row in docs/findings.md.
         promises: The promises at risk. If they depend on the installation, pass them to `found` instead.
@@ -111,7 +111,7 @@ class Finding(str):
 
     @property
     def explains(self) -> PromiseIds:
-        """The promises whose red results offer this finding's fix."""
+        """The promises whose failures show this finding's fix in the report."""
         return self.promises if self.rule.explains is None else _as_tuple(self.rule.explains)
 
     @property
@@ -144,10 +144,10 @@ class _LastingFinding(Finding, Final):
     """A finding at which a poll gives up at once, because waiting cannot help."""
 
 
-def as_findings(told: Iterable[str], rule: Rule, promises: PromiseIds = ()) -> list[Finding]:
-    """Turn the plain texts among a plugin's risks into findings of this rule. Findings stay as they are."""
+def as_findings(risks: Iterable[str], rule: Rule, promises: PromiseIds = ()) -> list[Finding]:
+    """Convert the plain strings among a plugin's risks to findings of this rule. Findings stay as they are."""
     findings = []
-    for risk in told:
+    for risk in risks:
         if isinstance(risk, Finding):
             findings.append(risk)
         else:
@@ -156,7 +156,10 @@ def as_findings(told: Iterable[str], rule: Rule, promises: PromiseIds = ()) -> l
 
 
 def stopped_by(findings: Iterable[Finding], *, data_loss: bool = False) -> list[Stops]:
-    """Return what these findings stop. `data_loss` is whether the profile allows the loss of data."""
+    """Return the actions that holdfast refuses because of these findings.
+
+    `data_loss` is whether the profile sets `allow.data_loss`, which lifts most of these restrictions.
+    """
     stopped: list[Stops] = []
     for finding in findings:
         stop = finding.rule.stops

@@ -44,22 +44,22 @@ class Fixer:
 
     @property
     def rollout_warning(self) -> str:
-        """The sentence to append to a change of the pod template, unless its rollout is uneventful."""
+        """A warning to append to a fix if its rollout causes downtime or needs manual steps, or else ""."""
         if gap := gap_in_rollout(self.workload.body):
-            return f" Choose the time for it: its rollout stops every pod first ({gap})."
+            return f" Plan for downtime: its rollout stops every pod first ({gap})."
         return manual_rollout_warning(self.workload)
 
     def in_words(self, text: str) -> Change:
-        """Describe a change for which no command is safe."""
+        """Return a fix that is only a description, because no command would be safe."""
         return change_in_words(self.workload, self.finding.rule, text)
 
     def patch_container(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
-        """Set fields of the container."""
+        """Return a fix that sets these fields of the container."""
         container = {"name": self.container["name"], **fields}
         return self.patch_pod(text, {"containers": [container]}, recipe=recipe, helm_values=helm_values)
 
     def patch_pod(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
-        """Set fields in the `spec` of the pod template, and wait for the rollout."""
+        """Return a fix that sets these fields in the pod template's `spec`, and waits for the rollout."""
         manifest = {"spec": {"template": {"spec": fields}}}
         text += self.rollout_warning
         if gap_in_rollout(self.workload.body):
@@ -69,12 +69,12 @@ class Fixer:
         return self.command(text, to_paste, manifest, recipe=recipe, helm_values=helm_values)
 
     def patch_workload(self, text: str, fields: Json, *, recipe: str, helm_values: Json | None = None) -> Change:
-        """Set fields in the workload's `spec` that start no rollout."""
+        """Return a fix that sets these fields in the workload's `spec`. They must not start a rollout."""
         manifest = {"spec": fields}
         return self.command(text, self._patch_command(manifest), manifest, recipe=recipe, helm_values=helm_values)
 
     def scale(self, text: str, replicas: int, *, recipe: str) -> Change:
-        """Scale the workload, and wait for its pods."""
+        """Return a fix that scales the workload, and waits for its pods."""
         scale = kubectl(self.workload.around.name, "scale", kubectl_target(self.workload), f"--replicas={replicas}")
         command = all_of(scale, wait_for_rollout(self.workload))
         manifest = {"spec": {"replicas": replicas}}
@@ -90,7 +90,10 @@ class Fixer:
         body: Json | None = None,
         helm_values: Json | None = None,
     ) -> Change:
-        """Offer any command. `manifest` is what it sets in the workload, or in the related object `body`."""
+        """Return a fix with this command, or with values or YAML if a tool such as Helm manages the object.
+
+        `manifest` is what the command sets in the workload, or in the related object `body`.
+        """
         at_source = change_at_source(
             self.workload, self.finding.rule, text, manifest, body, recipe=recipe, helm_values=helm_values
         )
@@ -104,6 +107,6 @@ def in_profile(title: str, line: str) -> Change:
     """Return the edit of the profile that must follow a change of the number of replicas."""
     text = (
         f"Then put this into the profile's entry for {title}, unless that has `at_least`. "
-        "Else the next run is refused: an entry without it means 1."
+        "Otherwise the next run is refused, because the profile expects 1 replica by default."
     )
     return Change(text, line, recipe="profile-entry")

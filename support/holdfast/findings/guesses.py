@@ -18,7 +18,7 @@ def as_guess(finding: Finding, *, unless: bool = False) -> Finding:
 
 
 def as_confirmed(guess: Finding) -> Finding:
-    """Return a guess without its mark, for when a running server has confirmed it."""
+    """Return the finding without its "inferred" remark, for when a running server has confirmed it."""
     confirmed = guess.with_text(guess.facts[_UNMARKED_TEXT])
     confirmed.facts = {name: value for name, value in guess.facts.items() if name != _UNMARKED_TEXT}
     return confirmed

@@ -32,7 +32,7 @@ _BUILT_IN_WORKLOADS = ("Deployment", "StatefulSet", "DaemonSet")
 
 @dataclass(frozen=True, slots=True)
 class Keeper:
-    """The source of an object, with a title such as "the Helm release web"."""
+    """What manages an object, such as Helm or an operator, with a title like "the Helm release web"."""
 
     title: str
     is_chart: bool = False
@@ -84,7 +84,7 @@ def change_at_source(
     recipe: str = "",
     helm_values: Json | None = None,
 ) -> Change | None:
-    """Return the change in the terms of the object's keeper, or None if it has no keeper.
+    """Return the fix as an edit of the object's Helm, GitOps or operator source, or None if it has no such source.
 
     The object is the workload, unless `body` is a related one such as its Service. `manifest` is the part of it that
     must change, and `helm_values` makes that change in a chart from `helm create`. `recipe` is its name in tried.yaml.
@@ -95,7 +95,7 @@ def change_at_source(
     if keeper is None:
         return None
     if chart_id := chart_with_values(workload, rule):
-        return _in_known_chart(workload, rule, text, keeper, chart_id)
+        return _change_for_known_chart(workload, rule, text, keeper, chart_id)
     if helm_values and is_from_helm_create(workload, body):
         into = f"Add this to {keeper.settings}, {IF_AS_CREATED}, and upgrade:"
         in_words = f"{text} In {keeper.settings}, look at {setting_names(helm_values)}."
@@ -107,18 +107,18 @@ def change_at_source(
     if not manifest:
         return Change(f"{text} {place}")
     title = f"{body.get('kind', 'object')} {body['metadata']['name']}" if body else f"{workload.kind} {workload.name}"
-    into = f"{place} The {title} must come out with this:"
+    into = f"{place} The resulting {title} must contain this:"
     in_words = f"{text} {place}" if recipe else ""
     return Change(f"{text} {into}", as_yaml(manifest), into, recipe=recipe, in_words=in_words)
 
 
 def change_in_words(workload: WorkloadView, rule: Rule, text: str) -> Change:
-    """Return a change without a command. It names the workload's keeper, and has the rule's values for its chart."""
+    """Return a fix without a command. It says what manages the workload, and has values if its chart is known."""
     return change_at_source(workload, rule, text) or Change(text)
 
 
 def find_keeper(body: Json) -> Keeper | None:
-    """Return the keeper that an object's metadata names, or None."""
+    """Return the Helm release, GitOps source or owner that manages an object according to its metadata, or None."""
     metadata = body["metadata"]
     if owners := metadata.get("ownerReferences"):
         return Keeper(f"the {owners[0]['kind']} {owners[0]['name']}")
@@ -157,6 +157,7 @@ def is_from_helm_create(workload: WorkloadView, body: Json | None = None) -> boo
 
 
 def _describe_place(keeper: Keeper) -> str:
+    """Return the sentences that say where to change a managed object, and why not to patch it."""
     reason = "a patch would be undone, or conflict with the next upgrade"
     if not keeper.is_chart:
         return f"The change belongs in {keeper.title}: {reason}."
@@ -166,10 +167,11 @@ def _describe_place(keeper: Keeper) -> str:
     )
 
 
-def _in_known_chart(workload: WorkloadView, rule: Rule, text: str, keeper: Keeper, chart_id: str) -> Change:
+def _change_for_known_chart(workload: WorkloadView, rule: Rule, text: str, keeper: Keeper, chart_id: str) -> Change:
+    """Return a fix with the values that the rule defines for a known chart or operator."""
     values = rule.chart_values[chart_id]
     installation = f"{known_charts()[chart_id].name}, {workload.kind}"
-    into = f"Add this to {keeper.settings}, keep what a text or list has there, and upgrade:"
+    into = f"Add this to {keeper.settings}, appending to any existing text or list, and upgrade:"
     return Change(
         f"{text} {into}",
         as_yaml(values),

@@ -14,7 +14,7 @@ from holdfast.findings.values import merge_yaml
 def listing(
     by_subject: Mapping[str, Sequence[Finding]], *, data_loss: bool = False, running: Container[str] = ()
 ) -> Iterator[str]:
-    """Yield the lines that list every finding with what it stops, and then the fixes.
+    """Yield the lines that list every finding with the actions that it blocks, and then the fixes.
 
     `data_loss` is whether the profile allows the loss of data. `running` is passed to `fixes`.
     """

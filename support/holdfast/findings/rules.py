@@ -58,7 +58,7 @@ SINGLE_REPLICA = Rule(
 )
 SINGLE_PROXY = Rule(
     "single-proxy",
-    summary="one pooler or proxy before a store",
+    summary="only one pooler or proxy in front of a store",
     fix="Run two replicas of the pooler or proxy.",
     explains=(),
     fix_keeps_pods=True,
@@ -72,22 +72,23 @@ def _detect_single_replica(subject: Subject) -> Iterator[Finding]:
 
 
 def detect_single_proxy(proxy: WorkloadView, program: str, promises: PromiseIds) -> Iterator[Finding]:
-    """Check the replicas of a pooler or proxy in front of a store."""
+    """Yield a finding if the pooler or proxy in front of a store has only one replica."""
     if proxy.size == 1:
-        text = f"there is only one {program} ({proxy.name}), and all writes stop with it"
+        text = f"there is only one {program} ({proxy.name}), and all writes stop if it fails"
         yield SINGLE_PROXY.found(text, promises).of(proxy.name)
 
 
 @APPLICATION.fixes(SINGLE_REPLICA)
 @ANY_WORKLOAD.fixes(SINGLE_PROXY)
 def _add_second_replica(fixer: Fixer) -> Change:
+    """Return the fix that runs two replicas, followed by the profile edit and any disruption budget that they need."""
     workload = fixer.workload
     if workload.size > 1:  # the check that blamed the rule has counted only the ready pods
         return Change(f"Find out why only one of the {workload.size} pods of {fixer.title} was ready.")
     text = f"Run 2 replicas of {fixer.title}."
     profile_edit = in_profile(fixer.title, "replicas: 2")
     if workload.is_stateful or fixer.has_volume:
-        change = fixer.in_words(f"{text} It has a volume: first see that two can share the work.")
+        change = fixer.in_words(f"{text} It has a volume: first check that two replicas can run side by side.")
     elif autoscaler := _autoscaler_of(workload):
         change = _raise_autoscaler_minimum(fixer, autoscaler, text)
         note = f"If the profile names the `autoscaler` of {fixer.title}, put this there:"
@@ -120,7 +121,7 @@ def _raise_autoscaler_minimum(fixer: Fixer, autoscaler: Json, text: str) -> Chan
     else:
         helm_values = {"autoscaling": limits}
     manifest = {"spec": limits}
-    text += f" Its HorizontalPodAutoscaler {name} decides that, by `minReplicas`."
+    text += f" Its HorizontalPodAutoscaler {name} controls that with `minReplicas`."
     command = patch(fixer.workload.around.name, f"hpa/{name}", manifest)
     return fixer.command(text, command, manifest, recipe="autoscaler-minimum", body=autoscaler, helm_values=helm_values)
 
@@ -129,8 +130,8 @@ def _raise_autoscaler_minimum(fixer: Fixer, autoscaler: Json, text: str) -> Chan
 
 NO_READINESS_PROBE = Rule(
     "no-readiness-probe",
-    summary="pods get requests before they can answer",
-    fix="Give the container a `readinessProbe` that asks the server itself.",
+    summary="pods get requests before they can respond",
+    fix="Give the container a `readinessProbe` that checks the server itself.",
     explains=("WB-105",),
     hidden_by_single_replica=True,
     chart_values={
@@ -157,7 +158,7 @@ _READINESS_TIMES = {"periodSeconds": 2, "timeoutSeconds": 2, "failureThreshold":
 @ANY_WORKLOAD.detects
 def _detect_missing_readiness_probe(subject: Subject) -> Iterator[Finding]:
     if "readinessProbe" not in subject.container:
-        text = "no readiness probe: pods get requests before they can answer"
+        text = "no readiness probe: pods get requests before they can respond"
         yield NO_READINESS_PROBE.found(text, subject.at_risk.readiness)
 
 
@@ -183,7 +184,7 @@ def seconds_to_fail(probe: Json) -> int:
 @APPLICATION.fixes(NO_READINESS_PROBE, TCP_READINESS_PROBE, SLOW_READINESS_PROBE)
 def _set_readiness_probe(fixer: Fixer) -> Change:
     name = fixer.container["name"]
-    text = f"Let the readiness probe of the container {name} ask for a page every 2 s, and fail after 2 tries."
+    text = f"Make the readiness probe of the container {name} request a page every 2 s, and fail after 2 tries."
     probe = fixer.container.get("readinessProbe", {})
     if probe and "tcpSocket" not in probe:
         times = {"readinessProbe": _READINESS_TIMES}
@@ -197,7 +198,10 @@ def _set_readiness_probe(fixer: Fixer) -> Change:
 
 
 def _reusable_http_get(container: Json) -> Json | None:
-    """Return a request that the container is known to serve. One with headers or a query may hold a secret."""
+    """Return the `httpGet` of the container's liveness or startup probe, for reuse in a readiness probe, or None.
+
+    One with headers or a query is not returned, because it may hold a secret.
+    """
     for kind in ("livenessProbe", "startupProbe"):
         request = container.get(kind, {}).get("httpGet")
         if request and "httpHeaders" not in request and "?" not in request.get("path", ""):
@@ -248,8 +252,8 @@ def _set_liveness_probe(fixer: Fixer) -> Change:
     if "startupProbe" not in fixer.container and old_start_s > new_start_s:
         new_probe["initialDelaySeconds"] = probe.get("initialDelaySeconds", 0) + old_start_s - new_start_s
     text = (
-        f"Let the liveness probe of the container {name} give up after 20 s, and kill it 10 s later. "
-        "First see that it needs no other service: else every pod restarts when that one is away."
+        f"Make the liveness probe of the container {name} fail after 20 s, with a grace period of 10 s. "
+        "First check that the probe needs no other service, or every pod will restart when that service is down."
     )
     fields = {"livenessProbe": new_probe}
     return fixer.patch_container(text, fields, recipe="liveness-times", helm_values=fields)
@@ -296,6 +300,7 @@ def _has_pre_stop_hook(container: Json) -> bool:
 
 @APPLICATION.fixes(NO_PRE_STOP)
 def _pause_before_exit(fixer: Fixer) -> Change:
+    """Return the fix that adds a preStop sleep, or only lengthens the grace period if there is a hook already."""
     grace_s = max(DEFAULT_GRACE_S, _grace_period(fixer.workload.template) + _PRE_STOP_PAUSE_S)
     grace = {"terminationGracePeriodSeconds": grace_s}
     if _has_pre_stop_hook(fixer.container):
@@ -303,8 +308,8 @@ def _pause_before_exit(fixer: Fixer) -> Change:
         return fixer.patch_pod(text, grace, recipe="grace-period")
     name = fixer.container["name"]
     text = (
-        f"Let the container {name} serve on for {_PRE_STOP_PAUSE_S} s when its pod is told to stop, "
-        "until no request is sent to it any more (a `preStop` hook with `sleep` needs Kubernetes 1.30)."
+        f"Keep the container {name} serving for {_PRE_STOP_PAUSE_S} s after its pod starts terminating, "
+        "until no more requests are routed to it (a `preStop` hook with `sleep` needs Kubernetes 1.30)."
     )
     hook = {"lifecycle": {"preStop": {"sleep": {"seconds": _PRE_STOP_PAUSE_S}}}}
     if keepers.is_from_helm_create(fixer.workload):
@@ -313,7 +318,7 @@ def _pause_before_exit(fixer: Fixer) -> Change:
 
 
 def _add_hook_to_template(workload: WorkloadView, text: str, grace: Json, hook: Json) -> Change:
-    """Edit the template of a chart from `helm create`, which has no value for a hook."""
+    """Return the fix that adds a preStop hook to the template of a `helm create` chart, which has no value for it."""
     file = f"templates/deployment.yaml of the chart {keepers.chart_name(workload.body)}"
     name_line = "- name: {{ .Chart.Name }}"
     lines = [as_yaml(grace), "containers:", f"  {name_line}", indent(as_yaml(hook), " " * 4)]
@@ -391,6 +396,7 @@ def _detect_missing_budget(subject: Subject) -> Iterator[Finding]:
 
 
 def _lacks_budget(workload: WorkloadView, pod_labels: Sequence[Mapping[str, str]]) -> bool:
+    """Return whether the PodDisruptionBudgets could be read, and none selects pods with these labels."""
     return workload.around.is_read(_BUDGETS) and not workload.around.selecting(_BUDGETS, pod_labels)
 
 
@@ -414,7 +420,7 @@ def _add_budget(fixer: Fixer) -> Change:
     command = kubectl(
         workload.around.name, "create", "poddisruptionbudget", name, f"--selector={labels}", "--max-unavailable=1"
     )
-    return Change(f"{text} Keep it with its manifests.", command, recipe="new-budget")
+    return Change(f"{text} Also add it to your manifests.", command, recipe="new-budget")
 
 
 # --- A disruption budget that is too strict or too loose ---
@@ -437,6 +443,7 @@ BUDGET_ALLOWS_ALL = Rule(
 
 @ANY_WORKLOAD.detects
 def _detect_unfit_budgets(subject: Subject) -> Iterator[Finding]:
+    """Yield a finding for each PodDisruptionBudget that allows no eviction, or that of all pods at once."""
     workload = subject.workload
     if workload.size <= 1 or not subject.at_risk.budget:
         return
@@ -505,7 +512,7 @@ def _allow_one_eviction(fixer: Fixer) -> Change:
 
 ONE_NODE = Rule(
     "pods-on-one-node",
-    summary="one node carries more pods than may be lost",
+    summary="one node runs more pods than the workload can afford to lose",
     fix="Spread the pods by `topologySpreadConstraints` on `kubernetes.io/hostname`.",
     explains=("WB-106", "WB-114", "PG-108"),
     chart_values={
@@ -527,30 +534,30 @@ def _detect_all_pods_on_one_node(subject: Subject) -> Iterator[Finding]:
 
 
 def detect_crowded_node(workload: WorkloadView, spare_pods: int, promises: PromiseIds) -> Iterator[Finding]:
-    """Check whether one node has more pods than the workload can lose at once."""
+    """Yield a finding if one node runs more than `spare_pods`, the number that the workload can lose at once."""
     pods_by_node = Counter(pod["spec"].get("nodeName", "") for pod in workload.pods)
     for node, count in pods_by_node.most_common(1):
         if node and count > spare_pods:
             share = "all" if count == workload.size else f"{count} of"
-            text = f"{share} {workload.size} pods are on the node {node}, and go with it"
+            text = f"{share} {workload.size} pods are on the node {node}, and are lost if it fails"
             yield ONE_NODE.found(text, promises).of(workload.name)
 
 
 @APPLICATION.fixes(ONE_NODE)
 def _spread_pods(fixer: Fixer) -> Change:
-    """Spread the pods over nodes or zones: by a patch if that is safe and would move them, and else in words."""
+    """Return the fix that spreads the pods over nodes or zones. It has a patch only if that is safe and effective."""
     workload = fixer.workload
     domain = fixer.finding.facts.get("over", "node")
-    text = f"Spread the pods of {fixer.title} over the {domain}s; a cluster of one {domain} needs another first."
+    text = f"Spread the pods of {fixer.title} over the {domain}s; if there is only one {domain}, add another first."
     for placement in ("nodeName", "nodeSelector", "affinity"):
         if workload.template.get(placement):
-            return fixer.in_words(f"{text} See that its `{placement}` allows more than one.")
+            return fixer.in_words(f"{text} Check that its `{placement}` allows more than one.")
     if workload.kind != "Deployment" or fixer.has_volume:
         return fixer.in_words(f"{text} A pod cannot leave a volume that is bound to its node.")
     key = "topology.kubernetes.io/zone" if domain == "zone" else "kubernetes.io/hostname"
     if not _would_patch_spread(workload, key):
         return fixer.in_words(
-            f"{text} See that a constraint on `{key}` selects them and has `maxSkew: 1`, `DoNotSchedule` and "
+            f"{text} Check that a constraint on `{key}` selects them and has `maxSkew: 1`, `DoNotSchedule` and "
             "`matchLabelKeys: [pod-template-hash]`; then restart its pods."
         )
     constraint = {
@@ -566,6 +573,7 @@ def _spread_pods(fixer: Fixer) -> Change:
 
 
 def _would_patch_spread(workload: WorkloadView, topology_key: str) -> bool:
+    """Return whether patching in a strict topology spread constraint on this key would really move pods."""
     constraints = workload.template.get("topologySpreadConstraints", [])
     existing = [constraint for constraint in constraints if constraint["topologyKey"] == topology_key]
     if not existing:
@@ -581,7 +589,7 @@ COPY_FIRST = "This EMPTIES the store, so save its data first: a new PersistentVo
 ON_VOLUME = "Put its data directory on a PersistentVolumeClaim."
 NO_VOLUME = Rule(
     "data-not-on-volume",
-    summary="the data directory is on no PersistentVolumeClaim",
+    summary="the data directory is not on a PersistentVolumeClaim",
     fix=f"{COPY_FIRST} Put the data directory on one.",
     stops=Stops.OUTAGE,
     chart_values={
@@ -611,7 +619,7 @@ NO_VOLUME = Rule(
 )
 DISK_LOW = Rule(
     "disk-nearly-full",
-    summary="too little room on a member's volume",
+    summary="too little free space on a member's volume",
     fix="Enlarge the volume, or free space on it.",
     stops=Stops.WRITES,
 )
@@ -621,19 +629,19 @@ _MIB = 2**20
 @ANY_WORKLOAD.detects
 def _detect_missing_volume(subject: Subject) -> Iterator[Finding]:
     if subject.at_risk.volume and not subject.workload.has_lasting_volume(subject.container):
-        yield NO_VOLUME.found("the data is not on a volume: it is gone with the pod", subject.at_risk.volume)
+        yield NO_VOLUME.found("the data is not on a volume: it is lost when the pod is deleted", subject.at_risk.volume)
 
 
 def detect_full_disks(pod: str, free_bytes_by_mount: Mapping[str, int], needed_bytes: int) -> Iterator[Finding]:
-    """Check the free space that was measured in a pod."""
+    """Yield a finding for each of a pod's mounts that has less than `needed_bytes` free."""
     for mount, free_bytes in free_bytes_by_mount.items():
         if free_bytes < needed_bytes:
             free = f"{pod} has {free_bytes / _MIB:.1f} MiB free in {mount}"
-            yield DISK_LOW.found(f"{free}, and {needed_bytes // _MIB} are needed")
+            yield DISK_LOW.found(f"{free}, and {needed_bytes // _MIB} MiB are needed")
 
 
 def wants_volume(rule: Rule) -> bool:
-    """Return whether the rule's fix is `add_volume`. A store's or a plugin's rule says so by the end of its code."""
+    """Return whether the rule is fixed by adding a persistent volume, which the end of its code shows."""
     return rule.code.endswith("not-on-volume")
 
 
@@ -647,7 +655,7 @@ def add_volume(fixer: Fixer) -> Change:
 INCOMPLETE = Rule(
     "incomplete",
     summary="a workload has fewer or more replicas than the profile says, or a pod that does not keep running",
-    fix="Mend the workload; or, if its size is meant, set `replicas` in the profile (1 where it names none).",
+    fix="Repair the workload. If its replica count is intended, set `replicas` in the profile (the default is 1).",
     stops=Stops.FAULTS,
     fix_keeps_pods=True,
     fix_adds_pods=True,
@@ -661,14 +669,16 @@ OUTDATED_PODS = Rule(
 
 
 def check_live_pods(state: LiveWorkload) -> Iterator[Finding]:
-    """Compare a workload's pods with the profile. These findings may pass, so guards wait for them."""
+    """Yield findings for missing, surplus, outdated or failing pods. They may be transient, so guards wait
+    for them.
+    """
     if not state.exists:
         yield INCOMPLETE.found(f"{state.title} is missing", passing=True)
         return
     yield from _detect_wrong_replica_count(state)
     outdated = [pod.name for pod in state.living if state.revision and pod.revision != state.revision]
     if outdated:
-        yield OUTDATED_PODS.found(f"{state.title}: {', '.join(outdated)} of an older revision", passing=True)
+        yield OUTDATED_PODS.found(f"{state.title} has pods of an older revision: {', '.join(outdated)}", passing=True)
     for pod in state.living:
         if pod.trouble:
             yield INCOMPLETE.found(f"{pod.name} {pod.trouble}", passing=True)
@@ -686,7 +696,7 @@ def _detect_wrong_replica_count(state: LiveWorkload) -> Iterator[Finding]:
 
 
 def detect_scaled_down(state: LiveWorkload) -> Iterator[Finding]:
-    """Check whether a workload is set to fewer replicas than the profile names."""
+    """Yield a finding if a workload is scaled to fewer replicas than the profile expects."""
     if state.exists and state.desired < state.wanted:
         finding = INCOMPLETE.found(f"{state.title} is set to {state.desired} replicas")
         yield finding.of(state.word, replicas=str(state.wanted))
@@ -719,8 +729,8 @@ def _raise_replicas_in_profile(state: LiveWorkload) -> list[Change]:
     if state.desired <= state.wanted:
         return []
     text = (
-        f"Put this into the profile's entry `{state.word}`: an entry without it means 1. "
-        f"If {state.desired} replicas are not meant, scale {state.name} back to {state.wanted}."
+        f"Put this into the profile's entry `{state.word}`, which expects 1 replica by default. "
+        f"If {state.desired} replicas are not intended, scale {state.name} back to {state.wanted}."
     )
     return [Change(text, f"replicas: {state.desired}", recipe="profile-entry")]
 
@@ -735,7 +745,7 @@ INGRESS_UNSERVED = Rule(
 )
 STRANGER = Rule(
     "service-selects-stranger",
-    summary="a Service also leads to a pod of no workload",
+    summary="a Service also selects a pod that belongs to no workload",
     fix="Give that pod other labels, or narrow the selector of the Service.",
     promises=("WB-101",),
 )
@@ -750,19 +760,20 @@ BLIND_AUTOSCALER = Rule(
 def detect_unserved_ingress(
     ingress: Json, classes: Sequence[Json] | None, controllers: Sequence[Json]
 ) -> Iterator[Finding]:
-    """Check an Ingress against the cluster's IngressClasses and ingress controllers."""
+    """Yield a finding if none of the cluster's ingress controllers serves the Ingress."""
     if problem := without_controller(ingress, classes, controllers):
         yield INGRESS_UNSERVED.found(problem)
 
 
 def detect_strangers(workload: WorkloadView, service: Json) -> Iterator[Finding]:
-    """Check whether a Service of the workload also selects pods of no workload, such as a Job's."""
+    """Yield a finding for each pod that the workload's Service selects but that is no workload's, such as a Job's."""
     for pod in workload.strangers(service):
-        yield STRANGER.found(f"the Service {service['metadata']['name']} also leads to pod {pod}, which is no replica")
+        name = service["metadata"]["name"]
+        yield STRANGER.found(f"the Service {name} also selects the pod {pod}, which is not one of the replicas")
 
 
 def detect_blind_autoscaler(autoscaler: Json) -> Iterator[Finding]:
-    """Check the conditions of a HorizontalPodAutoscaler."""
+    """Yield a finding if a HorizontalPodAutoscaler reports that it cannot get its metrics."""
     for condition in autoscaler.get("status", {}).get("conditions", []):
         if condition["status"] == "False" and str(condition.get("reason")).startswith("FailedGet"):
             yield BLIND_AUTOSCALER.found(f"the HPA {autoscaler['metadata']['name']} has no metrics")
@@ -784,7 +795,7 @@ _PROXY_FOLLOWS_WITHIN_S = 10.0  # a third of the time that is promised for a fai
 
 
 def detect_slow_proxy(proxy: WorkloadView, follows_after_s: float, promises: PromiseIds) -> Iterator[Finding]:
-    """Check the time that a proxy's health checks need to follow a failover."""
+    """Yield a finding if a proxy's health checks take too long to switch to the new primary after a failover."""
     if follows_after_s > _PROXY_FOLLOWS_WITHIN_S:
         text = f"the health checks of {proxy.name} take {follows_after_s:g} s to follow a failover"
         yield SLOW_PROXY.found(text, promises).of(proxy.name)
@@ -795,12 +806,12 @@ def detect_slow_proxy(proxy: WorkloadView, follows_after_s: float, promises: Pro
 NO_FAILOVER = Rule(
     "no-failover",
     summary="nothing replaces the primary",
-    fix="Run replicas under a failover manager, if writes must outlast the primary.",
+    fix="Run replicas under a failover manager, if writes must continue when the primary fails.",
 )
 SLOW_FAILOVER = Rule(
     "slow-failover",
-    summary="a store's timeouts allow more than the promised time",
-    fix="Lower the timeout that is named, or agree on a longer time under `limits`.",
+    summary="a store's timeouts let a failover take longer than promised",
+    fix="Lower the timeout that the finding names, or allow more time under `limits` in the profile.",
     explains=(),
     chart_values={
         "bitnami-redis": {"sentinel": {"downAfterMilliseconds": 5000}},
@@ -817,22 +828,22 @@ PAUSED = Rule(
 )
 
 
-# --- The rules that a plugin's plain texts are given ---
+# --- The rules for risks that a plugin reports as plain strings ---
 
 UNSAFE_SETTING = Rule(
     "unsafe-setting",
     summary="a [plugin's](extending.md#a-store) store could lose confirmed writes",
-    fix="Change the setting that is named.",
+    fix="Change the setting that the finding names.",
     stops=Stops.PRIMARY,
 )
 SPLIT_BRAIN = Rule(
     "unsafe-when-cut-off",
     summary="a plugin's store could lose confirmed writes when its primary is cut off",
-    fix="Change the setting that is named.",
+    fix="Change the setting that the finding names.",
     stops=Stops.PARTITION,
 )
 OTHER = Rule(
     "other",
-    summary="what else a plugin's `discover` reports",
+    summary="anything else that a plugin's `discover` reports",
     fix="See the manual of the plugin that reports it.",
 )

@@ -69,11 +69,12 @@ def _gate_steps(steps: Sequence[Change]) -> tuple[Change, ...]:
 
 
 def _as_suggestion(change: Change) -> Change:
+    """Return the change labelled as untested, with its command removed or commented out."""
     if change.copy and not (change.recipe or change.in_words):
         # A plugin's text may mean nothing without its command, so the command stays, as a comment.
         commented = "\n".join(f"# {line}" for line in change.copy.splitlines())
         return Change(f"{UNTESTED} {change.text}", commented)
-    words = change.without_copy
-    if words.endswith(":"):
-        words = words.removesuffix(":") + "."
-    return Change(f"{UNTESTED} {words}")
+    text = change.without_copy
+    if text.endswith(":"):
+        text = text.removesuffix(":") + "."
+    return Change(f"{UNTESTED} {text}")

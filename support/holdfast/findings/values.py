@@ -26,6 +26,7 @@ def setting_names(body: Mapping[str, Any]) -> str:
 
 
 def _paths(body: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the dotted path of every value in a nested mapping."""
     for key, value in body.items():
         if isinstance(value, Mapping) and value:
             yield from (f"{key}.{path}" for path in _paths(value))

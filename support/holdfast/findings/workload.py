@@ -82,7 +82,7 @@ class WorkloadView(Protocol):
         """Whether each pod gets a volume of its own."""
 
     def separately(self) -> Sequence[WorkloadView]:
-        """Return this workload and each of the `others`, each with only its own pods."""
+        """Return this workload and those grouped with it, such as a canary, each with only its own pods."""
 
     def strangers(self, service: Json) -> list[str]:
         """Return the names of the running pods outside any workload that the Service selects."""
@@ -144,7 +144,8 @@ class LiveWorkload(Protocol):
         """The revision that every pod should have, or an empty string."""
 
     @property
-    def living(self) -> Sequence[LivePod]: ...
+    def living(self) -> Sequence[LivePod]:
+        """The pods that are not terminating."""
 
 
 def kubectl_target(workload: WorkloadView) -> str:
