@@ -1,4 +1,4 @@
-"""For a red scenario: the findings that bear on it, and where to look when there are none."""
+"""Advice for a failed scenario: the relevant findings, and which logs to read if there are none."""
 
 from __future__ import annotations
 
@@ -34,7 +34,10 @@ _MAX_LOGS = 2
 
 @dataclass(frozen=True)
 class Assessment:
-    """The findings of one scenario's subject, read while no fault lasts. Its members raise if a query fails."""
+    """The findings for the website or store that a scenario tests, read while no fault is active.
+
+    Its methods and properties raise if a query to the cluster fails.
+    """
 
     world: World
 
@@ -43,7 +46,7 @@ class Assessment:
         return self.world.installation
 
     @cached_property
-    def _around(self) -> namespace.Namespace:
+    def _namespace(self) -> namespace.Namespace:
         return namespace.read(self._system.cluster, self._system.namespace)
 
     @property
@@ -52,11 +55,14 @@ class Assessment:
 
     @cached_property
     def findings(self) -> list[Finding]:
-        """The lasting findings. The fault may have caused the others, and may have moved a website's pods."""
+        """The findings about configuration, without those about the current state, which the fault may have caused.
+
+        The placement of a website's pods is left out too, because the fault may have moved them.
+        """
         system = self._system
         findings: list[Finding] = []
         if system.is_website:
-            declared = declared_in(self._around, system.profile)
+            declared = declared_in(self._namespace, system.profile)
             for name in (system.subject, *system.profile.site.workloads):
                 findings.extend(finding for finding in declared.get(name, ()) if finding.rule is not rules.ONE_NODE)
         else:
@@ -67,7 +73,7 @@ class Assessment:
     def bearing_on(
         self, promises: Collection[str], message: Explanation | str, blamed: Sequence[Finding]
     ) -> list[Finding]:
-        """Return the findings whose fixes a red step offers.
+        """Return the findings whose fixes are suggested for a failed step.
 
         These are workloads that are scaled too low, the findings that the check has blamed or that its failure cites,
         and those that explain one of the step's promises.
@@ -93,12 +99,16 @@ class Assessment:
         return " ".join(parts)
 
     def _explains(self, finding: Finding, promises: Collection[str]) -> bool:
+        """Return whether the finding is a known reason for breaking one of the promises, given the
+        profile's limits.
+        """
         has_own_limit = any(promise in self._system.profile.limits for promise in promises)
         if has_own_limit and finding.rule.assumes_default_limits:
             return False
         return any(promise in finding.explains for promise in promises)
 
     def _scaled_down(self) -> Iterator[Finding]:
+        """Yield a finding, with its fix, for each workload that is scaled below the profile's replica count."""
         for state in self._system.parts.states():
             for finding in rules.detect_scaled_down(state):
                 yield self._with_fix(finding)
@@ -108,12 +118,14 @@ class Assessment:
         of_workload = finding.of(self._system.profile.entry(finding.about).name)
         if store := self._stores.get(finding.about):
             return store.mended([of_workload])[0]
-        entries = entries_in(self._around, self._system.profile, described(self._around, workloads(self._around)))
+        entries = entries_in(
+            self._namespace, self._system.profile, described(self._namespace, workloads(self._namespace))
+        )
         return mended(entries.get(finding.about), [of_workload])[0]
 
 
 def logs_to_read(world: World, since: datetime) -> list[Suggestion]:
-    """Suggest logs: first of unhealthy pods, then of what the fault has hit, then of the scenario's subject."""
+    """Suggest which logs to read: first unhealthy pods, then workloads that the fault hit, then those under test."""
     system = world.installation
     injector = find_injector(world)
     hit_pods = injector.restarts.explained if injector else set()
@@ -124,11 +136,11 @@ def logs_to_read(world: World, since: datetime) -> list[Suggestion]:
         if unhealthy:
             of_unhealthy.append(_inspect_pod(system, entry, unhealthy[0]))
         elif any(pod.startswith(f"{entry.name}-") for pod in hit_pods):
-            of_hit.append(_read_logs(system, entry, since))
+            of_hit.append(_suggest_logs(system, entry, since))
         elif name in subjects:
-            of_subjects.append(_read_logs(system, entry, since))
+            of_subjects.append(_suggest_logs(system, entry, since))
         elif not hit_pods:
-            of_others.append(_read_logs(system, entry, since))
+            of_others.append(_suggest_logs(system, entry, since))
     by_text: dict[str, Suggestion] = {}
     for suggestion in (*of_unhealthy, *of_hit, *of_subjects, *of_others):
         by_text.setdefault(suggestion.text, suggestion)
@@ -136,6 +148,7 @@ def logs_to_read(world: World, since: datetime) -> list[Suggestion]:
 
 
 def _tested_entries(world: World) -> Collection[str]:
+    """Return the names, as in the profile, of the workloads and stores that the scenario tests."""
     names: list[str] = []
     if customers := world.things.find(Customers):  # their actions may go to any website
         for website in customers.systems.values():
@@ -149,6 +162,7 @@ def _tested_entries(world: World) -> Collection[str]:
 
 
 def _inspect_pod(system: Installation, entry: WorkloadSection, pod: Pod) -> Suggestion:
+    """Suggest a kubectl command for an unhealthy pod: `logs --previous` if it has restarted, otherwise `describe`."""
     if pod.restarts:
         command = kubectl(system.namespace, "logs", pod.name, *_container_flag(entry), "--previous")
     else:
@@ -156,7 +170,8 @@ def _inspect_pod(system: Installation, entry: WorkloadSection, pod: Pod) -> Sugg
     return Suggestion(f"the pod {pod.name}: {pod.trouble}", command)
 
 
-def _read_logs(system: Installation, entry: WorkloadSection, since: datetime) -> Suggestion:
+def _suggest_logs(system: Installation, entry: WorkloadSection, since: datetime) -> Suggestion:
+    """Suggest the kubectl command that prints a workload's logs since the given time."""
     options = ("--prefix", "--timestamps", "--tail=-1", f"--since-time={since:%Y-%m-%dT%H:%M:%SZ}")
     command = kubectl(system.namespace, "logs", "-l", entry.selector, *_container_flag(entry), *options)
     shares_pods = sum(other.name == entry.name for other in system.profile.entries.values()) > 1

@@ -1,4 +1,4 @@
-"""Whether a PodDisruptionBudget keeps a drain from taking all pods of a workload at once."""
+"""Checks whether a PodDisruptionBudget stops a node drain from evicting all pods of a workload at once."""
 
 from __future__ import annotations
 
@@ -15,33 +15,40 @@ from holdfast.scenario.platform.workloads import Pod
 
 
 def covering(budgets: Sequence[Json], pods: Sequence[Pod]) -> list[Json]:
-    """Picks the budgets that select any of these pods. An empty selector covers every pod, a missing one none."""
+    """Return the PodDisruptionBudgets that select any of the pods.
+
+    An empty selector matches every pod, and a missing selector matches none.
+    """
     selecting = (budget for budget in budgets if budget["spec"].get("selector") is not None)
     return [budget for budget in selecting if any(selects(budget["spec"]["selector"], pod.labels) for pod in pods)]
 
 
-def unprotected(system: Installation, part: str, node: str) -> list[Finding]:
-    """What lets a drain of this node leave a workload without a ready pod. Ask before the drain."""
-    return [one.of(part) for one in _unprotected(system, part, node)]
+def unprotected(system: Installation, workload: str, node: str) -> list[Finding]:
+    """Return the reasons why draining the node may leave the workload without a ready pod. Call it before the drain."""
+    return [finding.of(workload) for finding in _detect_drain_risks(system, workload, node)]
 
 
-def _unprotected(system: Installation, part: str, node: str) -> list[Finding]:
-    pods = system.parts.ready_pods(part)
+def _detect_drain_risks(system: Installation, workload: str, node: str) -> list[Finding]:
+    """Return findings if all ready pods of the workload are on the node, and no PodDisruptionBudget protects them."""
+    pods = system.parts.ready_pods(workload)
     if {pod.node for pod in pods} != {node}:
         return []
     if len(pods) == 1:
-        return [rules.SINGLE_REPLICA.found(f"there is only one replica of {the(part)}, and it was on {node}")]
-    there = f"all {len(pods)} pods of {the(part)} were on {node}"
-    if (listed := try_list(system.cluster, "poddisruptionbudgets", system.namespace)) is None:
-        return [rules.ONE_NODE.found(there)]
-    if not (budgets := covering(listed, pods)):
-        others = f" (there are: {', '.join(one['metadata']['name'] for one in listed)})" if listed else ""
-        return [rules.NO_BUDGET.found(f"no PodDisruptionBudget selects {the(part)}{others}, and {there}")]
-    allowed = {one["metadata"]["name"]: one.get("status", {}).get("disruptionsAllowed", 0) for one in budgets}
-    return [
-        rules.BUDGET_ALLOWS_ALL.found(
-            f"the PodDisruptionBudget {name} allows {number} evictions at once, and {there}"
-        ).of(budget=name)
-        for name, number in allowed.items()
-        if number >= len(pods)
-    ]
+        return [rules.SINGLE_REPLICA.found(f"there is only one replica of {the(workload)}, and it was on {node}")]
+    placement = f"all {len(pods)} pods of {the(workload)} were on {node}"
+    all_budgets = try_list(system.cluster, "poddisruptionbudgets", system.namespace)
+    if all_budgets is None:
+        return [rules.ONE_NODE.found(placement)]
+    budgets = covering(all_budgets, pods)
+    if not budgets:
+        names = ", ".join(budget["metadata"]["name"] for budget in all_budgets)
+        others = f" (there are: {names})" if all_budgets else ""
+        return [rules.NO_BUDGET.found(f"no PodDisruptionBudget selects {the(workload)}{others}, and {placement}")]
+    findings = []
+    for budget in budgets:
+        name = budget["metadata"]["name"]
+        allowed = budget.get("status", {}).get("disruptionsAllowed", 0)
+        if allowed >= len(pods):
+            message = f"the PodDisruptionBudget {name} allows {allowed} evictions at once, and {placement}"
+            findings.append(rules.BUDGET_ALLOWS_ALL.found(message).of(budget=name))
+    return findings

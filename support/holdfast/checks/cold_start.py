@@ -29,23 +29,27 @@ POWER_BACK_S = 120.0  # seconds until every node is powered on again, even if ho
 
 @dataclass(slots=True)
 class ColdStart:
-    """When the system could begin to start again, and what it was like before."""
+    """The state before a total outage, and the time from which recovery is measured."""
 
-    restarts: Mapping[str, int]  # of each pod before, by uid
-    causes: Sequence[str] = ()  # data that no volume keeps
-    since: float = 0.0  # on the suite's clock
+    restarts: Mapping[str, int]  # restart counts before the outage, by pod uid
+    causes: Sequence[str] = ()  # messages about data that is not on a persistent volume
+    since: float = 0.0  # on holdfast's clock
 
 
-def _begin(world: World) -> tuple[Failover, ColdStart]:
-    incident, system = begin(world, DATABASE), world.installation
+def _prepare_cold_start(world: World) -> tuple[Failover, ColdStart]:
+    """Open an incident for the database, and record the pods' restart counts before the outage."""
+    incident = begin(world, DATABASE)
+    system = world.installation
     incident.causes = store_of(system, DATABASE).not_persistent()
-    world.things.put(start := ColdStart({pod.uid: pod.restarts for pod in all_pods(system)}, incident.causes))
+    start = ColdStart({pod.uid: pod.restarts for pod in all_pods(system)}, incident.causes)
+    world.things.put(start)
     return incident, start
 
 
 def delete_everything(world: World) -> Failover:
-    """Every pod of the system is killed and deleted at once."""
-    (incident, start), system = _begin(world), world.installation
+    """Kill and delete every pod of the system at once."""
+    incident, start = _prepare_cold_start(world)
+    system = world.installation
     pods = all_pods(system)
     incident.strike(PodsKilled(system.namespace, [pod.name for pod in pods]), recovery_budget.delivered(), pods)
     start.since = incident.at
@@ -53,47 +57,50 @@ def delete_everything(world: World) -> Failover:
 
 
 def cut_all_power(world: World, seconds: float) -> Failover:
-    """Powers all nodes off at once, and on again after `seconds`.
+    """Power off all nodes at once, and power them on again after `seconds`.
 
-    The observer is lost with them: its journal is read until the last moment, nothing after it.
+    The observer goes down with them, so its journal is read for the last time just before the power cut.
     """
-    incident, start = _begin(world)
+    incident, start = _prepare_cold_start(world)
     incident.missing = "missing after the power was back"
-    fault, ready = ClusterPowerOff(node_faults(world), POWER_BACK_S), injector(world)
+    fault, fault_injector = ClusterPowerOff(node_faults(world), POWER_BACK_S), injector(world)
     incident.bar = recovery_budget.delivered()
-    incident.injection = ready.inject(fault, [_LastLook(incident.traffic.run)], all_pods(world.installation))
+    incident.injection = fault_injector.inject(
+        fault, [_FinalJournalReader(incident.traffic.run)], all_pods(world.installation)
+    )
     incident.traffic.abandon()
-    wait_until(world, SYSTEM_CLOCK.now() + seconds, "The machines do not stay without power")
+    wait_until(world, SYSTEM_CLOCK.now() + seconds, "The wait for the end of the power cut timed out")
     start.since = SYSTEM_CLOCK.now()
-    ready.end(incident.injection)
+    fault_injector.end(incident.injection)
     return incident
 
 
 @dataclass(frozen=True, slots=True)
-class _LastLook:
-    """Marks a moment and reads what the observer has written until then."""
+class _FinalJournalReader:
+    """Reads the observer's journal each time a moment is marked, because the observer is about to lose power."""
 
     run: ProbeRun
 
     def mark(self, name: str) -> float:
+        """Add a named timestamp to the journal, fetch the new entries, and return the timestamp."""
         at = self.run.mark(name)
         self.run.read()
         return at
 
 
 def demand_whole(world: World, limit: float) -> None:
-    """Raises Broken unless everything recovers and takes writes, in time and without needless restarts."""
+    """Raise Broken unless the system is healthy within `limit` seconds, accepts writes, and has no crash loops."""
     start, system = world.things.get(ColdStart), world.installation
 
-    def complaints(strength: SystemHealth) -> list[str]:
-        return [*start.causes, *strength.problems] if strength.problems else []
+    def complaints(health: SystemHealth) -> list[str]:
+        return [*start.causes, *health.problems] if health.problems else []
 
-    matcher: ComplaintMatcher[SystemHealth] = without_complaints("everything whole again", complaints)
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - start.since))
+    matcher: ComplaintMatcher[SystemHealth] = without_complaints("every workload healthy again", complaints)
+    remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - start.since))
     reason = f"The system has not started again by itself within {limit:g} s"
-    world.eventually(lambda deadline: read_system_health(system, deadline), matcher, left, reason)
-    expect(system.refused_write(), equal_to(""), "Everything has started again and nothing new can be stored")
-    expect(restarted(system, start), at_most_once(), "An instance has restarted again and again")
+    world.eventually(lambda deadline: read_system_health(system, deadline), matcher, remaining_s, reason)
+    expect(system.refused_write(), equal_to(""), "The system has restarted, but it does not accept new data")
+    expect(restarted(system, start), at_most_once(), "A pod restarted more than once after the outage")
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,17 +111,17 @@ class RestartCounts:
 
 
 def restarted(system: Installation, start: ColdStart) -> RestartCounts:
-    """A pod that is still the same was restarted once by the power loss, which is not counted."""
-    stopped = {uid: count + 1 for uid, count in start.restarts.items()}
-    return RestartCounts({pod.name: max(0, pod.restarts - stopped.get(pod.uid, 0)) for pod in all_pods(system)})
+    """Count each pod's restarts since the cold start, except for the one that the power cut itself caused."""
+    expected = {uid: count + 1 for uid, count in start.restarts.items()}
+    return RestartCounts({pod.name: max(0, pod.restarts - expected.get(pod.uid, 0)) for pod in all_pods(system)})
 
 
 def at_most_once() -> ComplaintMatcher[RestartCounts]:
-    """Matches when no pod has restarted more than once; no pod at all proves nothing."""
+    """Match if there are pods, and none has restarted more than once."""
 
-    def complaints(seen: RestartCounts) -> list[str]:
-        if not seen.times:
+    def complaints(counts: RestartCounts) -> list[str]:
+        if not counts.times:
             return ["there is no pod"]
-        return [f"{name} has restarted {times} times" for name, times in seen.times.items() if times > 1]
+        return [f"{name} has restarted {times} times" for name, times in counts.times.items() if times > 1]
 
     return without_complaints("every pod restarted once at most", complaints)

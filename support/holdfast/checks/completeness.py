@@ -1,4 +1,4 @@
-"""What "complete again" means for the whole system, a website, a store, or any workload."""
+"""Checks "is complete again": that the system, a website, a store or a workload has all its replicas back."""
 
 from __future__ import annotations
 
@@ -18,35 +18,41 @@ from holdfast.scenario.platform.workloads import Workload, are_complete
 from holdfast.scenario.world import World
 
 WHOLE_SYSTEM, WEBSITE = "whole system", "website"
-_LAST_CHECK_S = 2.0  # for which a store is still polled when its limit has already passed
+_LAST_CHECK_S = 2.0  # how long a store is still polled if its limit has already passed
 
 
 def demand_complete(world: World, name: str, limit: float) -> None:
-    """Raises Broken unless it is whole in time, and what was lost of it is back in its place.
+    """Raise Broken unless the named target is healthy, with all its replicas, within `limit` seconds.
 
-    The time counts from the loss, or from the end of a fault that lasts.
+    `name` is a workload, a store, `WEBSITE` or `WHOLE_SYSTEM`. The time counts from the fault, or from its end if it
+    has a duration.
     """
     with fault_injection.comeback_of(world).awaited(limit):
-        _demand(world, name, limit)
+        _assert_target_recovered(world, name, limit)
 
 
-def _demand(world: World, name: str, limit: float) -> None:
+def _assert_target_recovered(world: World, name: str, limit: float) -> None:
+    """Run the recovery check that suits the target: the whole system, a website, a store or another workload."""
     if name == WHOLE_SYSTEM:
-        _demand_system(world, limit)
+        _assert_system_recovered(world, limit)
         return
     if name == WEBSITE:
         hung = world.things.find(hung_instance.Hanging)
-        for part in [world.installation.application] if hung else world.installation.serving:
-            _demand_instances(world, part, limit)
+        workloads = [world.installation.application] if hung else world.installation.serving
+        for workload in workloads:
+            _assert_pods_recovered(world, workload, limit)
         return
     if isinstance(store := world.the(Workload, name), BaseStore):
-        _demand_store(world, store, limit)
+        _assert_store_recovered(world, store, limit)
     else:
-        _demand_instances(world, name, limit)
+        _assert_pods_recovered(world, name, limit)
 
 
-def _demand_store(world: World, store: BaseStore, limit: float) -> None:
-    """In the general features its pods must be ready within the same time: until then no Service leads to them."""
+def _assert_store_recovered(world: World, store: BaseStore, limit: float) -> None:
+    """Raise Broken unless all members of the store have rejoined within `limit` seconds.
+
+    In the generic features, its pods must also be ready by then, because no Service routes to them before that.
+    """
     system = world.installation
     incident = world.find_incident(Incident)
     if incident and system.subject:
@@ -83,16 +89,16 @@ def _await_rejoin(world: World, store: BaseStore, deadline: Deadline, elapsed: f
         raise Broken(replace(late.explanation, headline=headline), late.timeline) from late
 
 
-def _demand_system(world: World, limit: float) -> None:
-    """After a total outage it must also store something new, and nothing may restart again and again."""
+def _assert_system_recovered(world: World, limit: float) -> None:
+    """Raise Broken unless every workload recovers in time. After a total outage, also check writes and restarts."""
     if world.things.find(cold_start.ColdStart):
         cold_start.demand_whole(world, limit)
     else:
         fault_injection.after_a_loss(world).demand_full_strength(limit)
 
 
-def _demand_instances(world: World, name: str, limit: float) -> None:
-    """A lost pod must have been replaced; one that hung must have been restarted."""
+def _assert_pods_recovered(world: World, name: str, limit: float) -> None:
+    """Raise Broken unless a workload recovers in time: a deleted pod is replaced, and a hung one is restarted."""
     hanging, deletion = world.things.find(hung_instance.Hanging), world.things.find(replacement.Deletion)
     process = world.things.find(liveness.HungProcess)
     if hanging:

@@ -1,4 +1,4 @@
-"""A website while a database or cache that it uses is lost: when that is back, and what the website did meanwhile."""
+"""Takes down a database or cache that a website uses, and checks that the website recovers after the store does."""
 
 from __future__ import annotations
 
@@ -34,8 +34,8 @@ from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast.scenario.world import World
 from holdfast.verdicts.downtime import Moment, downtime
 
-_SHOW_IT_WORKS = 10  # writes in a row that show that the store is back
-_LINES = 500  # of the log of each pod, which hold several tracebacks
+_WRITES_TO_PROVE_RECOVERY = 10  # consecutive successes
+_LOG_TAIL_LINES = 500  # enough for several tracebacks
 _READ_ONLY = re.compile(r"read[- ]only (?:transaction|replica|option)|ReadOnlySqlTransaction|\bREADONLY\b")
 
 
@@ -49,17 +49,24 @@ class Dependency:
 
 
 def used_store(system: Installation, name: str, noun: str) -> str:
-    """The store of this name, or the only one. Raises Unknown unless the scenario's website uses it."""
+    """Return the name of the store that a step refers to. An empty `name` means the only store that the website uses.
+
+    Raise Unknown if the website does not use that store, or if it is not of the kind `noun`, such as "database".
+    """
     profile = system.profile
     uses = profile.site.uses
-    name = name or (uses[0] if len(uses) == 1 else "")
+    if not name and len(uses) == 1:
+        name = uses[0]
     if name not in uses or noun not in ("", profile.stores[name].noun):
         raise Unknown(f"the step must name one of the stores that the website `uses`: {', '.join(uses) or 'none'}")
     return name
 
 
 def crash_of(name: str = "", noun: str = "") -> Hit:
-    """The record of `crash`. Once it is located, later sentences mean this store by its noun."""
+    """Declare to the safety guards that `crash` will hit the primary of this store.
+
+    Once the store has been resolved, "the database" or "the cache" refers to it in later steps.
+    """
 
     def select(system: Installation) -> list[str]:
         used = used_store(system, name, noun)
@@ -70,7 +77,7 @@ def crash_of(name: str = "", noun: str = "") -> Hit:
 
 
 def failover_of(system: Installation, name: str, noun: str) -> Hit:
-    """The record of `fail_over`."""
+    """Declare to the safety guards which store `fail_over` will hit."""
     chosen = crash_of(name, noun)
     return replace(provider.hit_of(system, chosen.workloads(system)[0]), of=chosen.of)
 
@@ -85,82 +92,88 @@ def crash(world: World, name: str = "", noun: str = "") -> None:
     entry = system.profile.stores[name]
     if not entry.has_pods:
         raise Skipped(NO_PODS)
-    _write_beside(world, entry.noun)
+    _start_store_writer(world, entry.noun)
     lose = failures.lose_leader if entry.has_leader else failures.lose_member
     world.incident = lose(world, entry.noun, PodLoss.CRASH)
 
 
 def fail_over(world: World, name: str, noun: str) -> None:
-    """The provider of a store that the scenario's website uses is asked for a failover."""
+    """Ask the provider of a managed store that the website uses to fail it over."""
     crash_of(name, noun).workloads(world.installation)
     provider.admit(world, noun)
-    _write_beside(world, noun, "failed over")
+    _start_store_writer(world, noun, "failed over")
     world.incident = provider.fail_over(world, noun)
 
 
-def _write_beside(world: World, noun: str, event: str = "crashed") -> None:
-    injector(world)  # nothing is written where nothing may be broken
+def _start_store_writer(world: World, noun: str, event: str = "crashed") -> None:
+    """Start a light stream of writes directly to the store, to measure when it recovers."""
+    injector(world)  # raises if faults are not allowed, before anything is written
     store = any_store_of(world.installation, noun)
     if (traffic := world.find_traffic()) and (traffic.run.read().is_slow or traffic.run.journal.is_ramping):
         guard_of(world).warm_up()  # first, because it may take longer than the writer runs
     with limit_writers(light=True):
         writer = begin_writing(store)
-    world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop(writer))
+    world.clean_ups.add(f"stop the writer to the {noun}", lambda: _stop_writer(writer))
     guard_of(world).add_companion(writer, f'the store "{store.name}"')
     world.things.put(Dependency(noun, writer, event))
 
 
-def _stop(writer: Traffic) -> None:
+def _stop_writer(writer: Traffic) -> None:
     writer.stop_all()
 
 
 def judge_after_return(world: World, limit: float) -> Judged:
-    """Whether customers were served again for good `limit` seconds after the store took writes again."""
-    incident, crashed = incident_of(world), world.things.get(Dependency)
-    back = _back(incident, crashed)
+    """Judge whether the website recovered within `limit` seconds after its store accepted writes again."""
+    incident, dependency = incident_of(world), world.things.get(Dependency)
+    recovery = _await_store_recovery(incident, dependency)
     began = "command began" if isinstance(incident, ProviderFailover) else "crash"
-    when = f"{back.after - incident.fault:.1f} to {back.before - incident.fault:.1f} s after the {began}"
-    judged = incident.judge(limit, back, figures=[(f"{crashed.noun} back", when)], after=f"the {crashed.noun} was back")
+    when = f"{recovery.after - incident.fault:.1f} to {recovery.before - incident.fault:.1f} s after the {began}"
+    judged = incident.judge(
+        limit, recovery, figures=[(f"{dependency.noun} back", when)], after=f"the {dependency.noun} was back"
+    )
     if judged.verdict.kind != "broken":
         return judged
-    causes = _restarts(world) or [*_on_former_primary(incident, back), _still(incident, crashed, limit, back)]
+    causes = _describe_restarts(world) or [
+        *_detect_stale_connections(incident, recovery),
+        _describe_remaining_failures(incident, dependency, limit, recovery),
+    ]
     return replace(judged, causes=[*causes, *judged.causes])
 
 
-def _on_former_primary(incident: Incident, back: Moment) -> list[str]:
-    """Whether the website's answers or logs tell of refused writes, while new connections reach a primary."""
+def _detect_stale_connections(incident: Incident, recovery: Moment) -> list[str]:
+    """Return a cause if the website's responses or logs still show read-only errors after a managed failover."""
     if not isinstance(incident, ProviderFailover):
         return []
     traffic, system = incident.traffic, incident.system
-    said = [one.error for one in traffic.attempts(*traffic.judged_probes) if one.start > back.before]
-    since = max(1, int(SYSTEM_CLOCK.now() - traffic.run.to_suite_time(back.before)))
+    texts = [attempt.error for attempt in traffic.attempts(*traffic.judged_probes) if attempt.start > recovery.before]
+    since = max(1, int(SYSTEM_CLOCK.now() - traffic.run.to_suite_time(recovery.before)))
     for name in system.serving:
         with contextlib.suppress(ApiError):
             read = partial(system.cluster.logs, container=system.profile.entry(name).container or None, since_s=since)
-            said += [read(system.namespace, pod.name, tail=_LINES) for pod in system.parts.ready_pods(name)]
-    if any(map(_READ_ONLY.search, said)):
+            texts += [read(system.namespace, pod.name, tail=_LOG_TAIL_LINES) for pod in system.parts.ready_pods(name)]
+    if any(map(_READ_ONLY.search, texts)):
         return ["writes go to a read-only server: the website keeps its connections to the former primary"]
     return []
 
 
-def _still(incident: Incident, crashed: Dependency, limit: float, back: Moment) -> str:
-    """What goes on failing after the store is back."""
+def _describe_remaining_failures(incident: Incident, dependency: Dependency, limit: float, recovery: Moment) -> str:
+    """Describe which of the website's requests still fail after its store has recovered."""
     traffic = incident.traffic
     if OUTSIDE in traffic.specification.peer_probes:
         inside = [probe for probe in traffic.endpoint_probes if probe != OUTSIDE]
-        kinds = {incident.way(probe, limit, back).verdict.kind for probe in inside}
+        kinds = {incident.way(probe, limit, recovery).verdict.kind for probe in inside}
         if "broken" not in kinds:
             served_inside = ", while those from inside are served" if kinds == {"kept"} else ""
             return f"requests from outside the cluster go on failing{served_inside}"
-    if incident.measure(traffic.leading, back).evidence.relapses.count > 1:
-        return f"requests go on failing although the {crashed.noun} is back"
-    return f"the website stays broken although its {crashed.noun} is back"
+    if incident.measure(traffic.leading, recovery).evidence.relapses.count > 1:
+        return f"requests go on failing although the {dependency.noun} is back"
+    return f"the website stays broken although its {dependency.noun} is back"
 
 
-def _back(incident: Incident, crashed: Dependency) -> Moment:
+def _await_store_recovery(incident: Incident, dependency: Dependency) -> Moment:
     """Return when the store took writes again, on the clock of the website's traffic. Raise Broken if it never did."""
-    writer = replace(crashed.writer)  # a copy, so that these settings apply only to this wait
-    writer.specification = replace(writer.specification, min_successes=_SHOW_IT_WORKS, max_rate=0.0)
+    writer = replace(dependency.writer)  # a copy, so that these settings apply only to this wait
+    writer.specification = replace(writer.specification, min_successes=_WRITES_TO_PROVE_RECOVERY, max_rate=0.0)
     clock_offset = writer.run.to_suite_time(0.0) - incident.traffic.run.to_suite_time(0.0)
     by_provider = incident if isinstance(incident, ProviderFailover) else None
     writer.settle(incident.in_effect - clock_offset, by_provider.patience if by_provider else FULL_STRENGTH_S)
@@ -174,11 +187,12 @@ def _back(incident: Incident, crashed: Dependency) -> Moment:
     if not bounds.recovered:
         if by_provider and writer.run.journal.ended and bounds.lower <= by_provider.asked.back_within:
             raise Unknown(
-                f"holdfast's writer ended while the {crashed.noun} still had time to come back: away for {bounds}"
+                f"holdfast stopped writing before the {dependency.noun}'s time to recover was up; "
+                f"it was down for {bounds}"
             )
         observations = list(by_provider.misled()) if by_provider else []
         observations.append(f"no write confirmed for {bounds}")
-        raise Broken(Explanation(f"The {crashed.noun} did not come back by itself.", observations=observations))
+        raise Broken(Explanation(f"The {dependency.noun} did not come back by itself.", observations=observations))
 
     last_outage = max(bounds.outages, key=lambda outage: outage.back, default=None)
     if last_outage:
@@ -186,32 +200,44 @@ def _back(incident: Incident, crashed: Dependency) -> Moment:
     return by_provider.moved if by_provider else Moment(incident.fault, incident.in_effect)
 
 
-def _restarts(world: World) -> list[str]:
-    """The restarts of the website's pods since the fault."""
-    lives = [served.lives(incident_of(world), part) for part in world.installation.serving]
-    if not any(one.number for one in lives):
-        raise Unknown("no instance was there before the fault")
-    if not (changed := [text for one in lives for text in one.changed]):
+def _describe_restarts(world: World) -> list[str]:
+    """Return a message for each of the website's pods that was restarted or replaced since the fault."""
+    workloads = [served.lives(incident_of(world), name) for name in world.installation.serving]
+    if not any(workload.number for workload in workloads):
+        raise Unknown("there were no pods before the fault, so restarts cannot be checked")
+    changed: list[str] = []
+    for workload in workloads:
+        changed.extend(workload.changed)
+    if not changed:
         return []
-    crashed = world.things.find(Dependency)
-    cause = [f"instances were restarted after the {crashed.noun} had {crashed.event}"] if crashed else []
-    return [*cause, *(unexplained_restarts(world) or [f"{name} was restarted or replaced" for name in changed])]
+    messages = []
+    if dependency := world.things.find(Dependency):
+        messages.append(f"pods were restarted after the {dependency.noun} had {dependency.event}")
+    messages.extend(unexplained_restarts(world) or [f"{name} was restarted or replaced" for name in changed])
+    return messages
 
 
 def demand_no_restart(world: World) -> None:
-    """Raises Broken when a pod of the website has restarted since the fault; Skipped when nothing could be shown."""
+    """Raise Broken if a pod of the website has restarted since the fault.
+
+    Raise Skipped if the tested page turned out not to need the store that was down.
+    """
     incident = incident_of(world)
     if not incident.traffic.fault_watch.given_up:
         incident.settle()
-    none: ComplaintMatcher[list[str]] = without_complaints("no pod restarted or replaced", list)
-    expect(_restarts(world), none, "An instance of the website did not keep running")
-    traffic, crashed = incident.traffic, world.things.find(Dependency)
-    if not crashed or any(not one.ok for one in traffic.attempts(traffic.leading) if one.end >= incident.fault):
+    no_restarts: ComplaintMatcher[list[str]] = without_complaints("no pod restarted or replaced", list)
+    expect(_describe_restarts(world), no_restarts, "An instance of the website did not keep running")
+    traffic, dependency = incident.traffic, world.things.find(Dependency)
+    if not dependency or any(
+        not attempt.ok for attempt in traffic.attempts(traffic.leading) if attempt.end >= incident.fault
+    ):
         return
     if isinstance(traffic, Visitors):
-        raise Skipped(f"its page was served without the {crashed.noun}: name a `journey` or a `page` that needs it")
-    world.remarks.append(f"No journey failed while the {crashed.noun} was away.")
+        raise Skipped(
+            f"the tested page does not need the {dependency.noun}: name a `journey` or a `page` that needs it"
+        )
+    world.remarks.append(f"No journey failed while the {dependency.noun} was down.")
 
 
-# The moment from which recovery time counts, by the features' wording.
+# Maps a step's wording for the start of the recovery time to the function that judges it.
 MOMENTS = {**failover.MOMENTS, "after it is back": judge_after_return}

@@ -1,4 +1,4 @@
-"""The first things an operator would check when a system is in trouble, with every cause named."""
+"""Diagnoses an unhealthy system as an operator would: pods, Services, Ingresses, databases and NetworkPolicies."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
-from itertools import product
+from itertools import chain, product
 
 from holdfast.base.english import the
 from holdfast.base.errors import Unknown
@@ -32,9 +32,10 @@ from holdfast.scenario.platform.workloads import Pod, all_pods
 
 PROMISED_TAKEOVER_S = 30.0  # the business limit of a failover
 _METRICS = "v1beta1.metrics.k8s.io"
-_FIGURES_S = 60.0  # seconds until metrics of new pods are promised to be available
-_LATELY_S, _TAIL = 15, 200  # seconds and lines of each log: the longest request takes 12 s
-_QUOTED = 200  # characters of an error: the logs themselves are attached
+_METRICS_DELAY_S = 60.0  # seconds until metrics of new pods are promised to be available
+_RECENT_LOGS_S = 15  # the longest request takes 12 s
+_LOG_TAIL_LINES = 200
+_MAX_ERROR_LENGTH = 200  # the full logs are attached to the report
 # A PostgreSQL error or an exception; it ends with its line, also inside JSON.
 _ERROR = re.compile(
     r'(?:\b(?:ERROR|FATAL|PANIC)|(?<=\\n)[\w.]+\.[A-Z]\w+|[A-Z]\w+(?:Error|Exception)): .*?(?=\\n|"[,}]|$)', re.M
@@ -43,14 +44,14 @@ _ERROR = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class AreaDiagnosis:
-    """One area: how it is, in words, and what is wrong with it."""
+    """The observed state of one area of the system, such as its Ingresses, and the problems found there."""
 
     area: str
     seen: Sequence[str]
     causes: Sequence[str] = field(default_factory=tuple)
 
     def lines(self) -> list[str]:
-        """The causes first, each on its own line, then what was seen."""
+        """Return one line for each cause, followed by the observations."""
         return [*(Detail(CAUSE, complaint_text(cause)).inline() for cause in self.causes), *self.seen]
 
     def __str__(self) -> str:
@@ -58,137 +59,170 @@ class AreaDiagnosis:
 
 
 def diagnose(system: Installation, area: str) -> AreaDiagnosis:
-    """Inspects one area. Raises ApiError or Unknown when it cannot be read."""
-    seen, causes = _LOOKS[area](system)
-    return AreaDiagnosis(area, seen, causes)
+    """Inspect one area of the system, such as "database". Raise ApiError or Unknown if it cannot be read."""
+    observations, causes = _CHECKS_BY_AREA[area](system)
+    return AreaDiagnosis(area, observations, causes)
 
 
 def faults_of_others(system: Installation) -> list[str]:
-    """Other runs' open faults in this namespace or on a node; nothing where they may not be read."""
+    """Describe the active faults of other runs in this namespace or on a node. Return [] if they cannot be read."""
     try:
-        found = intents.read_all(system.cluster)
+        records = intents.read_all(system.cluster)
     except ApiError:
         return []
-    others = [one for one in found if one.run != system.run and _reaches(one, system.namespace)]
-    return [f"run {one.run} has changed {one.target} on purpose; `holdfast halt` repairs it" for one in others]
+    others = [record for record in records if record.run != system.run and _affects_namespace(record, system.namespace)]
+    return [f"run {record.run} has changed {record.target} on purpose; `holdfast halt` repairs it" for record in others]
 
 
-def _reaches(intent: intents.Intent, namespace: str) -> bool:
-    places = [getattr(remedy, "namespace", "") for remedy in intent.remedies] + re.findall(r"([\w-]+)/", intent.target)
-    return namespace in places or intent.kind.startswith(("node-", "machine-", "cluster-"))
+def _affects_namespace(intent: intents.Intent, namespace: str) -> bool:
+    """Return whether a recorded fault targets this namespace, a node or the whole cluster."""
+    namespaces = [getattr(remedy, "namespace", "") for remedy in intent.remedies] + re.findall(
+        r"([\w-]+)/", intent.target
+    )
+    return namespace in namespaces or intent.kind.startswith(("node-", "machine-", "cluster-"))
 
 
 def known_causes(system: Installation) -> list[str]:
-    """The causes in all areas that can be looked at without changing the system; what cannot be read is left out."""
-    found: list[str] = []
+    """Run all read-only checks, and return the problems that they find. Skip any check that fails to run."""
+    causes: list[str] = []
     for area in ("parts", "addresses", "entrance", "growth", "pause", "fences"):
         try:
-            if area == "growth":  # without any metrics API its scenarios are skipped, and it explains no other
+            if area == "growth":  # without a metrics API, the autoscaling scenarios are skipped, so it is no cause
                 system.cluster.get("apiservices", _METRICS)
-            found += diagnose(system, area).causes
+            causes += diagnose(system, area).causes
         except (ApiError, NotInstalled, ObserverError, Unknown, ValueError, KeyError):
             continue
-    return found
+    return causes
 
 
 def logged_errors(system: Installation) -> list[str]:
-    """The last error that each workload has logged a moment ago, without secrets."""
-    found = {}
+    """Return the last error in each workload's recent logs, with secrets redacted."""
+    last_errors = {}
     for name, entry in system.profile.entries.items():
         with contextlib.suppress(ApiError):
             for pod in system.parts.ready_pods(name):
-                log = system.cluster.logs(system.namespace, pod.name, entry.container, since_s=_LATELY_S, tail=_TAIL)
+                log = system.cluster.logs(
+                    system.namespace, pod.name, entry.container, since_s=_RECENT_LOGS_S, tail=_LOG_TAIL_LINES
+                )
                 if errors := _ERROR.findall(redact(log)):
-                    found[name] = f"{the(name)} has logged {errors[-1][:_QUOTED]}"
-    return list(found.values())
+                    last_errors[name] = f"{the(name)} has logged {errors[-1][:_MAX_ERROR_LENGTH]}"
+    return list(last_errors.values())
 
 
 Look = tuple[Sequence[str], Sequence[str]]
 
 
-def _parts(system: Installation) -> Look:
-    states, addresses = system.parts.states(), system.addresses.read()
-    strangers = [text for one in addresses for text in one.intrusions()]
-    waiting = [pod for state in states for pod in state.living if not pod.ready and not pod.trouble]
-    causes = [text for state in states for text in state.complaints()]
-    causes += [text for pod in waiting for text in _not_ready(system, pod)]
-    return [str(state) for state in states], [*causes, *dict.fromkeys(strangers)]
+def _check_workloads(system: Installation) -> Look:
+    """Report unhealthy workloads, failed readiness probes, and Services that select unexpected pods."""
+    states = system.parts.states()
+    unexpected_endpoints: list[str] = []
+    for service in system.addresses.read():
+        unexpected_endpoints.extend(service.intrusions())
+    causes: list[str] = []
+    for state in states:
+        causes.extend(state.complaints())
+    for state in states:
+        for pod in state.living:
+            if not pod.ready and not pod.trouble:
+                causes.extend(_last_readiness_failure(system, pod))
+    return [str(state) for state in states], [*causes, *dict.fromkeys(unexpected_endpoints)]
 
 
-def _not_ready(system: Installation, pod: Pod) -> list[str]:
-    """The latest readiness probe failure of a running pod."""
-    told = [str(one["message"]) for one in failed_probes(system.cluster, system.namespace, pod.uid, "readiness")]
-    return [f"{pod.name}: {text}" for text in told[-1:]]
+def _last_readiness_failure(system: Installation, pod: Pod) -> list[str]:
+    """Return the message of the pod's latest failed readiness probe, or an empty list."""
+    events = failed_probes(system.cluster, system.namespace, pod.uid, "readiness")
+    messages = [f"{pod.name}: {event['message']}" for event in events]
+    return messages[-1:]
 
 
-def _addresses(system: Installation) -> Look:
-    """Whether the endpoints of the Services listen."""
-    found = system.addresses.read()
-    return list(map(str, found)), endpoints_without_listener(
-        system.observer, [arrival for one in found for arrival in one.arrivals]
-    )
+def _check_services(system: Installation) -> Look:
+    """Report Service endpoints on whose port nothing is listening."""
+    services = system.addresses.read()
+    endpoints = list(chain.from_iterable(service.arrivals for service in services))
+    return [str(service) for service in services], endpoints_without_listener(system.observer, endpoints)
 
 
-def _entrance(system: Installation) -> Look:
-    """Whether each Ingress with a website's host has a backend port that exists."""
+def _check_ingresses(system: Installation) -> Look:
+    """Report Ingresses that route a website's host to a Service or port that does not exist."""
     hosts = {site.host.partition(":")[0] for site in system.profile.web.values()}
     ingresses = system.cluster.list("ingresses", system.namespace) if hosts else []
     services = {body["metadata"]["name"]: body["spec"] for body in system.cluster.list("services", system.namespace)}
-    seen, causes = list[str](), list[str]()
+    routes = []
+    causes = []
     for ingress in ingresses:
-        rules = [rule for rule in ingress["spec"].get("rules", []) if "host" not in rule or rule["host"] in hosts]
-        backends = [path["backend"] for rule in rules for path in rule.get("http", {}).get("paths", [])]
-        for called in (backend["service"] for backend in backends if "service" in backend):
-            name, port = called["name"], called["port"].get("number") or called["port"].get("name")
-            seen.append(f"the Ingress {ingress['metadata']['name']} leads to port {port} of the Service {name}")
+        for backend in _service_backends(ingress, hosts):
+            name = backend["name"]
+            port = backend["port"].get("number") or backend["port"].get("name")
+            route = f"the Ingress {ingress['metadata']['name']} leads to port {port} of the Service {name}"
+            routes.append(route)
             if name not in services:
-                causes.append(f"{seen[-1]}, which does not exist")
-            elif not any(port in (one["port"], one.get("name")) for one in services[name].get("ports", [])):
-                causes.append(f"{seen[-1]}, which has no such port")
-    return seen, causes
+                causes.append(f"{route}, which does not exist")
+            elif not any(port in (exposed["port"], exposed.get("name")) for exposed in services[name].get("ports", [])):
+                causes.append(f"{route}, which has no such port")
+    return routes, causes
 
 
-def _database(system: Installation) -> Look:
-    """The members' view of every database, and the response to a client's write."""
-    refused = system.refused_write()
-    seen, causes = [f"a write by a customer: {refused or 'confirmed'}"], [refused] if refused else []
+def _service_backends(ingress: Json, hosts: set[str]) -> Iterator[Json]:
+    """Yield `backend.service` of each path of the Ingress that applies to one of the hosts."""
+    for rule in ingress["spec"].get("rules", []):
+        if "host" in rule and rule["host"] not in hosts:
+            continue
+        for path in rule.get("http", {}).get("paths", []):
+            if "service" in path["backend"]:
+                yield path["backend"]["service"]
+
+
+def _check_databases(system: Installation) -> Look:
+    """Try one write as a client, and report whether the members of each database agree on their primary."""
+    write_error = system.refused_write()
+    observations = [f"a write by a customer: {write_error or 'confirmed'}"]
+    causes = [write_error] if write_error else []
     for database in _databases(system):
         view = database.leadership(Deadline(LOOK_S))
-        seen.append(str(view))
+        observations.append(str(view))
         causes += [*view.disputes, *view.gaps]
-    return seen, causes
+    return observations, causes
 
 
 def _databases(system: Installation) -> list[Store]:
-    return [one for one in system.components if isinstance(one, Store) and one.entry.noun == DATABASE]
+    return [store for store in system.components if isinstance(store, Store) and store.entry.noun == DATABASE]
 
 
-def _growth(system: Installation) -> Look:
+def _check_autoscaler(system: Installation) -> Look:
+    """Report the HorizontalPodAutoscaler's replica counts, and anything that stops it from scaling."""
     body = system.cluster.get("horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
-    bad = [one for one in body.get("status", {}).get("conditions", []) if _refuses(one, system.cluster.now())]
-    metrics = _metrics(system)
-    causes = [f"autoscaler has no metrics: {metrics}"] if metrics else []
-    causes += [f"autoscaler {one['type']}: {one.get('reason')} ({one.get('message')})" for one in bad]
+    blocking = [
+        condition
+        for condition in body.get("status", {}).get("conditions", [])
+        if _blocks_scaling(condition, system.cluster.now())
+    ]
+    metrics_problem = _metrics_api_problem(system)
+    causes = [f"autoscaler has no metrics: {metrics_problem}"] if metrics_problem else []
+    causes += [
+        f"autoscaler {condition['type']}: {condition.get('reason')} ({condition.get('message')})"
+        for condition in blocking
+    ]
     status: Mapping[str, object] = body.get("status", {})
     counts = f"{status.get('currentReplicas')} replicas, {status.get('desiredReplicas')} desired"
-    return [f"{system.profile.autoscaler.name}: {counts}", f"metrics: {metrics or 'available'}"], causes
+    return [f"{system.profile.autoscaler.name}: {counts}", f"metrics: {metrics_problem or 'available'}"], causes
 
 
-def _refuses(condition: Json, now: datetime) -> bool:
-    wrong = condition["type"] in ("AbleToScale", "ScalingActive") and condition["status"] == "False"
-    return wrong and not _is_young(condition, now)
+def _blocks_scaling(condition: Json, now: datetime) -> bool:
+    """Return whether a HorizontalPodAutoscaler's condition says that it cannot scale, other than during start-up."""
+    cannot_scale = condition["type"] in ("AbleToScale", "ScalingActive") and condition["status"] == "False"
+    return cannot_scale and not _is_startup_condition(condition, now)
 
 
-def _is_young(condition: Json, now: datetime) -> bool:
-    """Whether the condition is the usual one shortly after pods or the metrics API have started, and so no cause."""
+def _is_startup_condition(condition: Json, now: datetime) -> bool:
+    """Return whether an autoscaler's condition is normal just after pods or the metrics API have started."""
     message, since = str(condition.get("message")), condition.get("lastTransitionTime")
     if "no metrics returned" in message and since:
-        return (now - datetime.fromisoformat(str(since))).total_seconds() < _FIGURES_S
+        return (now - datetime.fromisoformat(str(since))).total_seconds() < _METRICS_DELAY_S
     return "pods might be unready" in message
 
 
-def _metrics(system: Installation) -> str:
-    """Why there are no metrics; empty when there are."""
+def _metrics_api_problem(system: Installation) -> str:
+    """Return why the metrics API is unavailable, or "" if it is available."""
     try:
         available = condition_of(system.cluster.get("apiservices", _METRICS), "Available")
     except ApiError as error:
@@ -196,7 +230,8 @@ def _metrics(system: Installation) -> str:
     return "" if available.get("status") == "True" else f"metrics API not available ({available.get('reason', '')})"
 
 
-def _failover(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
+def _check_failover_settings(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
+    """Report database settings that prevent a failover, or let it take longer than `limit` seconds."""
     observations: list[str] = []
     causes: list[str] = []
     for database in _databases(system):
@@ -207,43 +242,47 @@ def _failover(system: Installation, limit: float = PROMISED_TAKEOVER_S) -> Look:
     return observations, causes
 
 
-def _network_policies(system: Installation) -> Look:
-    """The workloads that NetworkPolicies isolate."""
+def _check_network_policies(system: Installation) -> Look:
+    """Report which pods the NetworkPolicies select, and which workloads they cut off completely."""
     policies = system.cluster.list("networkpolicies", system.namespace)
     pods = all_pods(system)
-    open_ones = [pod.name for pod in pods if not _selecting(policies, pod)]
+    unprotected = [pod.name for pod in pods if not _policies_selecting(policies, pod)]
     names = ", ".join(sorted(policy["metadata"]["name"] for policy in policies))
-    unselected = f"; not {', '.join(open_ones)}" if open_ones and policies else ""
+    unselected = f"; not {', '.join(unprotected)}" if unprotected and policies else ""
     return [
         f"{len(policies)} network policies: {names or 'none'}",
-        f"{len(pods) - len(open_ones)} of {len(pods)} pods are selected by one{unselected}",
-    ], list(dict.fromkeys(_isolated(system, policies)))
+        f"{len(pods) - len(unprotected)} of {len(pods)} pods are selected by one{unselected}",
+    ], list(dict.fromkeys(_describe_isolated_workloads(system, policies)))
 
 
-def _selecting(policies: Sequence[Json], pod: Pod) -> list[Json]:
+def _policies_selecting(policies: Sequence[Json], pod: Pod) -> list[Json]:
     return [policy for policy in policies if selects(policy["spec"].get("podSelector", {}), pod.labels)]
 
 
-def _isolated(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
-    """Workloads with a Service but no allowed ingress, and workloads with no allowed egress."""
+def _describe_isolated_workloads(system: Installation, policies: Sequence[Json]) -> Iterator[str]:
+    """Yield a message for each workload that needs ingress or egress, but whose NetworkPolicies allow none."""
     for name, entry in system.profile.entries.items():
-        ways = {"Ingress": f"no ingress is allowed to {the(name)}"} if entry.services else {}
+        messages = {"Ingress": f"no ingress is allowed to {the(name)}"} if entry.services else {}
         if name in system.profile.workloads and entry.reaches != []:
-            ways["Egress"] = f"{the(name)} has no allowed egress"
-        for pod, (way, told) in product(system.parts.pods(name), ways.items()):
-            ruling = [one for one in _selecting(policies, pod) if way in one["spec"].get("policyTypes", ())]
-            if ruling and not any(one["spec"].get(way.lower()) for one in ruling):
-                yield f"{told}: network policy {', '.join(one['metadata']['name'] for one in ruling)}"
+            messages["Egress"] = f"{the(name)} has no allowed egress"
+        for pod, (direction, message) in product(system.parts.pods(name), messages.items()):
+            applicable = [
+                policy
+                for policy in _policies_selecting(policies, pod)
+                if direction in policy["spec"].get("policyTypes", ())
+            ]
+            if applicable and not any(policy["spec"].get(direction.lower()) for policy in applicable):
+                yield f"{message}: network policy {', '.join(policy['metadata']['name'] for policy in applicable)}"
 
 
-_LOOKS: Mapping[str, Callable[[Installation], Look]] = {
-    "parts": _parts,
-    "addresses": _addresses,
-    "entrance": _entrance,
-    "database": _database,
-    "growth": _growth,
-    "failover": _failover,
-    # Slow settings explain nothing but a slow takeover, and that names them itself.
-    "pause": lambda system: _failover(system, math.inf),
-    "fences": _network_policies,
+_CHECKS_BY_AREA: Mapping[str, Callable[[Installation], Look]] = {
+    "parts": _check_workloads,
+    "addresses": _check_services,
+    "entrance": _check_ingresses,
+    "database": _check_databases,
+    "growth": _check_autoscaler,
+    "failover": _check_failover_settings,
+    # No limit here: slow settings only explain a slow failover, and that check reports them itself.
+    "pause": lambda system: _check_failover_settings(system, math.inf),
+    "fences": _check_network_policies,
 }

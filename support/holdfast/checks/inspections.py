@@ -1,4 +1,4 @@
-"""Read-only inspections of any system, by the features' wording."""
+"""Maps the wording of steps to read-only inspections that work for any system."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Workload
 from holdfast.scenario.world import World
 
-LookUp = Callable[[World], object]  # gives what the scenario's next sentences speak of
+LookUp = Callable[[World], object]  # returns the object that the following Then steps check
 
 _READERS: Mapping[str, Callable[[Installation], object]] = {
     "the parts of the system": readiness.read,
@@ -35,20 +35,21 @@ _READERS: Mapping[str, Callable[[Installation], object]] = {
 }
 
 
-def _of_system(read: Callable[[Installation], object]) -> LookUp:
+def _as_lookup(read: Callable[[Installation], object]) -> LookUp:
+    """Adapt a function that takes an `Installation` so that it takes the scenario's `World`."""
     return lambda world: read(world.installation)
 
 
-SUBJECTS: Mapping[str, LookUp] = {words: _of_system(read) for words, read in _READERS.items()}
+SUBJECTS: Mapping[str, LookUp] = {phrase: _as_lookup(read) for phrase, read in _READERS.items()}
 
 
 def servers_of(noun: str) -> LookUp:
-    """All members of a store, with or without a leader."""
+    """Return a function that looks up all members of the store that steps call `noun`, such as "cache"."""
     return lambda world: Servers(any_store_of(world.installation, noun))
 
 
 def leader_of(name: str) -> LookUp:
-    """The primary of the store that the profile calls so. Raises Unknown when it has none."""
+    """Return a function that looks up the primary of the named store. It raises Unknown if there is no primary."""
 
     def look_up(world: World) -> Leader:
         store = world.the(Workload, name)

@@ -18,48 +18,60 @@ from holdfast.scenario.injection.injector import injector
 from holdfast.scenario.traffic.response_times import NORMAL, answers_of
 from holdfast.scenario.world import World
 
-_STARTING_S = 60.0  # seconds for the generator to start and to end beside the load itself
+_GENERATOR_OVERHEAD_S = 60.0  # for the load generator to start and stop
 
 
-def ramp_up(world: World, number: int) -> Served:
-    """Ramps the load up to `number` clients and returns when it has ended.
+def ramp_up(world: World, clients: int) -> Served:
+    """Ramp the load up to this many clients, wait until it ends, and return the request statistics.
 
-    Raises Unknown when the generator did not keep its schedule.
+    Raise Unknown if the load generator fell behind its schedule.
     """
-    system, ready = world.installation, injector(world)
+    system, fault_injector = world.installation, injector(world)
     generator = load_generator.provide(system.cluster, system.profile.observer, Steps())
-    load = LoadRun(system.cluster, system.crowd(number), generator, system.run)
-    rush = ready.inject(Rush(system.namespace, load), [], [])
-    within = load.plan.seconds + _STARTING_S
-    world.eventually(lambda _: load.over(), equal_to(True), within, "The crowd must go again", must_take_it=True)
+    load = LoadRun(system.cluster, system.crowd(clients), generator, system.run)
+    injection = fault_injector.inject(Rush(system.namespace, load), [], [])
+    within = load.plan.seconds + _GENERATOR_OVERHEAD_S
+    world.eventually(
+        lambda _: load.over(), equal_to(True), within, "The load test did not end in time", must_take_it=True
+    )
     result = load.read()
-    ready.end(rush)
+    fault_injector.end(injection)
     return served_under(result, load.plan.seconds, load.plan.grows)
 
 
 def served_under(result: LoadResult, seconds: float, grows: float = 0.0) -> Served:
-    """Latency and errors, timed from each request's scheduled start; also attached to the step.
+    """Compute the latency and errors of a load test that lasted `seconds`, and attach them to the report.
 
-    The peak, from `grows` seconds on, is judged separately too, so that the quiet start cannot hide it.
+    Latency counts from each request's scheduled start. The peak, which begins after `grows` seconds, is also judged
+    separately, so that the quiet start cannot hide it.
     """
     verdict = result.judge()
     if verdict.kind == "invalid":
         raise Unknown(f"the load generator did not keep its schedule: {verdict.reason}")
     answers_of("a growing crowd", NORMAL, result.attempts).attach()
-    failed = [one.error for one in result.attempts if not one.ok]
-    waited = sorted(one.end - one.planned for one in result.attempts if one.ok) or [inf]
-    p95, p99 = (waited[int(len(waited) * share)] for share in (0.95, 0.99))
-    grown = min(one.planned for one in result.attempts) + grows
-    at_peak = sorted(one.end - one.planned for one in result.attempts if one.ok and one.planned >= grown) or [inf]
-    peak = at_peak[int(len(at_peak) * 0.95)]
-    figures = {"on average": fmean(waited), "95 % within": p95, "99 % within": p99, "95 % at the peak within": peak}
+    failed = [attempt.error for attempt in result.attempts if not attempt.ok]
+    latencies = sorted(attempt.end - attempt.planned for attempt in result.attempts if attempt.ok) or [inf]
+    p95, p99 = (latencies[int(len(latencies) * share)] for share in (0.95, 0.99))
+    peak_start = min(attempt.planned for attempt in result.attempts) + grows
+    at_peak = sorted(
+        attempt.end - attempt.planned for attempt in result.attempts if attempt.ok and attempt.planned >= peak_start
+    ) or [inf]
+    peak_p95 = at_peak[int(len(at_peak) * 0.95)]
+    figures = {
+        "on average": fmean(latencies),
+        "95 % within": p95,
+        "99 % within": p99,
+        "95 % at the peak within": peak_p95,
+    }
     rows = [(name, f"{value * 1000:.0f} ms") for name, value in figures.items()]
     rows += [
         ("failed", f"{len(failed) / result.planned:.1%}"),
-        ("a second", f"{len(waited) / seconds:.0f} answers"),
+        ("a second", f"{len(latencies) / seconds:.0f} answers"),
     ]
     attach_table("Latency and errors under the load ramp", ["figure", "value"], rows)
-    told = [f"{failed.count(text)} x {text}" for text in sorted(set(failed))]
-    half = f"half of them took up to {median(waited):.2f} s"  # distinguishes a few slow pages from a slow website
+    errors = [f"{failed.count(text)} x {text}" for text in sorted(set(failed))]
+    median_note = (
+        f"the median response time was {median(latencies):.2f} s"  # distinguishes a few slow pages from a slow website
+    )
     # needed=0: result.judge() has checked the sample size.
-    return Served(len(result.attempts), len(failed), told, max(p95, peak), needed=0, causes=[half])
+    return Served(len(result.attempts), len(failed), errors, max(p95, peak_p95), needed=0, causes=[median_note])

@@ -1,4 +1,4 @@
-"""A node is drained under traffic: whether it becomes empty, and what holds it up."""
+"""Drains a node under traffic, and checks that it becomes empty, or reports what blocks the drain."""
 
 from __future__ import annotations
 
@@ -32,22 +32,22 @@ from holdfast.scenario.platform.store_workload import StoreWorkload
 from holdfast.scenario.world import World
 
 EMPTIED = "is emptied for maintenance"
-LONGEST_S = 480.0  # of the cordon: the five minutes that are promised for the drain, and time to judge it
-_EMPTY_S = 300.0  # for which terminating pods are waited for before anything is judged
-_REFUSED_S = 60.0  # and refused evictions: an operator first moves its primary away
+LONGEST_S = 480.0  # the five minutes that are promised for the drain, plus time to judge it
+_TERMINATION_WAIT_S = 300.0  # how long terminating pods may take before the next step begins
+_REFUSED_EVICTION_WAIT_S = 60.0  # an operator may refuse an eviction until it has moved its primary
 _BUDGET = "DisruptionBudget"
 
 
 @dataclass(frozen=True, slots=True)
 class Drain:
-    """The scenario's drain, and when it began on the suite's clock."""
+    """The scenario's node drain, and when it began on holdfast's clock."""
 
     fault: NodeDrained
     at: float
 
     def own(self) -> list[str]:
-        """The system's pods that are still on the node."""
-        return [name for home, name in self.fault.staying if self.fault.is_own((home, name))]
+        """Return the names of the tested system's pods that are still on the node."""
+        return [name for namespace, name in self.fault.staying if self.fault.is_own((namespace, name))]
 
     def blocked(self) -> set[str]:
         """Return the pods whose eviction was refused. An operator may take minutes to act on a deferred one."""
@@ -55,34 +55,38 @@ class Drain:
         return {name for (_, name), error in refused.items() if not is_deferred_eviction(error)}
 
     def obstacles(self) -> list[str]:
-        """Why pods stay. Raises Unknown when an eviction fails and is neither blocked by a budget nor deferred."""
-        found = []
+        """Return, for each pod that is still on the node, why it has not been evicted.
+
+        Raise Unknown if an eviction failed for a reason other than a PodDisruptionBudget or a webhook's deferral.
+        """
+        reasons = []
         for name in self.own():
             error = self.fault.refused.get((self.fault.namespace, name))
             if error is None:
-                found.append(f"{name} is still terminating")
+                reasons.append(f"{name} is still terminating")
             elif _BUDGET in error.causes or _BUDGET in error.message:
-                why = error.causes.get(_BUDGET, error.message)
-                found.append(f"a PodDisruptionBudget blocks maintenance: {name} may not be evicted ({why})")
+                detail = error.causes.get(_BUDGET, error.message)
+                reasons.append(f"a PodDisruptionBudget blocks maintenance: {name} may not be evicted ({detail})")
             elif is_deferred_eviction(error):
-                found.append(f"{name} has not been moved since a webhook deferred its eviction ({error.message})")
+                reasons.append(f"{name} has not been moved since a webhook deferred its eviction ({error.message})")
             else:
                 raise Unknown(f"the eviction of {name} fails: {error}")
-        return found
+        return reasons
 
 
 def observe_from_elsewhere(world: World, hits: Iterable[Hit]) -> None:
-    """Before a scenario: its traffic will not come from a node that it drains, where there is another observer."""
+    """Before a scenario starts, prefer an observer pod that is not on a node which the scenario will drain."""
     system = world.installation
     if observer := world.suite.observer.made:
         observer.avoided = ()
     with contextlib.suppress(Exception):  # the scenario's steps meet the same trouble, and report it
         drains = [hit for hit in hits if hit.means is means.DRAIN]
         if drains and not why_no_drain(system.cluster, system.profile):
-            system.observer.avoided = [_node_of(system, hit) for hit in drains]
+            system.observer.avoided = [_node_to_drain(system, hit) for hit in drains]
 
 
-def _node_of(system: Installation, drain: Hit) -> str:
+def _node_to_drain(system: Installation, drain: Hit) -> str:
+    """Return the name of the node that a planned drain would choose now."""
     if drain.whom is Whom.NODE_OF_WEBSITE:
         return places.node_with_website(system)[0]
     chosen = cast(BaseStore, system.the(StoreWorkload, *drain.workloads(system)))
@@ -90,7 +94,10 @@ def _node_of(system: Installation, drain: Hit) -> str:
 
 
 def demand_node(world: World, *, red: bool) -> None:
-    """Raises Refusal if the drained node has vanished while it was cordoned or, in a `red` scenario, since."""
+    """Raise Refusal if someone deleted the drained node while it was cordoned.
+
+    If the scenario has failed (`red`), a deletion after the drain counts too.
+    """
     if not (drain := world.things.find(Drain)):
         return
     if red or not drain.fault.is_over:
@@ -98,31 +105,31 @@ def demand_node(world: World, *, red: bool) -> None:
             drain.fault.node(world.installation.cluster)
     if drain.fault.vanished:
         raise Refusal(
-            f"Not judged: somebody else has removed the node {drain.fault.machine} that was drained.",
-            "Find out who has, such as a node autoscaler or an upgrade, and run the scenario again.",
+            f"Inconclusive: somebody else has removed the node {drain.fault.machine} that was drained.",
+            "Find out what removed it, such as a node autoscaler or an upgrade, and run the scenario again.",
             ExitCode.IN_THE_WAY,
         )
 
 
 def empty_leaders_node(world: World, noun: str) -> Incident:
-    """That of a store's primary."""
-    _demand_allowed(world)
+    """Drain the node that runs the primary of the store that steps call `noun`, such as "database"."""
+    _skip_unless_drain_allowed(world)
     incident = begin(world, noun)
     incident.missing = "missing after the maintenance"
-    return _empty(incident, incident.leader.node)
+    return _drain_node(incident, incident.leader.node)
 
 
 def empty_members_node(world: World, noun: str) -> Incident:
-    """That of one member of a store, whatever its role."""
-    _demand_allowed(world)
+    """Drain the node that runs one member of a store, whatever that member's role."""
+    _skip_unless_drain_allowed(world)
     incident = begin_any(world, noun)
     incident.missing = "missing after the maintenance"
-    return _empty(incident, any_store_of(world.installation, noun).member_to_lose().node)
+    return _drain_node(incident, any_store_of(world.installation, noun).member_to_lose().node)
 
 
 def empty_websites_node(world: World) -> Incident:
     """Drain a node whose pods receive the website's traffic. `places.choose` says which one."""
-    _demand_allowed(world)
+    _skip_unless_drain_allowed(world)
     system = world.installation
     # A rate that all pods can take may overload the remaining ones, for as long as the drain lasts.
     world.traffic.specification = replace(world.traffic.specification, dense_during_fault=False)
@@ -132,47 +139,58 @@ def empty_websites_node(world: World) -> Incident:
     for name in system.serving:
         causes.extend(budgets.unprotected(system, name, node))
     causes += [f"{name} was on {node}" for name in only_there if name not in system.serving]
-    return _empty(places.LostPlace(world, world.traffic, None, causes=causes), node)
+    return _drain_node(places.LostPlace(world, world.traffic, None, causes=causes), node)
 
 
-def _demand_allowed(world: World) -> None:
-    if why := why_no_drain(world.installation.cluster, world.installation.profile):
-        raise Skipped(why)
+def _skip_unless_drain_allowed(world: World) -> None:
+    if reason := why_no_drain(world.installation.cluster, world.installation.profile):
+        raise Skipped(reason)
 
 
-def _empty(incident: Incident, node: str) -> Incident:
-    """Returns when the node is empty or the drain is held up: an eviction may come late, and its outage with it."""
+def _drain_node(incident: Incident, node: str) -> Incident:
+    """Drain the node, and wait until it is empty or the drain is blocked.
+
+    The wait is needed because an eviction, and the outage that it causes, may come late.
+    """
     world, system = incident.world, incident.system
-    pods, settings = disturbances.system_pods_on(world, [node]), JobSettings(system.run, system.profile.observer)
-    names, everybody = [pod.name for pod in pods], bool(system.profile.allow.drain)
-    fault = NodeDrained(settings, node, system.namespace, names, LONGEST_S, everybody)
-    if not everybody:
+    pods = disturbances.system_pods_on(world, [node])
+    settings = JobSettings(system.run, system.profile.observer)
+    evict_other_teams = bool(system.profile.allow.drain)
+    fault = NodeDrained(settings, node, system.namespace, [pod.name for pod in pods], LONGEST_S, evict_other_teams)
+    if not evict_other_teams:
         disturbances.report_spared_pods(system, [node], pods)
     incident.strike(fault, hit=pods).ends_early = True
-    world.things.put(drain := Drain(fault, incident.at))
+    drain = Drain(fault, incident.at)
+    world.things.put(drain)
 
-    def moving(_: Deadline) -> list[str]:
+    def pods_to_wait_for(_: Deadline) -> list[str]:
         if fault.vanished:
             return []
         waited = SYSTEM_CLOCK.now() - drain.at
-        stuck = drain.blocked() if waited > _REFUSED_S else set()
-        return [name for name in drain.own() if name not in stuck] if waited < _EMPTY_S else []
+        stuck = drain.blocked() if waited > _REFUSED_EVICTION_WAIT_S else set()
+        return [name for name in drain.own() if name not in stuck] if waited < _TERMINATION_WAIT_S else []
 
-    still: ComplaintMatcher[list[str]] = without_complaints("no pod on its way", list)
-    world.eventually(moving, still, LONGEST_S, "The drain must go on", pause=briskly(0.5), must_take_it=True)
+    none_left: ComplaintMatcher[list[str]] = without_complaints("no eviction in progress", list)
+    reason = "The node drain did not finish in time"
+    world.eventually(pods_to_wait_for, none_left, LONGEST_S, reason, pause=briskly(0.5), must_take_it=True)
     if drain.own():
         incident.traffic.lower_rate()
-        world.remarks.append(f"The machine was not empty yet when the next step began: {', '.join(drain.own())}.")
+        world.remarks.append(f"The node was not empty yet when the next step began: {', '.join(drain.own())}.")
     return incident
 
 
 def demand_empty(world: World, limit: float) -> None:
-    """Raises Broken unless all pods of the system have left the node in time. Other teams' pods are not its promise."""
+    """Raise Broken unless all of the system's pods have left the drained node within `limit` seconds.
+
+    Pods of other teams that stay on the node only cause a note in the report.
+    """
     drain = world.things.get(Drain)
     fault = drain.fault
     reason = f"The machine could not be emptied for maintenance within {limit:g} s"
-    if limit > LONGEST_S - _REFUSED_S:
-        raise Unknown(f"a drain is given up after {LONGEST_S - _REFUSED_S:g} s: promise no more than that")
+    if limit > LONGEST_S - _REFUSED_EVICTION_WAIT_S:
+        raise Unknown(
+            f"holdfast abandons a drain after {LONGEST_S - _REFUSED_EVICTION_WAIT_S:g} s: use a limit of at most that"
+        )
     gone: ComplaintMatcher[Sequence[str]] = without_complaints("no pod of the system on the node", list)
     left = max(0.0, limit - (SYSTEM_CLOCK.now() - drain.at))
     world.eventually(lambda _: drain.obstacles(), gone, left, reason, must_take_it=True)
@@ -186,18 +204,23 @@ def demand_empty(world: World, limit: float) -> None:
 
 
 def victims(nouns: Iterable[str]) -> list[Victim]:
-    """The nodes that can be drained: one of the website, and that of the primary or a member of each store."""
+    """Return the drain targets that steps can name: a website's node, and that of each store's primary or member."""
 
-    def drained(name: str, action: VictimAction, whom: Whom, of: Select) -> Victim:
-        return Victim(name, {EMPTIED: action.hitting(Hit(means.DRAIN, whom, of, LONGEST_S))})
+    def drain_target(name: str, action: VictimAction, whom: Whom, select: Select) -> Victim:
+        return Victim(name, {EMPTIED: action.hitting(Hit(means.DRAIN, whom, select, LONGEST_S))})
 
-    found = [
-        drained("a machine with an instance of the website", strike(empty_websites_node), Whom.NODE_OF_WEBSITE, website)
+    targets = [
+        drain_target(
+            "a machine with an instance of the website", strike(empty_websites_node), Whom.NODE_OF_WEBSITE, website
+        )
     ]
     for noun in nouns:
-        leading, one = (f"the machine of {which} {member_of(noun)}" for which in ("the leading", "one"))
-        found += [
-            drained(leading, strike(empty_leaders_node, noun), Whom.NODE_OF_PRIMARY, store(noun)),
-            replace(drained(one, strike(empty_members_node, noun), Whom.NODE_OF_MEMBER, store(noun)), yields=True),
+        leading, any_member = (f"the machine of {which} {member_of(noun)}" for which in ("the leading", "one"))
+        targets += [
+            drain_target(leading, strike(empty_leaders_node, noun), Whom.NODE_OF_PRIMARY, store(noun)),
+            replace(
+                drain_target(any_member, strike(empty_members_node, noun), Whom.NODE_OF_MEMBER, store(noun)),
+                yields=True,
+            ),
         ]
-    return found
+    return targets

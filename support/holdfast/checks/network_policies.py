@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
+from itertools import chain
 from typing import ClassVar
 
 from holdfast.base.english import the
@@ -24,11 +25,11 @@ from holdfast.scenario.inspections.results import TimedResponses
 from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 
-_TRIED_S = 5.0  # timeout of a needed connection; the promise is shorter, so that lateness is measured
-_SILENT_S = 5.0  # seconds without an answer after which a connection counts as blocked; an open one answers at once
-_AT_ONCE = 6  # callers side by side: each starts a shell in its container
-_ALIVE_S = 5.0  # timeout of the observer's own check that a protected target is alive
-# What may be called beside the entries of the profile, as the owner calls it.
+_CONNECT_TIMEOUT_S = 5.0  # longer than the promised time, so that a slow connection is measured
+_BLOCKED_AFTER_S = 5.0  # an open connection responds at once
+_MAX_PARALLEL_CALLERS = 6  # each caller starts a shell in its container
+_HEALTH_TIMEOUT_S = 5.0  # for the observer's check that a protected target is up
+# The display names of the targets that are not entries of the profile.
 SUPERVISOR, NAMES, PLATFORM = "database supervisor", "name service", "Kubernetes API"
 
 
@@ -45,7 +46,7 @@ class Destination:
 class CallingContainer:
     """The container that connections are tried from."""
 
-    title: str  # for the reader
+    title: str  # its name in messages
     part: str  # an entry of the profile, or empty for a probe pod
     namespace: str
     pod: str
@@ -66,20 +67,23 @@ class ConnectionAttempt:
 
 @dataclass(frozen=True, slots=True)
 class ConnectionAttempts(TimedResponses):
-    """Everything that was tried."""
+    """The results of all connection attempts of one step."""
 
     late_headline: ClassVar[str] = "A part of the system cannot reach what it needs"
     all: Sequence[ConnectionAttempt]
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
-        """Each target must answer in its own protocol. Raises Unknown when a connection could not be tried."""
+        """Return a message for each connection that failed, got an invalid response, or took over `limit` seconds.
+
+        If there is none, raise Unknown if a connection could not be attempted.
+        """
         if not self.all:
             return ["no connection was tried"]
-        found = [text for one in self.all if (text := _unreached(one, limit))]
-        return found or _all_were_tried(self)
+        problems = [text for attempt in self.all if (text := _describe_connection_problem(attempt, limit))]
+        return problems or _require_all_attempted(self)
 
     def __str__(self) -> str:
-        counts = {outcome: sum(one.tried.outcome is outcome for one in self.all) for outcome in Outcome}
+        counts = {outcome: sum(attempt.tried.outcome is outcome for attempt in self.all) for outcome in Outcome}
         return f"{len(self.all)} connections tried: " + ", ".join(
             f"{number} {outcome}" for outcome, number in counts.items()
         )
@@ -93,281 +97,338 @@ class Callers:
 
 
 def try_every_needed_way(system: Installation) -> ConnectionAttempts:
-    """Every ready pod of every workload connects to all that it needs, in each target's protocol.
+    """Connect from every ready pod to everything that its workload needs, in each target's protocol.
 
-    Raises Unknown when a workload has no ready pod, or exec into a container fails.
+    Raise Unknown if a workload has no ready pod, or if exec into a container fails.
     """
-    pods = {part: _ready(system, part) for part, entry in system.profile.entries.items() if entry.reaches is not None}
-    wanted = [
-        (caller, [target for target in _needed(system, part, pods) if target.pod != caller.pod])
-        for part in pods
-        for caller in _callers(system, part, pods[part])
-    ]
-    return _all(system, wanted, try_targets, _TRIED_S)
+    pods = {
+        name: _require_ready_pods(system, name)
+        for name, entry in system.profile.entries.items()
+        if entry.reaches is not None
+    }
+    plan = []
+    for workload, workload_pods in pods.items():
+        for caller in _callers(system, workload, workload_pods):
+            targets = [target for target in _required_destinations(system, workload, pods) if target.pod != caller.pod]
+            plan.append((caller, targets))
+    return _try_connections(system, plan, try_targets, _CONNECT_TIMEOUT_S)
 
 
 def probe_pods_outside(system: Installation) -> Callers:
-    """Probe pods in other namespaces: one without labels, some with the system's labels, one beside the observer."""
-    strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
-    outside = strangers.namespace()
+    """Start probe pods in other namespaces: one without labels, some with the system's, and one next to the
+    observer.
+    """
+    probe_pods = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
+    outside = probe_pods.namespace()
     observer = {"holdfast.dev/role": "observer"}
-    served = system.profile.site.workloads[-1]
+    application = system.profile.site.workloads[-1]
     stores = [name for name, entry in system.profile.stores.items() if entry.has_pods]
-    disguise = {key: value for name in (*stores[:1], served) for key, value in _labels(system, name).items()}
-    found = [
-        strangers.add("a probe pod", outside, "plain"),
-        strangers.add(f"a probe pod with the {served}'s labels", outside, "dressed", disguise | observer),
-        *(
-            strangers.add(
-                f"a probe pod with the {name}'s labels", outside, f"disguised-{number}", _labels(system, name)
-            )
-            for number, name in enumerate(stores[1:])
-        ),
-        strangers.add("a probe pod in the observer's namespace", install.NAMESPACE, "neighbour"),
+    labels: dict[str, str] = {}
+    for name in (*stores[:1], application):
+        labels.update(_selector_labels(system, name))
+    pods = [
+        probe_pods.add("a probe pod", outside, "plain"),
+        probe_pods.add(f"a probe pod with the {application}'s labels", outside, "dressed", labels | observer),
     ]
-    strangers.wait(found)
-    return Callers([_as_caller(one) for one in found])
+    for number, name in enumerate(stores[1:]):
+        title = f"a probe pod with the {name}'s labels"
+        pods.append(probe_pods.add(title, outside, f"disguised-{number}", _selector_labels(system, name)))
+    pods.append(probe_pods.add("a probe pod in the observer's namespace", install.NAMESPACE, "neighbour"))
+    probe_pods.wait(pods)
+    return Callers([_as_caller(pod) for pod in pods])
 
 
 def probe_pod_inside(system: Installation) -> Callers:
-    """A probe pod in the system's namespace with all egress allowed: only the stores' own policies block it."""
-    strangers = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
-    found = strangers.add_free("a probe pod inside the namespace", system.namespace, "inside")
-    strangers.wait([found])
-    return Callers([_as_caller(found)])
+    """Start a probe pod in the system's namespace. All its egress is allowed, so only ingress policies can
+    block it.
+    """
+    probe_pods = ProbePods(system.cluster, system.run, system.clean_up, system.profile.observer)
+    pod = probe_pods.add_free("a probe pod inside the namespace", system.namespace, "inside")
+    probe_pods.wait([pod])
+    return Callers([_as_caller(pod)])
 
 
 def try_every_inner_way(system: Installation, callers: Callers) -> ConnectionAttempts:
-    """Each caller tries every pod of the stores and the application, by address and by name.
+    """Connect from each caller to the stores and the application, by pod IP and by Service name.
 
-    Raises Unknown when a target does not even answer the observer: a dead target proves no policy.
+    Raise Unknown if a target is down, because a failed connection to it proves nothing about NetworkPolicies.
     """
     targets = [*_store_targets(system), *_application_targets(system)]
-    return _knock(system, [(caller, targets) for caller in callers.all])
+    return _try_forbidden(system, [(caller, targets) for caller in callers.all])
 
 
 def try_every_store(system: Installation, callers: Callers) -> ConnectionAttempts:
-    """Each caller tries every pod of every store, by address and by name."""
+    """Connect from each caller to every store, by pod IP and by Service name."""
     targets = _store_targets(system)
-    return _knock(system, [(caller, targets) for caller in callers.all])
+    return _try_forbidden(system, [(caller, targets) for caller in callers.all])
 
 
 def try_what_is_not_needed(system: Installation) -> ConnectionAttempts:
-    """Every ready pod behind the Ingress, and one of every other workload, tries the stores that it does not need."""
+    """Connect from each workload to the stores that it does not need, which NetworkPolicies should block.
+
+    The callers are all ready pods of the workload behind the Ingress, and one pod of every other workload.
+    """
     targets = _store_targets(system)
-    wanted = []
-    for part, entry in system.profile.entries.items():
+    plan = []
+    for workload, entry in system.profile.entries.items():
         if entry.reaches is None:
             continue
-        pods, needs = _ready(system, part), _reaches(system, part)
-        for caller in _callers(system, part, pods if part in system.profile.site.workloads[:1] else pods[:1]):
-            wanted.append((caller, [target for target in targets if target.part not in needs]))
-    return _knock(system, wanted)
+        pods, needs = _require_ready_pods(system, workload), _allowed_targets(system, workload)
+        for caller in _callers(system, workload, pods if workload in system.profile.site.workloads[:1] else pods[:1]):
+            plan.append((caller, [target for target in targets if target.part not in needs]))
+    return _try_forbidden(system, plan)
 
 
-def _knock(
-    system: Installation, wanted: Sequence[tuple[CallingContainer, Sequence[Destination]]]
+def _try_forbidden(
+    system: Installation, plan: Sequence[tuple[CallingContainer, Sequence[Destination]]]
 ) -> ConnectionAttempts:
-    _demand_alive(system, {target.way: target for _, targets in wanted for target in targets if target.pod})
-    return _all(system, wanted, knock, _SILENT_S)
+    """Try connections that should be blocked, after checking that their target pods are up."""
+    pod_targets = {}
+    for _, targets in plan:
+        pod_targets.update({target.way: target for target in targets if target.pod})
+    _require_targets_up(system, pod_targets)
+    return _try_connections(system, plan, knock, _BLOCKED_AFTER_S)
 
 
-def _demand_alive(system: Installation, targets: Mapping[ConnectionTarget, Destination]) -> None:
-    def ask(target: Destination) -> str:
+def _require_targets_up(system: Installation, targets: Mapping[ConnectionTarget, Destination]) -> None:
+    """Raise Unknown if a target does not respond to the observer, which the NetworkPolicies let through."""
+
+    def check_health(target: Destination) -> str:
         if target.part == SUPERVISOR:
             url = f"http://{with_port(target.way.host, target.way.port)}/liveness"
-            status = system.observer.ask_http(url, within=_ALIVE_S).status
-            trouble = "" if status == 200 else f"answers {status or 'nothing'}"
+            status = system.observer.ask_http(url, within=_HEALTH_TIMEOUT_S).status
+            problem = "" if status == 200 else f"answers {status or 'nothing'}"
         else:
-            trouble = system.exchanges[target.part](target.way.host, _ALIVE_S)
-        return f"{target.way.name} {trouble}" if trouble else ""
+            problem = system.exchanges[target.part](target.way.host, _HEALTH_TIMEOUT_S)
+        return f"{target.way.name} {problem}" if problem else ""
 
-    with ThreadPoolExecutor(_AT_ONCE) as pool:
-        dead = [trouble for trouble in pool.map(ask, targets.values()) if trouble]
+    with ThreadPoolExecutor(_MAX_PARALLEL_CALLERS) as pool:
+        dead = [problem for problem in pool.map(check_health, targets.values()) if problem]
     if dead:
-        raise Unknown(f"what is dead proves no protection; the observer, who may ask, found: {'; '.join(dead)}")
+        raise Unknown(f"NetworkPolicies cannot be tested, because the observer found targets down: {'; '.join(dead)}")
 
 
 Trying = Callable[..., list[Tried]]
 
 
-def _all(
+def _try_connections(
     system: Installation,
-    wanted: Sequence[tuple[CallingContainer, Sequence[Destination]]],
-    trying: Trying,
-    within: float,
+    plan: Sequence[tuple[CallingContainer, Sequence[Destination]]],
+    connect: Trying,
+    timeout_s: float,
 ) -> ConnectionAttempts:
-    def attempt(one: tuple[CallingContainer, Sequence[Destination]]) -> list[ConnectionAttempt]:
-        caller, targets = one
-        ways = [target.way for target in targets]
+    """Connect from each caller to its destinations, in parallel, and attach the results to the report."""
+
+    def connect_from_caller(task: tuple[CallingContainer, Sequence[Destination]]) -> list[ConnectionAttempt]:
+        caller, targets = task
+        endpoints = [target.way for target in targets]
         try:
-            tried = trying(system.cluster, caller.namespace, caller.pod, caller.container, ways, within)
+            results = connect(system.cluster, caller.namespace, caller.pod, caller.container, endpoints, timeout_s)
         except ApiError as error:
-            raise Unknown(f"nothing could be tried from {caller.pod}: {error}") from error
-        return [ConnectionAttempt(caller, target, came) for target, came in zip(targets, tried, strict=True)]
+            raise Unknown(f"could not run the connection test in {caller.pod}: {error}") from error
+        return [ConnectionAttempt(caller, target, result) for target, result in zip(targets, results, strict=True)]
 
-    with ThreadPoolExecutor(_AT_ONCE) as pool:
-        found = [one for several in pool.map(attempt, wanted) for one in several]
-    attach_text("Every way that was tried", "\n".join(map(str, found)))
-    return ConnectionAttempts(found)
+    attempts = []
+    with ThreadPoolExecutor(_MAX_PARALLEL_CALLERS) as pool:
+        for caller_attempts in pool.map(connect_from_caller, plan):
+            attempts.extend(caller_attempts)
+    attach_text("Connection attempts", "\n".join(map(str, attempts)))
+    return ConnectionAttempts(attempts)
 
 
-def _ready(system: Installation, part: str) -> list[Pod]:
-    pods = system.parts.ready_pods(part)
+def _require_ready_pods(system: Installation, workload: str) -> list[Pod]:
+    pods = system.parts.ready_pods(workload)
     if not pods:
-        raise Unknown(f"no instance of {the(part)} is ready")
+        raise Unknown(f"no pod of {the(workload)} is ready")
     return pods
 
 
-def _labels(system: Installation, part: str) -> dict[str, str]:
-    """The labels of one of a workload's pods that its selector names, in whatever form."""
-    named = re.findall(r"[\w./-]+", system.profile.entry(part).selector)
-    return {key: value for key, value in _ready(system, part)[0].labels.items() if key in named}
+def _selector_labels(system: Installation, workload: str) -> dict[str, str]:
+    """Return those labels of a ready pod whose keys appear in the workload's label selector."""
+    named = re.findall(r"[\w./-]+", system.profile.entry(workload).selector)
+    return {key: value for key, value in _require_ready_pods(system, workload)[0].labels.items() if key in named}
 
 
-def _callers(system: Installation, part: str, pods: Sequence[Pod]) -> list[CallingContainer]:
-    container = system.profile.entry(part).container
-    return [CallingContainer(f"the {part}", part, system.namespace, pod.name, container) for pod in pods]
+def _callers(system: Installation, workload: str, pods: Sequence[Pod]) -> list[CallingContainer]:
+    """Return the workload's main container in each of the pods, as a source of connection attempts."""
+    container = system.profile.entry(workload).container
+    return [CallingContainer(f"the {workload}", workload, system.namespace, pod.name, container) for pod in pods]
 
 
-def _as_caller(stranger: ProbePod) -> CallingContainer:
-    return CallingContainer(stranger.title, "", stranger.namespace, stranger.name, CONTAINER)
+def _as_caller(probe_pod: ProbePod) -> CallingContainer:
+    return CallingContainer(probe_pod.title, "", probe_pod.namespace, probe_pod.name, CONTAINER)
 
 
-def _reaches(system: Installation, part: str) -> set[str]:
-    """What a workload may call; database members also call each other's managers, and the API server for the lock."""
-    entry, known = system.profile.entry(part), set(system.profile.entry(part).reaches or ())
-    return known | {SUPERVISOR, PLATFORM} if _manager_port(entry) and part in known else known
+def _allowed_targets(system: Installation, workload: str) -> set[str]:
+    """Return the names of everything that a workload may connect to.
+
+    Database members also connect to each other's managers, such as Patroni, and to the API server for the leader lock.
+    """
+    entry = system.profile.entry(workload)
+    allowed = set(entry.reaches or ())
+    if _manager_port(entry) and workload in allowed:
+        allowed |= {SUPERVISOR, PLATFORM}
+    return allowed
 
 
-def _needed(system: Installation, part: str, pods: Mapping[str, Sequence[Pod]]) -> list[Destination]:
-    needs = _reaches(system, part)
-    some_name = next(iter(name for entry in system.profile.entries.values() for name in entry.services))
-    found = [Destination(NAMES, ConnectionTarget(NAMES, f"{some_name}.{system.namespace}", 53, "name"))]
+def _required_destinations(system: Installation, workload: str, pods: Mapping[str, Sequence[Pod]]) -> list[Destination]:
+    """Return the addresses that a workload must be able to reach, including DNS."""
+    needs = _allowed_targets(system, workload)
+    any_service = next(chain.from_iterable(entry.services for entry in system.profile.entries.values()))
+    destinations = [Destination(NAMES, ConnectionTarget(NAMES, f"{any_service}.{system.namespace}", 53, "name"))]
     if PLATFORM in needs:
         # Every cluster has this name, and any pod may read /version.
-        found.append(Destination(PLATFORM, ConnectionTarget(PLATFORM, "kubernetes.default", 443, "https", "/version")))
+        destinations.append(
+            Destination(PLATFORM, ConnectionTarget(PLATFORM, "kubernetes.default", 443, "https", "/version"))
+        )
     for name in sorted(needs & set(system.profile.entries)):
-        found += _ways_to(system, name, pods[name] if name in pods else _ready(system, name), inside=name == part)
-    return found
+        destinations += _client_destinations(
+            system, name, pods[name] if name in pods else _require_ready_pods(system, name), from_peer=name == workload
+        )
+    return destinations
 
 
-def _ways_to(system: Installation, name: str, pods: Sequence[Pod], *, inside: bool) -> list[Destination]:
-    """As clients call it: a replicated store by each pod, everything else by its Services. `inside`: from a peer."""
+def _client_destinations(system: Installation, name: str, pods: Sequence[Pod], *, from_peer: bool) -> list[Destination]:
+    """Return the addresses that a workload's clients use: its Services, or pod IPs for a store addressed by pod.
+
+    With `from_peer`, the client is another member of the same store, which always uses pod IPs.
+    """
     entry = system.profile.entry(name)
-    how: How = entry.speaks if isinstance(entry, Server) else "http"
-    if isinstance(entry, Server) and (entry.by_pod or inside):
-        managers = [_at(pod, SUPERVISOR, entry.manager_port, "http", "/liveness") for pod in pods if entry.manager_port]
-        return [*managers, *(_at(pod, name, entry.port, how) for pod in pods)]
-    return [_named(name, service, port, how, entry.health) for service, port in _published(entry)]
+    protocol: How = entry.speaks if isinstance(entry, Server) else "http"
+    if isinstance(entry, Server) and (entry.by_pod or from_peer):
+        managers = [
+            _pod_destination(pod, SUPERVISOR, entry.manager_port, "http", "/liveness")
+            for pod in pods
+            if entry.manager_port
+        ]
+        return [*managers, *(_pod_destination(pod, name, entry.port, protocol) for pod in pods)]
+    return [
+        _service_destination(name, service, port, protocol, entry.health) for service, port in _service_ports(entry)
+    ]
 
 
 def _manager_port(entry: WorkloadSection) -> int:
+    """Return the port of a store's failover manager, such as Patroni, or 0 if it has none."""
     return entry.manager_port if isinstance(entry, Server) else 0
 
 
-def _published(entry: WorkloadSection) -> list[tuple[str, int]]:
-    return [(service, port) for service, ports in entry.services.items() for port in sorted(ports)]
+def _service_ports(entry: WorkloadSection) -> list[tuple[str, int]]:
+    """Return (Service name, port) for every port of the workload's Services."""
+    pairs: list[tuple[str, int]] = []
+    for service, ports in entry.services.items():
+        pairs.extend((service, port) for port in sorted(ports))
+    return pairs
 
 
 def _store_targets(system: Installation) -> list[Destination]:
+    """Return all addresses of the stores in the cluster. Raise Skipped if every store is outside the cluster."""
     stores = [name for name, entry in system.profile.entries.items() if isinstance(entry, Server)]
     if system.profile.outside and not stores:
         raise Skipped("no NetworkPolicy guards a store outside the cluster")
     for name in system.profile.outside:
         attach_caveat(f"Who can reach {the(name)} was not tried: no NetworkPolicy guards a store outside the cluster.")
-    return [target for name in stores for target in _inner_ways_to(system, name)]
+    return list(chain.from_iterable(_all_destinations(system, name) for name in stores))
 
 
 def _application_targets(system: Installation) -> list[Destination]:
-    return _inner_ways_to(system, system.profile.site.workloads[-1])
+    """Return all pod and Service addresses of the website's application workload."""
+    return _all_destinations(system, system.profile.site.workloads[-1])
 
 
-def _inner_ways_to(system: Installation, name: str) -> list[Destination]:
-    """Every pod by its address, and every Service by its full name, as an intruder would try."""
-    entry, pods = system.profile.entry(name), _ready(system, name)
-    found = [_at(pod, name, entry.port) for pod in pods]
-    found += [_at(pod, SUPERVISOR, _manager_port(entry)) for pod in pods if _manager_port(entry)]
-    return found + [_named(name, f"{service}.{system.namespace}", port) for service, port in _published(entry)]
+def _all_destinations(system: Installation, name: str) -> list[Destination]:
+    """Return every address of a workload that an intruder could try: each pod IP, and each Service name."""
+    entry, pods = system.profile.entry(name), _require_ready_pods(system, name)
+    destinations = [_pod_destination(pod, name, entry.port) for pod in pods]
+    destinations += [_pod_destination(pod, SUPERVISOR, _manager_port(entry)) for pod in pods if _manager_port(entry)]
+    return destinations + [
+        _service_destination(name, f"{service}.{system.namespace}", port) for service, port in _service_ports(entry)
+    ]
 
 
-def _at(pod: Pod, part: str, port: int, how: How = "http", path: str = "/") -> Destination:
-    return Destination(part, ConnectionTarget(f"{pod.name}:{port}", pod.ip, port, how, path), pod.name)
+def _pod_destination(pod: Pod, workload: str, port: int, protocol: How = "http", path: str = "/") -> Destination:
+    return Destination(workload, ConnectionTarget(f"{pod.name}:{port}", pod.ip, port, protocol, path), pod.name)
 
 
-def _named(part: str, name: str, port: int, how: How = "http", path: str = "/") -> Destination:
-    return Destination(part, ConnectionTarget(f"{name}:{port}", name, port, how, path))
+def _service_destination(workload: str, name: str, port: int, protocol: How = "http", path: str = "/") -> Destination:
+    return Destination(workload, ConnectionTarget(f"{name}:{port}", name, port, protocol, path))
 
 
-def _all_were_tried(attempts: ConnectionAttempts) -> list[str]:
-    invalid = [str(one) for one in attempts.all if one.tried.outcome is Outcome.INVALID]
+def _require_all_attempted(attempts: ConnectionAttempts) -> list[str]:
+    """Raise Unknown if any connection could not be attempted. Otherwise return an empty list of problems."""
+    invalid = [str(attempt) for attempt in attempts.all if attempt.tried.outcome is Outcome.INVALID]
     if invalid:
         raise Unknown(f"some connections could not be tried, so nothing is known of them: {'; '.join(invalid)}")
     return []
 
 
-def _unreached(one: ConnectionAttempt, limit: float) -> str:
-    if one.tried.outcome is Outcome.INVALID:
+def _describe_connection_problem(attempt: ConnectionAttempt, limit: float) -> str:
+    """Describe a required connection that failed or took over `limit` seconds. Return "" for any other."""
+    if attempt.tried.outcome is Outcome.INVALID:
         return ""
-    if one.tried.outcome is Outcome.ANSWERED and _speaks(one.target.way.how, one.tried.said):
-        return f"{one} is late" if one.tried.seconds > limit else ""
-    if one.caller.part == one.target.part:
-        return f"{one.target.part}s cannot reach each other: {one}"
-    return f"{one.caller.title} cannot reach the {one.target.part}: {one}"
+    if attempt.tried.outcome is Outcome.ANSWERED and _is_valid_response(attempt.target.way.how, attempt.tried.said):
+        return f"{attempt} is late" if attempt.tried.seconds > limit else ""
+    if attempt.caller.part == attempt.target.part:
+        return f"{attempt.target.part}s cannot reach each other: {attempt}"
+    return f"{attempt.caller.title} cannot reach the {attempt.target.part}: {attempt}"
 
 
-def _speaks(how: How, said: str) -> bool:
-    """Whether an answer is one of the protocol that was asked in."""
-    match how:
+def _is_valid_response(protocol: How, response: str) -> bool:
+    """Return whether the response shows that a server of the expected protocol was reached."""
+    match protocol:
         case "sql":
-            return said in ("S", "N")  # encryption is offered, or not
+            return response in ("S", "N")  # encryption is offered, or not
         case "resp":
-            return said.startswith(("+PONG", "-NOAUTH"))
+            return response.startswith(("+PONG", "-NOAUTH"))
         case "http":
-            return said == "200"
+            return response == "200"
         case "https":
-            return said in ("200", "401", "403")  # a refusal proves that it was reached
-    return bool(said)
+            return response in ("200", "401", "403")  # a refusal proves that it was reached
+    return bool(response)
 
 
 def are_closed() -> ComplaintMatcher[ConnectionAttempts]:
-    """Matches when every connection was blocked. Raises Unknown when one could not be tried."""
+    """Match if every connection was blocked. Raise Unknown if one could not be attempted."""
 
     def complaints(attempts: ConnectionAttempts) -> list[str]:
         if not attempts.all:
             return ["no connection was tried"]
-        opened = [_opened(one) for one in attempts.all if one.tried.outcome is Outcome.ANSWERED]
-        return opened or _all_were_tried(attempts)
+        opened = [
+            _describe_open_connection(attempt) for attempt in attempts.all if attempt.tried.outcome is Outcome.ANSWERED
+        ]
+        return opened or _require_all_attempted(attempts)
 
     return without_complaints("not one connection open", complaints)
 
 
-def _opened(one: ConnectionAttempt) -> str:
-    where = " from outside the namespace" if not one.caller.part and "inside" not in one.caller.title else ""
-    return f"the {one.target.part} can be reached{where} by {one.caller.title}: {one}"
+def _describe_open_connection(attempt: ConnectionAttempt) -> str:
+    origin = " from outside the namespace" if not attempt.caller.part and "inside" not in attempt.caller.title else ""
+    return f"the {attempt.target.part} can be reached{origin} by {attempt.caller.title}: {attempt}"
 
 
-# Callers and targets, by the features' wording.
-_PARTS = "all parts"
-_STRANGERS: Mapping[str, Callable[[Installation], Callers]] = {
+# The keys are the phrases that steps use for callers and targets.
+_ALL_WORKLOADS = "all parts"
+_PROBE_POD_CALLERS: Mapping[str, Callable[[Installation], Callers]] = {
     "unknown programs outside the system": probe_pods_outside,
     "unknown programs inside the system": probe_pod_inside,
 }
-_PREY: Mapping[str, Callable[[Installation, Callers], ConnectionAttempts]] = {
+_PROBE_POD_TARGETS: Mapping[str, Callable[[Installation, Callers], ConnectionAttempts]] = {
     "the database and the cache": try_every_store,
     "the database, the cache and the application": try_every_inner_way,
 }
-_NEEDS: Mapping[str, Callable[[Installation], ConnectionAttempts]] = {
+_WORKLOAD_TARGETS: Mapping[str, Callable[[Installation], ConnectionAttempts]] = {
     "what they need": try_every_needed_way,
     "the databases and caches that they do not need": try_what_is_not_needed,
 }
-CALLERS, TARGETS = (_PARTS, *_STRANGERS), (*_PREY, *_NEEDS)
+CALLERS, TARGETS = (_ALL_WORKLOADS, *_PROBE_POD_CALLERS), (*_PROBE_POD_TARGETS, *_WORKLOAD_TARGETS)
 
 
 def try_to_reach(system: Installation, callers: str, targets: str) -> ConnectionAttempts:
-    """Everything that these callers try. Raises Unknown for a pair without meaning, such as what probe pods need."""
-    if callers in _STRANGERS and targets in _PREY:
-        return _PREY[targets](system, _STRANGERS[callers](system))
-    if callers == _PARTS and targets in _NEEDS:
-        return _NEEDS[targets](system)
-    raise Unknown(f"no step knows how {callers} could try to reach {targets}")
+    """Run the connection test for a step's phrases, such as "all parts" and "what they need".
+
+    Raise Unknown if that combination of callers and targets is not supported.
+    """
+    if callers in _PROBE_POD_CALLERS and targets in _PROBE_POD_TARGETS:
+        return _PROBE_POD_TARGETS[targets](system, _PROBE_POD_CALLERS[callers](system))
+    if callers == _ALL_WORKLOADS and targets in _WORKLOAD_TARGETS:
+        return _WORKLOAD_TARGETS[targets](system)
+    raise Unknown(f'this step does not support connections from "{callers}" to "{targets}"')

@@ -1,10 +1,11 @@
-"""Loses a node with pods of everything but the database's primary; checks the downtime and the rescheduling."""
+"""Powers off a node that runs a pod of every workload, and checks the downtime and the rescheduling."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Explanation
@@ -40,61 +41,74 @@ from holdfast.verdicts.downtime import Moment
 from holdfast.verdicts.verdict import Measurement, measure
 
 _UNREACHABLE = "node.kubernetes.io/unreachable"
-_MOVES = 4  # pods that are replaced until one is scheduled on the node
-_LOOKED = 50  # requests through each ingress node that a verdict needs before the fault: five seconds at ten a second
+_MAX_POD_MOVES = 4  # pods that are replaced until one is scheduled on the node
+_MIN_INGRESS_REQUESTS = (
+    50  # requests through each ingress node that a verdict needs before the fault: five seconds at ten a second
+)
 NODE_BACK_S = 400.0  # the node is powered on again by then, even if holdfast has died
 
 
 @dataclass(frozen=True, slots=True)
 class DoomedNode:
-    """The node that is to be lost."""
+    """The node that the scenario will power off."""
 
     name: str
-    pods: Mapping[str, Sequence[Pod]]  # its pods of everything that it should carry, by the profile's names
+    pods: Mapping[str, Sequence[Pod]]  # its pods of each workload that should run on it, by name in the profile
 
     @property
     def lacking(self) -> list[str]:
-        """What it should carry and does not."""
+        """The workloads that should have a pod on this node, but have none."""
         return [name for name, pods in self.pods.items() if not pods]
 
     def __str__(self) -> str:
-        return f"{self.name} with {', '.join(pod.name for pods in self.pods.values() for pod in pods)}"
+        names = ", ".join(pod.name for pod in chain.from_iterable(self.pods.values()))
+        return f"{self.name} with {names}"
 
 
 @dataclass(slots=True)
 class LostNode(Incident):
-    """What is known of the loss; the primary is that of the database, if there is one, on another node."""
+    """The loss of a node under traffic. Its `leader` is the database's primary, if there is a database."""
 
     node: DoomedNode
     entrances: Sequence[str] = field(kw_only=True)  # the remaining ingress nodes
 
     def settle(self, limit: float = 0.0, since: Moment | None = None) -> None:
-        """Also for the slower probes through each ingress node, which need a sample of their own."""
-        watch = Deadline(limit + self.world.suite.limits.settle)
+        """Wait until requests succeed steadily again, including the slower probes through each remaining
+        ingress node.
+        """
+        deadline = Deadline(limit + self.world.suite.limits.settle)
         Incident.settle(self, limit, since)
         if self.entrances and not self.traffic.running_probes.stopped and not self.traffic.fault_watch.given_up:
-            run, (first, *beside) = (
-                self.traffic.running_probes.extra_runs[-1],
-                (f"{THROUGH}-{name}" for name in self.entrances),
+            run = self.traffic.running_probes.extra_runs[-1]
+            first, *others = (f"{THROUGH}-{name}" for name in self.entrances)
+            traffic = Traffic(
+                run, "", first, specification=TrafficSpec(peer_probes=others, min_successes=_MIN_INGRESS_REQUESTS)
             )
-            looks = Traffic(run, "", first, specification=TrafficSpec(peer_probes=beside, min_successes=_LOOKED))
-            looks.settle(run.marks[self.injection.before], watch.left())
+            traffic.settle(run.marks[self.injection.before], deadline.left())
 
     def other_ways(self, ways: Sequence[MeasuredEndpoint], limit: float) -> Sequence[MeasuredEndpoint]:
-        """The downtime through each remaining ingress node."""
+        """Measure and judge the downtime through each remaining ingress node."""
         del ways
         if not self.entrances:  # clients use a Service
             return ()
         self.traffic.stop_all()
-        run, found = self.traffic.running_probes.extra_runs[-1], []
+        run, endpoints = self.traffic.running_probes.extra_runs[-1], []
         for name in self.entrances:
             probe, fault = f"{THROUGH}-{name}", run.marks[self.injection.before]
-            seen, attempts = measure(run.journal, probe, fault), run.journal.attempts(probe)
-            found.append(MeasuredEndpoint(f"looks through {name}", seen, seen.judge(limit, _LOOKED), attempts, fault))
-        return found
+            measurement, attempts = measure(run.journal, probe, fault), run.journal.attempts(probe)
+            endpoints.append(
+                MeasuredEndpoint(
+                    f"looks through {name}",
+                    measurement,
+                    measurement.judge(limit, _MIN_INGRESS_REQUESTS),
+                    attempts,
+                    fault,
+                )
+            )
+        return endpoints
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """The website's workloads that ran only on this node."""
+        """Return the likely causes of the downtime, starting with workloads that ran only on the lost node."""
         del seen, limit
         before = {name: self.instances.get(name, ()) for name in self.system.serving}
         alone = [name for name, pods in before.items() if pods and {pod.node for pod in pods} == {self.node.name}]
@@ -103,129 +117,136 @@ class LostNode(Incident):
 
 
 def node_to_lose(world: World) -> DoomedNode:
-    """A node without control plane and database primary that has a pod of everything else.
+    """Choose a worker node, and arrange that it runs a pod of every replicated workload but not the database's primary.
 
-    Where there is none, the database is switched over, or pods are replaced until one is scheduled there. Raises
-    Unknown when that does not help.
+    If necessary, switch the database over, or delete pods until a replacement is scheduled there. Raise Unknown if that
+    does not work.
     """
-    wanted = spread(world.installation)
-    found = sorted(_nodes(world.installation, wanted), key=lambda one: len(one.lacking))
-    if not found:
-        raise Unknown("there is no node that may fail")
+    workloads = spread(world.installation)
+    candidates = sorted(_worker_nodes(world.installation, workloads), key=lambda node: len(node.lacking))
+    if not candidates:
+        raise Unknown("the cluster has no worker node to power off")
     leader = world.installation.database.leading_pod()
-    whole = [one for one in found if not one.lacking]
-    free = [one for one in found if one.name != leader.node]
-    chosen = next((one for one in whole if one.name != leader.node), None) or next(iter(whole or free), found[0])
+    preferred = [node for node in candidates if not node.lacking] or candidates
+    chosen = next((node for node in preferred if node.name != leader.node), preferred[0])
     if chosen.name == leader.node:
         failures.hand_over(world, {leader.node})
-    return _filled(world, chosen)
+    return _move_missing_workloads(world, chosen)
 
 
-def _filled(world: World, chosen: DoomedNode) -> DoomedNode:
-    """The node with a pod of everything that it should carry."""
+def _move_missing_workloads(world: World, chosen: DoomedNode) -> DoomedNode:
+    """Move a pod of each missing workload to the node, and return the node with its current pods."""
     for name in chosen.lacking:
-        _bring(world, name, chosen.name)
-    return next(one for one in _nodes(world.installation, list(chosen.pods)) if one.name == chosen.name)
+        _move_pod_to_node(world, name, chosen.name)
+    return next(node for node in _worker_nodes(world.installation, list(chosen.pods)) if node.name == chosen.name)
 
 
-def _carry_every_part(world: World) -> None:
+def _prepare_node_with_every_workload(world: World) -> None:
     world.things.put(node_to_lose(world))
 
 
-def _carry_website(world: World) -> None:
-    """Whatever else is on the node is lost with it; one without the primary of a database is taken first."""
+def _prepare_node_with_website(world: World) -> None:
+    """Choose a node with the website's pods for a later power cut, preferably one without a database's primary."""
     system = world.installation
     databases = {system.the(Workload, name) for name in system.profile.section(DATABASE)}
-    leading_nodes = {one.leading_pod().node for one in databases if isinstance(one, Store)}
+    leading_nodes = {database.leading_pod().node for database in databases if isinstance(database, Store)}
     if world.suite.platform.node_faults is None:  # any node will do, and no pod is moved for it
         name, _ = places.node_with_website(system)
-        there = {part: [pod for pod in system.parts.ready_pods(part) if pod.node == name] for part in system.serving}
-        world.things.put(DoomedNode(name, {part: pods for part, pods in there.items() if pods}))
+        pods_on_node = {
+            workload: [pod for pod in system.parts.ready_pods(workload) if pod.node == name]
+            for workload in system.serving
+        }
+        world.things.put(DoomedNode(name, {workload: pods for workload, pods in pods_on_node.items() if pods}))
         return
-    found = sorted(_nodes(system, system.serving), key=lambda one: (one.name in leading_nodes, len(one.lacking)))
-    if not found:
-        raise Unknown("there is no node that may fail")
-    world.things.put(_filled(world, found[0]))
+    candidates = sorted(
+        _worker_nodes(system, system.serving), key=lambda node: (node.name in leading_nodes, len(node.lacking))
+    )
+    if not candidates:
+        raise Unknown("the cluster has no worker node to power off")
+    world.things.put(_move_missing_workloads(world, candidates[0]))
 
 
 @dataclass(frozen=True, slots=True)
-class _Choice:
-    """The node that an earlier step has made "this machine", as far as that is known before it runs."""
+class _PlannedNode:
+    """Which node "this machine" will refer to, as far as that is known before the scenario runs."""
 
     whom: Whom = Whom.NODE
     of: Select = everything
 
 
-def _switchover(only: str) -> Hit:
-    return Hit(means.SWITCHOVER, Whom.PRIMARY, store(DATABASE), only=only)
+def _declare_switchover(condition: str) -> Hit:
+    """Declare a database switchover that happens only under a condition, given as text for the fault plan."""
+    return Hit(means.SWITCHOVER, Whom.PRIMARY, store(DATABASE), only=condition)
 
 
-def _moves(of: Select) -> Hit:
-    return Hit(means.DELETE, Whom.IN_TURN, of, only="the chosen node has none")
+def _declare_pod_moves(select: Select) -> Hit:
+    """Declare that pods of the selected workloads may be deleted to get one scheduled on the target node."""
+    return Hit(means.DELETE, Whom.IN_TURN, select, only="the chosen node has none")
 
 
-def _hits_of_primary(world: World) -> Hits:
-    """Nothing is moved for a node whose pods are only cut off."""
-    return [_switchover("it is on a control plane node")] if world.suite.platform.node_faults else []
+def _plan_primary_node(world: World) -> Hits:
+    """Declare the switchover that moves the primary off the control plane. A simulated node loss needs none."""
+    return [_declare_switchover("it is on a control plane node")] if world.suite.platform.node_faults else []
 
 
-def _hits_of_every_part(world: World) -> Hits:
-    world.things.put(_Choice())
-    return [_switchover("it is on the chosen node"), _moves(spread)]
+def _plan_node_with_every_workload(world: World) -> Hits:
+    """Declare the switchover and the pod deletions that may be needed to prepare the target node."""
+    world.things.put(_PlannedNode())
+    return [_declare_switchover("it is on the chosen node"), _declare_pod_moves(spread)]
 
 
-def _hits_of_website(world: World) -> Hits:
-    """Nothing is moved for a node whose pods are only cut off: one is chosen that has a pod of the website."""
+def _plan_website_node(world: World) -> Hits:
+    """Declare the pod deletions that may be needed to get the website onto the target node.
+
+    A simulated node loss needs none, because it chooses a node that already runs the website.
+    """
     can_fail = world.suite.platform.node_faults
-    world.things.put(_Choice() if can_fail else _Choice(Whom.NODE_OF_WEBSITE, website))
-    return [_moves(website)] if can_fail else []
+    world.things.put(_PlannedNode() if can_fail else _PlannedNode(Whom.NODE_OF_WEBSITE, website))
+    return [_declare_pod_moves(website)] if can_fail else []
 
 
 def hits_of_power_cut(world: World) -> Hits:
-    """The record of `cut_power`."""
-    choice = world.things.find(_Choice) or _Choice()
+    """Declare to the safety guards which node `cut_power` will hit."""
+    choice = world.things.find(_PlannedNode) or _PlannedNode()
     return [Hit(means.POWER, choice.whom, choice.of, NODE_BACK_S)]
 
 
-# What a node that may fail can be made to carry, by the words of the features.
+# Maps a step's phrase for what the target node must run to the action that arranges it.
 LOADS: Mapping[str, Callable[[World], None]] = {
-    "the leading database": VictimAction(failures.leader_off_control_plane, hits=_hits_of_primary),
-    "an instance of every part": VictimAction(_carry_every_part, hits=_hits_of_every_part),
-    "an instance of the website": VictimAction(_carry_website, hits=_hits_of_website),
+    "the leading database": VictimAction(failures.leader_off_control_plane, hits=_plan_primary_node),
+    "an instance of every part": VictimAction(_prepare_node_with_every_workload, hits=_plan_node_with_every_workload),
+    "an instance of the website": VictimAction(_prepare_node_with_website, hits=_plan_website_node),
 }
 
 
 def spread(system: Installation) -> list[str]:
-    """Every workload with several pods.
-
-    Most members of stores are spread over all nodes anyway.
-    """
+    """Return the names of the workloads with several replicas, except for stores that already span all nodes."""
     entries = system.profile.entries.items()
-    return [name for name, one in entries if one.least > 1 and not (isinstance(one, Server) and one.spread)]
+    return [name for name, entry in entries if entry.least > 1 and not (isinstance(entry, Server) and entry.spread)]
 
 
-def _nodes(system: Installation, wanted: Sequence[str]) -> list[DoomedNode]:
-    """Nodes that may fail, with what they carry of this."""
+def _worker_nodes(system: Installation, workloads: Sequence[str]) -> list[DoomedNode]:
+    """Return the nodes outside the control plane, each with its ready pods of the given workloads."""
     bodies = system.cluster.list("nodes")
     names = [body["metadata"]["name"] for body in bodies if CONTROL_PLANE not in body["metadata"].get("labels", {})]
-    ready = {name: system.parts.ready_pods(name) for name in wanted}
+    ready = {name: system.parts.ready_pods(name) for name in workloads}
     return [
         DoomedNode(node, {name: [pod for pod in pods if pod.node == node] for name, pods in ready.items()})
         for node in sorted(names)
     ]
 
 
-def _bring(world: World, name: str, node: str) -> None:
-    """Replaces pods on other nodes, one by one, until one runs on this node."""
+def _move_pod_to_node(world: World, name: str, node: str) -> None:
+    """Delete a workload's pods one by one until a replacement runs on the node. Raise Unknown after a few tries."""
     workload = world.the(Workload, name)
-    for _ in range(_MOVES):
+    for _ in range(_MAX_POD_MOVES):
         pods = workload.ready_pods()
         if any(pod.node == node for pod in pods):
             return
         injector(world).once(workload.lost(pods[0]), [pods[0]])
         await_full_number(world, name)
     if all(pod.node != node for pod in workload.ready_pods()):
-        raise Unknown(f"no instance of {name} has come to {node}: nothing would be lost with it")
+        raise Unknown(f"no pod of {name} was scheduled on {node}, so losing that node would not test {name}")
 
 
 def _node_with_traffic(world: World) -> DoomedNode:
@@ -238,7 +259,7 @@ def _node_with_traffic(world: World) -> DoomedNode:
         return chosen
     if world.suite.platform.node_faults:  # the observer would go down with its node
         reached.discard(world.traffic.run.node)
-    for node in _nodes(system, list(chosen.pods)):
+    for node in _worker_nodes(system, list(chosen.pods)):
         if node.name in reached and not node.lacking:
             world.things.put(node)
             return node
@@ -251,26 +272,33 @@ def _node_with_traffic(world: World) -> DoomedNode:
 
 
 def cut_power(world: World) -> LostNode:
-    """Powers the node off, with traffic through every remaining ingress node."""
+    """Power off the chosen node, while sending requests through every remaining ingress node."""
     system, traffic, node = world.installation, world.traffic, _node_with_traffic(world)
-    entrances = {name: address for name, address in system.entrances.items() if name != node.name}
-    left = {re.sub(r"[^a-z0-9-]", "-", name): address for name, address in entrances.items()}  # as probes are called
+    ingress_nodes = {name: address for name, address in system.entrances.items() if name != node.name}
+    addresses = {re.sub(r"[^a-z0-9-]", "-", name): address for name, address in ingress_nodes.items()}  # by probe name
     warm_up(world)
-    traffic.look_through(left)
-    for name in left:
-        traffic.running_probes.extra_runs[-1].wait_confirmed(_LOOKED, f"{THROUGH}-{name}", world.suite.limits.warm_up)
-    inside = any(one.has_pods for one in system.profile.section(DATABASE).values()) and system.database.entry.has_pods
-    leader = system.database.leading_pod() if inside else None
+    traffic.look_through(addresses)
+    for name in addresses:
+        traffic.running_probes.extra_runs[-1].wait_confirmed(
+            _MIN_INGRESS_REQUESTS, f"{THROUGH}-{name}", world.suite.limits.warm_up
+        )
+    has_database_pods = (
+        any(entry.has_pods for entry in system.profile.section(DATABASE).values()) and system.database.entry.has_pods
+    )
+    leader = system.database.leading_pod() if has_database_pods else None
     with_leader = leader is not None and leader.node == node.name
     if node.lacking or (with_leader and not system.is_website):
-        raise Unknown(f"{node.name} carries the leader {leader}, or lacks {', '.join(node.lacking)}")
-    bar = recovery_budget.parts_replaced(
+        raise Unknown(
+            f"{node.name} is no longer suitable for this test: it must run every workload but not the primary "
+            f"(primary: {leader}; missing workloads: {', '.join(node.lacking) or 'none'})"
+        )
+    budget = recovery_budget.parts_replaced(
         control_plane.not_ready_after(system.cluster), control_plane.evicted_after(system.cluster)
     )
-    incident = LostNode(world, traffic, leader, node, entrances=list(left))
+    incident = LostNode(world, traffic, leader, node, entrances=list(addresses))
     incident.causes = ["the primary of the database was on the lost node"] if with_leader else []
     fault = node_lost(world, node.name, NODE_BACK_S, NodeFailure.POWER_OFF)
-    return incident.strike(fault, bar, affected_by_loss_of(system, node.name))
+    return incident.strike(fault, budget, affected_by_loss_of(system, node.name))
 
 
 @dataclass(frozen=True, slots=True)
@@ -283,58 +311,79 @@ class Rescheduling:
     waiting: Sequence[str]  # pods bound to it by their volumes
 
     def __str__(self) -> str:
-        counts = [f"{one.name} {len(_elsewhere(one, self.node))}/{one.wanted}" for one in self.states]
+        counts = [
+            f"{state.name} {len(_ready_pods_on_other_nodes(state, self.node))}/{state.wanted}" for state in self.states
+        ]
         return f"{', '.join(counts)}; waiting for the node: {', '.join(self.waiting) or 'none'}"
 
 
-def _elsewhere(state: PartState, node: str) -> list[Pod]:
+def _ready_pods_on_other_nodes(state: PartState, node: str) -> list[Pod]:
     return [pod for pod in state.ready if pod.node != node]
 
 
 def demand_moved(world: World) -> None:
-    """Raises Broken unless every workload without volumes has its pods elsewhere, as soon as the settings allow."""
+    """Raise Broken unless all workloads without volumes are rescheduled off the lost node in time.
+
+    The limit follows from the cluster's node monitoring and eviction settings.
+    """
     incident = LostNode.of(world)
     allowed = incident.bar
-    reason = f"Parts of a lost machine were not replaced elsewhere within {allowed.seconds:g} s ({allowed})"
-    seen = world.eventually(lambda _: _look(incident), are_elsewhere(), incident.left(allowed.seconds), reason)
+    reason = f"The lost node's pods were not replaced elsewhere within {allowed.seconds:g} s ({allowed})"
+    rescheduling = world.eventually(
+        lambda _: _read_rescheduling(incident), are_elsewhere(), incident.left(allowed.seconds), reason
+    )
     took = SYSTEM_CLOCK.now() - incident.at
-    waiting = ", ".join(seen.waiting) or "none"
-    carried = f"power of {incident.node} cut"
-    attach_figures([("replaced after", f"{took:.0f} s", str(allowed)), ("waiting for the node", waiting, carried)])
+    waiting = ", ".join(rescheduling.waiting) or "none"
+    fault_note = f"power of {incident.node} cut"
+    attach_figures([("replaced after", f"{took:.0f} s", str(allowed)), ("waiting for the node", waiting, fault_note)])
 
 
-def _look(incident: LostNode) -> Rescheduling:
-    system, name = incident.system, incident.node.name
-    bodies = {word: system.parts.bodies(word) for word in system.profile.entries}
-    bound = {word for word, found in bodies.items() if any(map(claims_of, found))}
-    free = [word for word in bodies if word not in bound]
-    here = {word: [one for one in found if one["spec"].get("nodeName") == name] for word, found in bodies.items()}
-    waiting = [str(one["metadata"]["name"]) for word in bound for one in here[word]]
-    staying = [_why_it_stays(one) for word in free for one in here[word] if "deletionTimestamp" not in one["metadata"]]
-    return Rescheduling([system.parts.state(word) for word in free], name, staying, sorted(waiting))
+def _read_rescheduling(incident: LostNode) -> Rescheduling:
+    """Return the state of the workloads that can move, and the pods that are still assigned to the lost node."""
+    system, node = incident.system, incident.node.name
+    pods_by_workload = {name: system.parts.bodies(name) for name in system.profile.entries}
+    movable = []
+    waiting: list[str] = []
+    staying: list[str] = []
+    for name, pods in pods_by_workload.items():
+        on_node = [pod for pod in pods if pod["spec"].get("nodeName") == node]
+        if any(map(claims_of, pods)):
+            waiting.extend(str(pod["metadata"]["name"]) for pod in on_node)
+        else:
+            movable.append(name)
+            staying.extend(
+                _describe_unevicted_pod(pod) for pod in on_node if "deletionTimestamp" not in pod["metadata"]
+            )
+    return Rescheduling([system.parts.state(name) for name in movable], node, staying, sorted(waiting))
 
 
-def _why_it_stays(body: Json) -> str:
+def _describe_unevicted_pod(body: Json) -> str:
+    """Return the pod's name and, if it has such a toleration, how long it tolerates an unreachable node."""
     name = body["metadata"]["name"]
     for toleration in body["spec"].get("tolerations", []):
         key, effect = toleration.get("key") or _UNREACHABLE, toleration.get("effect") or "NoExecute"  # none means all
         if (key, effect) == (_UNREACHABLE, "NoExecute"):
-            span = toleration.get("tolerationSeconds")
-            return f"{name} tolerates the loss {'for ever' if span is None else f'for {span} s'}"
+            seconds = toleration.get("tolerationSeconds")
+            duration = "for ever" if seconds is None else f"for {seconds} s"
+            return f"{name} tolerates an unreachable node {duration}"
     return str(name)
 
 
 def are_elsewhere() -> ComplaintMatcher[Rescheduling]:
-    def complaints(seen: Rescheduling) -> list[str]:
-        if not seen.states:
-            return ["no part was found that could move"]
-        counts = [(one, len(_elsewhere(one, seen.node))) for one in seen.states]
-        found = [
-            f"{one.title} has {count} of {one.wanted} replicas on other nodes"
-            for one, count in counts
-            if count < one.wanted
-        ]
-        staying = [f"pods stay assigned to the lost node: {'; '.join(seen.staying)}"] if seen.staying else []
-        return [*staying, *found] if found else []
+    """Match if every workload without volumes has all its replicas ready on nodes other than the lost one."""
 
-    return without_complaints("the full number of every movable part on other nodes", complaints)
+    def complaints(rescheduling: Rescheduling) -> list[str]:
+        if not rescheduling.states:
+            return ["there is no workload without volumes that could be rescheduled"]
+        counts = [(state, len(_ready_pods_on_other_nodes(state, rescheduling.node))) for state in rescheduling.states]
+        problems = [
+            f"{state.title} has {count} of {state.wanted} replicas on other nodes"
+            for state, count in counts
+            if count < state.wanted
+        ]
+        staying = (
+            [f"pods stay assigned to the lost node: {'; '.join(rescheduling.staying)}"] if rescheduling.staying else []
+        )
+        return [*staying, *problems] if problems else []
+
+    return without_complaints("all replicas of every workload without volumes on other nodes", complaints)

@@ -1,9 +1,10 @@
-"""Which node or zone a fault takes from a website, and the loss of a zone."""
+"""Chooses the node or zone that a website will lose, and simulates the loss of a zone."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import chain
 
 from holdfast.base.errors import Skipped, Unknown
 from holdfast.checks.web.reach.proof import has_website_traffic, nodes_with_traffic
@@ -24,13 +25,19 @@ from holdfast.verdicts.verdict import Measurement
 
 @dataclass(slots=True)
 class LostPlace(WorkloadIncident):
-    """A website without a node or a zone. It has shown all when customers are served again."""
+    """A website's loss of a node or a zone. The fault can end as soon as requests succeed again."""
 
     def explain(self, seen: Measurement, limit: float) -> Sequence[str]:
-        """First what is down although the fault has not hit it, and is no replacement that is still starting."""
+        """Return the likely causes of the downtime, starting with unready pods that the fault did not hit.
+
+        Replacement pods that are still starting are left out.
+        """
         hit = reach_of(self.injection.fault).pods
-        before = {pod.uid for pods in self.instances.values() for pod in pods}
-        new = {pod.uid for name in self.instances for pod in self.system.parts.pods(name)} - before
+        new: set[str] = set()
+        for name in self.instances:
+            new.update(pod.uid for pod in self.system.parts.pods(name))
+        for old_pods in self.instances.values():
+            new.difference_update(pod.uid for pod in old_pods)
         pods = (pod for pod in all_pods(self.system) if (self.system.namespace, pod.name) not in hit)
         down = [
             f"{pod.name} on {pod.node} is not ready, although it was not hit"
@@ -40,63 +47,75 @@ class LostPlace(WorkloadIncident):
         return blamed(self.world, [*down, *self.causes]) or WorkloadIncident.explain(self, seen, limit)
 
     def await_effect(self, within: float) -> bool:
+        """Wait up to `within` seconds for requests to succeed steadily again. Always return True."""
         self.traffic.settle(self.in_effect, within)
         return True
 
 
 def zones_of(nodes: Sequence[Json]) -> dict[str, list[str]]:
-    """Zone -> its schedulable nodes."""
-    found: dict[str, list[str]] = {}
+    """Return the names of the schedulable nodes in each zone."""
+    zones: dict[str, list[str]] = {}
     for node in filter(is_schedulable, nodes):
         if zone := node["metadata"].get("labels", {}).get(ZONE):
-            found.setdefault(zone, []).append(node["metadata"]["name"])
-    return found
+            zones.setdefault(zone, []).append(node["metadata"]["name"])
+    return zones
 
 
 def why_no_zones(nodes: Sequence[Json]) -> str:
-    """Empty when there are several."""
+    """Return why the loss of a zone cannot be tested, or "" if the nodes span several zones."""
     count = len(zones_of(nodes))
-    return "" if count > 1 else f"needs nodes in two zones, and the label {ZONE} names {'one' if count else 'none'}"
+    if count > 1:
+        return ""
+    zones = "one" if count else "none"
+    return f"needs nodes in two zones, and the label {ZONE} names {zones}"
 
 
-def choose(system: Installation, places: Mapping[str, Collection[str]]) -> tuple[str, list[str]]:
-    """The place with most pods of the website, if possible without a store's primary; and what only it has.
+def choose(system: Installation, domains: Mapping[str, Collection[str]]) -> tuple[str, list[str]]:
+    """Choose the node or zone with the most pods of the website, preferring those without a store's primary.
 
-    `places`: name -> nodes. Raises Unknown when the website runs in none.
+    `domains` maps each candidate to its nodes. Return the chosen name, and the workloads and primaries that run only
+    there. Raise Unknown if the website runs in none of them.
     """
-    primaries = {one.name: one.leading_pod().node for one in system.workloads if isinstance(one, Store)}
-    return choose_beside(system, places, primaries)
+    primaries = {store.name: store.leading_pod().node for store in system.workloads if isinstance(store, Store)}
+    return choose_beside(system, domains, primaries)
 
 
 def choose_beside(
-    system: Installation, places: Mapping[str, Collection[str]], primaries: Mapping[str, str]
+    system: Installation, domains: Mapping[str, Collection[str]], primaries: Mapping[str, str]
 ) -> tuple[str, list[str]]:
-    """The same without asking the stores. `primaries`: store -> the node of its primary."""
-    pods = {name: system.parts.ready_pods(name) for name in system.serving}
-    counts = {
-        place: sum(pod.node in nodes for some in pods.values() for pod in some) for place, nodes in places.items()
-    }
-    if not any(counts.values()):
-        raise Unknown(f"no ready pod of the website runs in {', '.join(sorted(places))}")
-    held = {place: [name for name, node in primaries.items() if node in nodes] for place, nodes in places.items()}
-    chosen = min(filter(counts.__getitem__, places), key=lambda place: (len(held[place]), -counts[place], place))
-    alone = [name for name, some in pods.items() if all(pod.node in places[chosen] for pod in some)]
-    return chosen, [*alone, *(f"the primary of {name}" for name in held[chosen])]
+    """Choose a node or zone as `choose` does, but take the node of each store's primary from `primaries`."""
+    pods_by_workload = {name: system.parts.ready_pods(name) for name in system.serving}
+    pod_counts = {}
+    primaries_in = {}
+    for domain, nodes in domains.items():
+        pod_counts[domain] = sum(pod.node in nodes for pod in chain.from_iterable(pods_by_workload.values()))
+        primaries_in[domain] = [name for name, node in primaries.items() if node in nodes]
+    candidates = [domain for domain in domains if pod_counts[domain]]
+    if not candidates:
+        raise Unknown(f"no ready pod of the website runs in {', '.join(sorted(domains))}")
+    chosen = min(candidates, key=lambda domain: (len(primaries_in[domain]), -pod_counts[domain], domain))
+    only_there = [name for name, pods in pods_by_workload.items() if all(pod.node in domains[chosen] for pod in pods)]
+    only_there.extend(f"the primary of {name}" for name in primaries_in[chosen])
+    return chosen, only_there
 
 
 def node_with_website(system: Installation) -> tuple[str, list[str]]:
-    """As `choose`."""
-    return choose(system, {pod.node: [pod.node] for name in system.serving for pod in system.parts.ready_pods(name)})
+    """Choose a node that runs the website. Return its name, and the workloads and primaries that run only there."""
+    nodes = {}
+    for name in system.serving:
+        for pod in system.parts.ready_pods(name):
+            nodes[pod.node] = [pod.node]
+    return choose(system, nodes)
 
 
 def node_with_traffic(world: World) -> tuple[str, list[str]]:
-    """Choose a node as `choose` does, among those on which the website receives the scenario's requests."""
+    """Choose a node whose pods receive the test requests. Return its name, and what runs only there."""
     if not has_website_traffic(world):
         return node_with_website(world.installation)
     return choose(world.installation, {node: [node] for node in nodes_with_traffic(world)})
 
 
-def _with_traffic(world: World, zones: Mapping[str, Collection[str]]) -> Mapping[str, Collection[str]]:
+def _zones_with_traffic(world: World, zones: Mapping[str, Collection[str]]) -> Mapping[str, Collection[str]]:
     """Return the zones in which the website receives the scenario's requests."""
     if not has_website_traffic(world):
         return zones
@@ -105,18 +124,19 @@ def _with_traffic(world: World, zones: Mapping[str, Collection[str]]) -> Mapping
 
 
 def lose_zone(world: World, seconds: float) -> LostPlace:
-    """Every pod of the system in one zone is cut off. Raises Skipped where there is only one zone."""
+    """Cut all of the system's pods in one zone off from the network. Raise Skipped unless there are several zones."""
     system, traffic = world.installation, world.traffic
-    if why := why_no_zones(nodes := system.cluster.list("nodes")):
-        raise Skipped(why)
+    nodes = system.cluster.list("nodes")
+    if reason := why_no_zones(nodes):
+        raise Skipped(reason)
     disturbances.job_settings(system)
     warm_up(world)
     zones = zones_of(nodes)
-    zone, only_there = choose(system, _with_traffic(world, zones))
+    zone, only_there = choose(system, _zones_with_traffic(world, zones))
     fault = lost_nodes.pods_lost(world, zones[zone], seconds, f"in the zone {zone}")
     crowded = (name for name in only_there if name in system.serving)
     causes: list[str] = [
-        rules.ONE_NODE.found(f"every pod was in the lost zone {zone}: {one}").of(one, over="zone") for one in crowded
+        rules.ONE_NODE.found(f"every pod was in the lost zone {zone}: {name}").of(name, over="zone") for name in crowded
     ]
     causes += [f"{name} was in the lost zone {zone}" for name in only_there if name not in system.serving]
     incident = LostPlace(world, traffic, None, causes=causes, missing="missing after the loss of a zone")

@@ -1,4 +1,4 @@
-"""The sample of requests that a verdict needs: waiting for it, and whether the observer has kept its schedule."""
+"""Waits until enough requests were made for a verdict, and checks that the observer kept its schedule."""
 
 from __future__ import annotations
 
@@ -18,13 +18,14 @@ from holdfast.scenario.traffic import Traffic
 from holdfast.scenario.world import World
 from holdfast.verdicts.attempts import Attempt, unwatched
 
-_AUTOSCALED = 2  # multiple of the steady rate: more for a longer time would make an autoscaler add replicas
+_MAX_RATE_FACTOR_WITH_AUTOSCALER = 2  # times the steady rate; more would make an autoscaler add replicas
 
 
 def await_requests(world: World, taken: Taken, *, dense_count: bool, unless: Callable[[], bool] | None = None) -> None:
-    """Wait until the sample is large enough, or `unless` says that the verdict needs no more requests.
+    """Wait until enough requests were made for a verdict, or until `unless` returns True.
 
-    After a fault, the rate is raised as far as the system takes it. Raises Unknown if the sample stays too small.
+    After a fault, the rate is raised as far as the system can handle. With `dense_count`, the extra requests sent
+    around the fault count too. Raise Unknown if there are still too few.
     """
     traffic = world.traffic
     journal = traffic.run.journal
@@ -41,8 +42,10 @@ def await_requests(world: World, taken: Taken, *, dense_count: bool, unless: Cal
     enough: ComplaintMatcher[int] = without_complaints(f"{needed} requests", complaints)
     if taken.by_fault:
         autoscaled = any(entry.autoscaler for entry in world.installation.profile.entries.values())
-        traffic.raise_rate_for_sample(_AUTOSCALED * sum(journal.planned_rates.values()) if autoscaled else inf)
-    reason = "The customers did not make enough requests"
+        traffic.raise_rate_for_sample(
+            _MAX_RATE_FACTOR_WITH_AUTOSCALER * sum(journal.planned_rates.values()) if autoscaled else inf
+        )
+    reason = "holdfast could not send enough requests for a verdict"
     with sample_progress(needed) as show:
         while True:
             rate = sum(journal.rates.values())
@@ -89,9 +92,10 @@ def _with_remarks(explanation: Explanation, remarks: Sequence[str]) -> Explanati
 
 
 def enlarge(world: World, taken: Taken, percent: float) -> None:
-    """Grow the sample until its failures are at most `percent` of it, unless even the largest sample is too small.
+    """Send more requests until the failures so far are at most `percent` of the total.
 
-    The sample also gets the successes that a ledger needs.
+    Stop if even the largest allowed sample would be too small. Also collect enough successful writes to check for data
+    loss.
     """
     traffic = world.traffic
     awaited_size = 0
@@ -114,15 +118,18 @@ def enlarge(world: World, taken: Taken, percent: float) -> None:
 
 
 def longest_pause(traffic: Traffic) -> float:
-    """Seconds for which the observer did not ask, at worst. Raises Unknown when it was too late too often."""
+    """Stop the traffic, and return the longest time in seconds for which the observer sent no request.
+
+    Raise Unknown if the observer was interrupted, or fell behind its schedule too often.
+    """
     journal = traffic.stop()
     sent = [*journal.attempts(), *journal.throttled]
-    seen = {
-        name: unwatched([one for one in sent if one.probe == name], 1 / rate)
-        for name, rate in journal.planned_rates.items()
-    }
-    late = [f"{name}: {one}" for name, one in seen.items() if one.too_much]
+    pauses = {}
+    for name, rate in journal.planned_rates.items():
+        pauses[name] = unwatched([attempt for attempt in sent if attempt.probe == name], 1 / rate)
+    late = [f"{name}: {pause}" for name, pause in pauses.items() if pause.too_much]
     if journal.interrupted or late:
         raise Unknown(f"the observer itself was late or interrupted ({', '.join(late) or journal.end_reason})")
-    answered = (unwatched(journal.attempts(name), 1 / rate) for name, rate in journal.planned_rates.items())
-    return max(one.longest for one in (answered if journal.throttled else seen.values()))
+    if journal.throttled:  # a rate-limited request shows nothing about the service, so it counts as a pause
+        pauses = {name: unwatched(journal.attempts(name), 1 / rate) for name, rate in journal.planned_rates.items()}
+    return max(pause.longest for pause in pauses.values())

@@ -28,13 +28,12 @@ from holdfast.verdicts.gaps import Unserved
 from holdfast.verdicts.own_load import REMEDY, has_certain_failure, latency_at_lowest_rate, own_failures
 from holdfast.verdicts.verdict import describe_own_failures, service
 
-# Requests without which nothing is said.
-_FOR_A_MEDIAN = 20
-_DURING_GROWTH = 1000  # a tenth of a percent of them is one
-_SLACK_S = 0.5  # seconds by which the observer may see an answer later than the promise counts it
+_MIN_REQUESTS_FOR_MEDIAN = 20
+_MIN_REQUESTS_IN_LOAD_SPIKE = 1000  # so that 0.1 % is one request
+_SLACK_S = 0.5  # how much later than the limit the observer may receive a response
 _UNAVAILABLE = 503
-_SHOWN = 3  # different answers that show the pattern
-USUAL_PERCENT = 1.0  # of failures, for a step that names none: a later one may judge the same sample
+_MAX_ERRORS_SHOWN = 3
+USUAL_PERCENT = 1.0  # sizes the sample if a step names no error rate, since a later step may judge the same sample
 SERVED = "served"  # in place of a group's name: every request that succeeded
 _KNOWN_PERCENTILE = 95  # the only one that the observer computes itself
 
@@ -66,12 +65,12 @@ class Served:
 
     @property
     def everybody(self) -> Served:
-        """The statistics of all requests, including the dense ones."""
+        """The statistics of all requests, including the extra ("dense") ones sent around a fault."""
         return self.with_dense or self
 
     @property
     def percent_failed(self) -> float:
-        """The error rate as it would have been without slow phases."""
+        """The error rate in percent, corrected for the periods in which the observer lowered its request rate."""
         return 100 * (self.failed + self.unsent[0]) / max(1.0, self.requests + sum(self.unsent))
 
     def within(self, percent: float) -> float:
@@ -79,7 +78,9 @@ class Served:
         if self.waited:
             return self.waited[min(len(self.waited) - 1, int(len(self.waited) * percent / 100))]
         if percent != _KNOWN_PERCENTILE:
-            raise Unknown(f"the time is known in which {_KNOWN_PERCENTILE} % were served, not {percent:g} %")
+            raise Unknown(
+                f"only the {_KNOWN_PERCENTILE}th percentile of latency was measured, not percentile {percent:g}"
+            )
         return self.p95
 
     def __str__(self) -> str:
@@ -104,23 +105,31 @@ def served(world: World, *, only_none_failed: bool = False, percent: float = USU
 def _collect(world: World, percent: float, *, dense_count: bool) -> Served:
     """Collect the sample that suits the scenario: that of a load spike, of a fault, or of replaced pods."""
     if world.things.find(LoadPeak):
-        return _during_growth(world)
+        return _load_spike_statistics(world)
     incident = world.find_incident(Incident)
     if incident and (world.things.find(Taken) is None or incident.traffic.running_probes.stopped):
-        return _during(incident)
-    return _since_taken(world, world.things.get(Taken), percent, dense_count=dense_count)
+        return _fault_statistics(incident)
+    return _pod_replacement_statistics(world, world.things.get(Taken), percent, dense_count=dense_count)
 
 
-def _during_growth(world: World) -> Served:
-    seen = read_latency(world)
-    told = [str(one) for one in seen.failures[:_SHOWN]]
+def _load_spike_statistics(world: World) -> Served:
+    latency = read_latency(world)
+    errors = [str(failure) for failure in latency.failures[:_MAX_ERRORS_SHOWN]]
     # A proxy that retries on the next pod hides it until all are busy.
-    hidden = [f"{name} was an endpoint before its port was open" for name in seen.absent]
-    return Served(seen.requests, len(seen.failures), told, seen.p95, _DURING_GROWTH, seen.troubles, hidden)
+    hidden = [f"{name} was an endpoint before its port was open" for name in latency.absent]
+    return Served(
+        latency.requests,
+        len(latency.failures),
+        errors,
+        latency.p95,
+        _MIN_REQUESTS_IN_LOAD_SPIKE,
+        latency.troubles,
+        hidden,
+    )
 
 
-def _during(incident: Incident) -> Served:
-    """Count from the fault until some seconds after its end, or until an earlier verdict stopped the traffic."""
+def _fault_statistics(incident: Incident) -> Served:
+    """Return the request statistics from the fault until shortly after its end, or until the traffic was stopped."""
     traffic = incident.traffic
     needed = traffic.specification.min_requests_since_fault
     if not traffic.running_probes.stopped:
@@ -130,7 +139,7 @@ def _during(incident: Incident) -> Served:
     journal = traffic.stop()
     attempts = _of_groups(traffic, journal) or journal.attempts(traffic.leading)
     if journal.interrupted:
-        raise Unknown(f"the customers were interrupted: {journal.end_reason}")
+        raise Unknown(f"the test traffic was interrupted: {journal.end_reason}")
     causes: Sequence[str] = ()
     if isinstance(incident, Failover) and incident.noun == CACHE:
         causes = taken_out(incident).complaints()
@@ -144,8 +153,10 @@ def _during(incident: Incident) -> Served:
     return count()
 
 
-def _since_taken(world: World, taken: Taken, percent: float, *, dense_count: bool) -> Served:
-    """Count from the first pod's deletion until the last one is replaced and enough requests were made."""
+def _pod_replacement_statistics(world: World, taken: Taken, percent: float, *, dense_count: bool) -> Served:
+    """Return the request statistics from the first pod's deletion until all are replaced and the sample is
+    complete.
+    """
     traffic = world.traffic
     deletion = world.things.find(Deletion)
     if deletion:
@@ -155,7 +166,7 @@ def _since_taken(world: World, taken: Taken, percent: float, *, dense_count: boo
     already_broken = False
 
     def is_release_broken() -> bool:
-        """Return whether the last step, which allows no failure, has its verdict on a release."""
+        """Return whether a request has already failed during a rollout in which none may fail."""
         nonlocal already_broken
         if dense_count and is_release and not already_broken:
             already_broken = has_certain_failure(traffic.run.read(), taken.since)
@@ -250,103 +261,125 @@ def statistics_of(
     return replace(count_with_load_effects(attempts, needed), groups=groups)
 
 
-def with_gaps(seen: Served, traffic: Traffic, since: float) -> Served:
+def with_gaps(statistics: Served, traffic: Traffic, since: float) -> Served:
     """Add each endpoint's longest time without a success, and have the report count its gaps from `since` too."""
     gaps = longest_gaps(traffic, since)
     traffic.step_results.gaps_judged_since = since
     gaps_by_title = {traffic.all_titles.get(probe, probe): gap for probe, gap in gaps.items()}
-    without_own = seen.without_own
+    without_own = statistics.without_own
     if without_own:
-        without_own = replace(without_own, unserved=longest_gaps(traffic, since, seen.own))
+        without_own = replace(without_own, unserved=longest_gaps(traffic, since, statistics.own))
     longest = max((gap.upper for gap in gaps.values()), default=inf)
-    return replace(seen, gap=longest, unserved=gaps_by_title, without_own=without_own)
+    return replace(statistics, gap=longest, unserved=gaps_by_title, without_own=without_own)
 
 
 def turned_away_at_most(percent: float) -> ComplaintMatcher[Served]:
-    """Matches when at most `percent` of the requests failed. Raises Unknown when there were too few."""
+    """Match if at most `percent` of the requests failed. Raise Unknown if there were too few requests."""
 
-    def complaints(seen: Served) -> list[str]:
-        found, counted = list(seen.hidden), seen if percent else seen.everybody
-        _demand_enough(counted)
+    def complaints(statistics: Served) -> list[str]:
+        problems = list(statistics.hidden)
+        counted = statistics if percent else statistics.everybody
+        _require_enough_requests(counted)
         if counted.percent_failed > percent:
-            if (others := counted.without_own) and others.percent_failed <= percent and not found:
+            if (others := counted.without_own) and others.percent_failed <= percent and not problems:
                 raise Unknown(describe_own_failures(counted.failed - others.failed))
             share = f", {counted.percent_failed:.1f} % at the full rate" if counted.unsent[0] and percent else ""
-            told = " | ".join(counted.told)
-            found = [f"{counted.failed} of {counted.requests} requests failed{share}: {told}", *found]
-        return [*counted.causes, *found] if found else []
+            errors = " | ".join(counted.told)
+            problems = [f"{counted.failed} of {counted.requests} requests failed{share}: {errors}", *problems]
+        return [*counted.causes, *problems] if problems else []
 
-    return _proved(f"at most {percent:g} % of the requests failed", _of_each_group(complaints))
+    return _matcher_with_evidence(f"at most {percent:g} % of the requests failed", _check_each_group(complaints))
 
 
-def _proved(promise: str, judge: Callable[[Served], list[str]]) -> ComplaintMatcher[Served]:
-    """A failure counts however few requests met the fault; the absence of one does not."""
+def _matcher_with_evidence(promise: str, judge: Callable[[Served], list[str]]) -> ComplaintMatcher[Served]:
+    """Make a matcher from `judge` that passes only if enough requests were sent during the fault.
 
-    def complaints(seen: Served) -> list[str]:
-        found = judge(seen)
-        if seen.effect and not found:
-            seen.effect.demand_enough()
-        return found
+    A problem that `judge` returns fails the match, however few requests there were.
+    """
+
+    def complaints(statistics: Served) -> list[str]:
+        problems = judge(statistics)
+        if statistics.effect and not problems:
+            statistics.effect.demand_enough()
+        return problems
 
     return without_complaints(promise, complaints)
 
 
-def _of_each_group(judge: Callable[[Served], list[str]], whose: str = SERVED) -> Callable[[Served], list[str]]:
-    """What speaks against each group of customers, or against this one: none may hide behind another."""
+def _check_each_group(judge: Callable[[Served], list[str]], group: str = SERVED) -> Callable[[Served], list[str]]:
+    """Wrap `judge` so that it checks each group of customers separately, or only the named group.
 
-    def complaints(seen: Served) -> list[str]:
-        if whose not in (SERVED, *seen.groups):
-            raise Unknown(f"there are no {whose} customers in this scenario")
-        chosen = {name: one for name, one in seen.groups.items() if whose in (SERVED, name)}
-        return [f"{name} customers: {text}" for name, one in chosen.items() for text in judge(one)]
-
-    return lambda seen: complaints(seen) if seen.groups or whose != SERVED else judge(seen)
-
-
-def were_served_within(share: float, seconds: float, whose: str = SERVED) -> ComplaintMatcher[Served]:
-    """Matches when `share` percent of the successes came in time.
-
-    `whose`: the group that is meant; SERVED stands for all groups, each judged alone.
+    In the total, one group's successes could hide another's failures.
     """
 
-    def complaints(seen: Served) -> list[str]:
-        _demand_enough(seen)
-        took = seen.within(share)
-        if took > seconds >= seen.when_spared:
-            raise Unknown(f"answers were late while holdfast asked fast, and quick when it slowed down: {REMEDY}")
-        late = sum(one > seconds for one in seen.waited)
-        slow = [f"{late} of {len(seen.waited)} requests took longer than {seconds * 1000:g} ms"] if late else []
-        return [] if took <= seconds else [*seen.causes, *slow, f"{share:g} % of the requests took up to {took:.2f} s"]
+    def complaints(statistics: Served) -> list[str]:
+        if group == SERVED and not statistics.groups:
+            return judge(statistics)
+        if group not in (SERVED, *statistics.groups):
+            raise Unknown(f"there are no {group} customers in this scenario")
+        problems: list[str] = []
+        for name, group_statistics in statistics.groups.items():
+            if group in (SERVED, name):
+                problems.extend(f"{name} customers: {problem}" for problem in judge(group_statistics))
+        return problems
 
-    return _proved(f"{share:g} % within {seconds:g} s", _of_each_group(complaints, whose))
+    return complaints
+
+
+def were_served_within(share: float, seconds: float, group: str = SERVED) -> ComplaintMatcher[Served]:
+    """Match if `share` percent of the successful requests took at most `seconds`.
+
+    `group` names one group of customers. By default, every group is judged separately.
+    """
+
+    def complaints(statistics: Served) -> list[str]:
+        _require_enough_requests(statistics)
+        took = statistics.within(share)
+        if took > seconds >= statistics.when_spared:
+            raise Unknown(
+                f"responses were slow at holdfast's full request rate, and fast when it slowed down: {REMEDY}"
+            )
+        late = sum(latency > seconds for latency in statistics.waited)
+        slow = [f"{late} of {len(statistics.waited)} requests took longer than {seconds * 1000:g} ms"] if late else []
+        return (
+            []
+            if took <= seconds
+            else [*statistics.causes, *slow, f"{share:g} % of the requests took up to {took:.2f} s"]
+        )
+
+    return _matcher_with_evidence(f"{share:g} % within {seconds:g} s", _check_each_group(complaints, group))
 
 
 def were_never_all_refused_for(seconds: float) -> ComplaintMatcher[Served]:
-    """Matches when no gap between successes exceeds `seconds`. Raises Unknown when its bounds do not decide."""
+    """Match if no gap between successful requests exceeds `seconds`. Raise Unknown if it is too close to tell."""
 
-    def complaints(seen: Served) -> list[str]:
-        _demand_enough(seen)
-        if seen.gap <= seconds:
+    def complaints(statistics: Served) -> list[str]:
+        _require_enough_requests(statistics)
+        if statistics.gap <= seconds:
             return []
-        if (others := seen.without_own) and all(one.lower - seen.pause <= seconds for one in others.unserved.values()):
-            raise Unknown(describe_own_failures(seen.failed - others.failed))
-        ways, several = seen.unserved or {"": Unserved(seen.gap, seen.gap, 0, 0)}, len(seen.unserved) > 1
-        told = {
-            f"{way + ': ' if several else ''}no request succeeded for {in_words(one.lower, one.upper)}": one
-            for way, one in ways.items()
-            if one.upper > seconds
-        }
-        if broken := [text for text, one in told.items() if one.lower - seen.pause > seconds]:
+        if (others := statistics.without_own) and all(
+            gap.lower - statistics.pause <= seconds for gap in others.unserved.values()
+        ):
+            raise Unknown(describe_own_failures(statistics.failed - others.failed))
+        gaps = statistics.unserved or {"": Unserved(statistics.gap, statistics.gap, 0, 0)}
+        long_gaps = {}
+        for endpoint, gap in gaps.items():
+            if gap.upper > seconds:
+                prefix = f"{endpoint}: " if len(gaps) > 1 else ""
+                long_gaps[f"{prefix}no request succeeded for {in_words(gap.lower, gap.upper)}"] = gap
+        if broken := [message for message, gap in long_gaps.items() if gap.lower - statistics.pause > seconds]:
             return broken
-        doubt = f"promised {seconds:g} s, and none was sent for {seen.pause:.2f} s"
-        raise Unknown(f"{'; '.join(told)}, {doubt}: run it again, or ask at a higher rate")
+        raise Unknown(
+            f"{'; '.join(long_gaps)}. That is too close to the limit of {seconds:g} s to tell, as no request was sent "
+            f"for {statistics.pause:.2f} s: run it again, or raise the request rate"
+        )
 
-    return _proved(f"a successful request at least every {seconds:g} s", complaints)
+    return _matcher_with_evidence(f"a successful request at least every {seconds:g} s", complaints)
 
 
-def _demand_enough(seen: Served) -> None:
-    if seen.requests + seen.unsent[0] < seen.needed:
-        raise Unknown(f"only {seen.requests} of {seen.needed} requests were made")
+def _require_enough_requests(statistics: Served) -> None:
+    if statistics.requests + statistics.unsent[0] < statistics.needed:
+        raise Unknown(f"only {statistics.requests} of {statistics.needed} requests needed for a verdict were made")
 
 
 @dataclass(frozen=True, slots=True)
@@ -355,10 +388,10 @@ class Waits:
 
     before: float
     meanwhile: float
-    turned_away: str = ""  # how many requests failed meanwhile, when so many that the median says little
+    turned_away: str = ""  # describes the failures, if there were so many that the median means little
 
     def __str__(self) -> str:
-        return f"{self.before * 1000:.0f} ms without the fault, {self.meanwhile * 1000:.0f} ms meanwhile"
+        return f"{self.before * 1000:.0f} ms without the fault, {self.meanwhile * 1000:.0f} ms during it"
 
 
 def waits(incident: Incident) -> Waits:
@@ -373,23 +406,27 @@ def waits(incident: Incident) -> Waits:
         min(before.attempts - before.failed, meanwhile.attempts)
         < incident.traffic.specification.min_requests_since_fault
     ):
-        raise Unknown(f"too few customers came: {before.attempts} before, {meanwhile.attempts} meanwhile")
+        raise Unknown(
+            f"too few requests to compare latency: {before.attempts} before the fault, {meanwhile.attempts} during it"
+        )
     # Before the fault holdfast raises the rate and checks the cluster, which can itself make answers slow.
     after = service(attempts, ends, inf)
-    usual = min(before.p50, after.p50) if after.attempts - after.failed >= _FOR_A_MEDIAN else before.p50
+    usual = min(before.p50, after.p50) if after.attempts - after.failed >= _MIN_REQUESTS_FOR_MEDIAN else before.p50
     if meanwhile.failed * 2 < meanwhile.attempts:  # the median of the successes then stands for most requests
         return Waits(usual, meanwhile.p50)
-    failures = f"{meanwhile.failed} of {meanwhile.attempts} customers got nothing: {next(iter(meanwhile.errors))}"
+    failures = f"{meanwhile.failed} of {meanwhile.attempts} requests failed: {next(iter(meanwhile.errors))}"
     return Waits(usual, meanwhile.p50, failures)
 
 
-def grew_by(least: float, most: float) -> ComplaintMatcher[Waits]:
-    def complaints(seen: Waits) -> list[str]:
-        if seen.turned_away:
-            return [seen.turned_away]
-        return [] if least <= seen.meanwhile - seen.before <= most else [str(seen)]
+def grew_by(min_s: float, max_s: float) -> ComplaintMatcher[Waits]:
+    """Match if the fault raised the median latency by `min_s` to `max_s` seconds, and most requests succeeded."""
 
-    return without_complaints(f"{least:g} to {most:g} s longer", complaints)
+    def complaints(latencies: Waits) -> list[str]:
+        if latencies.turned_away:
+            return [latencies.turned_away]
+        return [] if min_s <= latencies.meanwhile - latencies.before <= max_s else [str(latencies)]
+
+    return without_complaints(f"{min_s:g} to {max_s:g} s longer", complaints)
 
 
 @dataclass(frozen=True, slots=True)
@@ -403,31 +440,39 @@ class Refusals:
 
 
 def refusals(incident: Incident) -> Refusals:
-    """Every write from the fault on that was not confirmed. Raises Unknown when there was none: nothing was broken."""
+    """Stop the traffic, and return the writes that failed since the fault. Raise Unknown if none failed."""
     traffic = incident.traffic
     traffic.stop_all()
     attempts = traffic.attempts(traffic.leading, INSTANCES)
-    found = [one for one in attempts if not one.ok and one.end >= incident.fault]
-    if not found:
-        raise Unknown("every write was confirmed: no refusal could be judged")
-    return Refusals(found)
+    failed = [attempt for attempt in attempts if not attempt.ok and attempt.end >= incident.fault]
+    if not failed:
+        raise Unknown("every write was confirmed, so there is no error response to check")
+    return Refusals(failed)
 
 
 def are_clear(limit: float) -> ComplaintMatcher[Refusals]:
-    def complaints(seen: Refusals) -> list[str]:
-        answered = [one for one in seen.attempts if one.status]
-        silent = [one for one in seen.attempts if not one.status]
-        late = [one.seconds for one in answered if one.seconds > limit + _SLACK_S]
-        unclear = [f"{one.status} {one.error}" for one in answered if not _clear(one)]
-        found = [f"{len(silent)} customers got no answer: {silent[0].error}"] if silent else []
-        found += [f"{len(late)} customers waited for up to {max(late):.1f} s"] if late else []
-        shown = "; ".join(sorted(set(unclear))[:_SHOWN])
-        return found + ([f"{len(unclear)} customers were refused without a reason: {shown}"] if unclear else [])
+    """Match if every failed write got an HTTP 503 with a reason within `limit` seconds."""
+
+    def complaints(writes: Refusals) -> list[str]:
+        answered = [attempt for attempt in writes.attempts if attempt.status]
+        silent = [attempt for attempt in writes.attempts if not attempt.status]
+        late = [attempt.seconds for attempt in answered if attempt.seconds > limit + _SLACK_S]
+        unclear = [f"{attempt.status} {attempt.error}" for attempt in answered if not _has_clear_error(attempt)]
+        problems = []
+        if silent:
+            problems.append(f"{len(silent)} customers got no response: {silent[0].error}")
+        if late:
+            problems.append(f"{len(late)} customers waited for up to {max(late):.1f} s")
+        if unclear:
+            examples = "; ".join(sorted(set(unclear))[:_MAX_ERRORS_SHOWN])
+            problems.append(f"{len(unclear)} customers were refused without a reason: {examples}")
+        return problems
 
     return without_complaints(f"every refusal with its reason within {limit:g} s", complaints)
 
 
-def _clear(attempt: Attempt) -> bool:
+def _has_clear_error(attempt: Attempt) -> bool:
+    """Return whether the response is an HTTP 503 whose body has the fields "error" and "reason"."""
     return attempt.status == _UNAVAILABLE and '"error"' in attempt.error and '"reason"' in attempt.error
 
 
@@ -439,28 +484,30 @@ class OutOfService:
     of: int
 
     def complaints(self) -> list[str]:
+        """Return a message that says how many pods were out of service, or an empty list if none was."""
         if not self.names:
             return []
         if len(self.names) == self.of:
-            return ["all pods taken out of service while the cache was away"]
-        return [f"{len(self.names)} of {self.of} pods taken out of service while the cache was away"]
+            return ["all pods taken out of service while the cache was down"]
+        return [f"{len(self.names)} of {self.of} pods taken out of service while the cache was down"]
 
 
 def taken_out(incident: Incident) -> OutOfService:
-    """Pods that are gone, not ready, or ready since another moment than before the fault."""
-    before, now = _before_and_now(incident, incident.system.application)
-    return OutOfService([pod.name for pod in before if _since(now, pod) != pod.ready_since], len(before))
+    """Return the application's pods that have been deleted or unready at any time since the fault."""
+    before, now = _pods_before_and_now(incident, incident.system.application)
+    return OutOfService([pod.name for pod in before if _ready_since(now, pod) != pod.ready_since], len(before))
 
 
-def _since(now: dict[str, Pod], pod: Pod) -> str:
-    return now[pod.uid].ready_since if pod.uid in now else "gone"
+def _ready_since(current_pods: dict[str, Pod], pod: Pod) -> str:
+    """Return when the pod last became ready, or "gone" if it is not among the current pods, which are keyed by uid."""
+    return current_pods[pod.uid].ready_since if pod.uid in current_pods else "gone"
 
 
 def never_taken_out() -> ComplaintMatcher[OutOfService]:
-    """Matches when every pod was in service all the time; no pod at all proves nothing."""
+    """Match if there were pods before the fault, and all of them stayed ready."""
 
-    def complaints(seen: OutOfService) -> list[str]:
-        return seen.complaints() if seen.of else ["there was no pod in service before the fault"]
+    def complaints(pods: OutOfService) -> list[str]:
+        return pods.complaints() if pods.of else ["there was no pod in service before the fault"]
 
     return without_complaints("every pod in service all the time", complaints)
 
@@ -473,22 +520,26 @@ class PodIdentities:
     changed: Sequence[str]
 
 
-def lives(incident: Incident, part: str) -> PodIdentities:
-    before, now = _before_and_now(incident, part)
+def lives(incident: Incident, workload: str) -> PodIdentities:
+    """Return which of the workload's pods have been restarted or replaced since the fault."""
+    before, now = _pods_before_and_now(incident, workload)
     return PodIdentities(
         len(before), [pod.name for pod in before if pod.uid not in now or now[pod.uid].restarts != pod.restarts]
     )
 
 
-def _before_and_now(incident: Incident, part: str) -> tuple[Sequence[Pod], dict[str, Pod]]:
-    now = {pod.uid: pod for pod in incident.system.parts.pods(part)}
-    return incident.instances.get(part, ()), now
+def _pods_before_and_now(incident: Incident, workload: str) -> tuple[Sequence[Pod], dict[str, Pod]]:
+    """Return the workload's pods from before the fault, and its current pods by uid."""
+    now = {pod.uid: pod for pod in incident.system.parts.pods(workload)}
+    return incident.instances.get(workload, ()), now
 
 
 def are_the_same() -> ComplaintMatcher[PodIdentities]:
-    def complaints(seen: PodIdentities) -> list[str]:
-        if not seen.number:
-            raise Unknown("no instance was there before the fault")
-        return [f"{name} was restarted or replaced" for name in seen.changed]
+    """Match if no pod was restarted or replaced. Raise Unknown if there were no pods."""
+
+    def complaints(pods: PodIdentities) -> list[str]:
+        if not pods.number:
+            raise Unknown("there were no pods before the fault, so restarts cannot be checked")
+        return [f"{name} was restarted or replaced" for name in pods.changed]
 
     return without_complaints("no pod restarted or replaced", complaints)

@@ -14,18 +14,18 @@ from holdfast.scenario.world import World
 
 
 def demand_none(world: World) -> None:
-    """Raises Broken when a request has failed."""
+    """Raise Broken if any request has failed."""
 
-    def reason(seen: Served) -> str:
-        return f"{seen.everybody.failed} of {seen.everybody.requests} customers were turned away"
+    def reason(statistics: Served) -> str:
+        return f"{statistics.everybody.failed} of {statistics.everybody.requests} customers were turned away"
 
-    _demand(world, served.turned_away_at_most(0), reason, 0.0, only_none_failed=world.ending)
+    _assert_statistics(world, served.turned_away_at_most(0), reason, 0.0, only_none_failed=world.ending)
 
 
 def demand_at_most(world: World, percent: Decimal) -> None:
-    """Raises Broken when a larger share of the requests has failed."""
+    """Raise Broken if more than `percent` of the requests have failed."""
     matcher = served.turned_away_at_most(float(percent))
-    _demand(world, matcher, lambda _: f"More than {percent} % of customers were turned away", float(percent))
+    _assert_statistics(world, matcher, lambda _: f"More than {percent} % of customers were turned away", float(percent))
 
 
 def demand_never_away(world: World, site: str, seconds: float) -> None:
@@ -39,10 +39,10 @@ def demand_never_away(world: World, site: str, seconds: float) -> None:
 
     if traffic := world.find_traffic():
         traffic.step_results.gap_limit_s = float(seconds)
-    _demand(world, matcher, reason)
+    _assert_statistics(world, matcher, reason)
 
 
-def _demand(
+def _assert_statistics(
     world: World,
     matcher: ComplaintMatcher[Served],
     reason: Callable[[Served], str],
@@ -50,11 +50,13 @@ def _demand(
     *,
     only_none_failed: bool = False,
 ) -> None:
-    def demand() -> None:
-        seen = served.served(world, only_none_failed=only_none_failed, percent=percent)
-        expect(seen, matcher, reason(seen))
+    """Apply the matcher to the request statistics now, and again if confirmed writes later turn out to be lost."""
+
+    def check() -> None:
+        statistics = served.served(world, only_none_failed=only_none_failed, percent=percent)
+        expect(statistics, matcher, reason(statistics))
 
     if traffic := world.find_traffic():
-        judge_again_after_a_loss(traffic, demand)
+        judge_again_after_a_loss(traffic, check)
     else:
-        demand()
+        check()

@@ -1,4 +1,4 @@
-"""The fault targets of any system, by the features' wording, each with its faults."""
+"""The fault targets that steps can name in any system, each with the faults that it supports."""
 
 from __future__ import annotations
 
@@ -38,47 +38,61 @@ from holdfast.scenario.world import World
 _STOPPED, _SILENT = "is stopped", "stops answering"
 
 
-def general(parts: Iterable[str], nouns: Iterable[str] = (DATABASE, CACHE)) -> list[Victim]:
-    """The victims of any system. `parts` are the names of the profile's workloads, `nouns` those of its stores."""
-    named = list(parts)
-    instances = (_instance_of(part, part, part, {_STOPPED: _action(means.STOP_ONE, Whom.ONE, part)}) for part in named)
-    victims = [*_APPLICATION, *_MACHINES, *instances, *(_all_of(part, part, part) for part in named)]
-    victims += [*map(_disk_of, named), *maintenance.victims(nouns)]
-    return [*victims, *_WEBSITE]  # last: it wins over a workload that a profile calls so, too
+def general(workloads: Iterable[str], nouns: Iterable[str] = (DATABASE, CACHE)) -> list[Victim]:
+    """Return the fault targets for a system with these workloads and kinds of store (`nouns`)."""
+    names = list(workloads)
+    victims = [*_APPLICATION, *_NODES]
+    for name in names:
+        victims.append(_one_pod_victim(name, name, name, {_STOPPED: _fault_action(means.STOP_ONE, Whom.ONE, name)}))
+    victims.extend(_all_pods_victim(name, name, name) for name in names)
+    victims.extend(_disk_victim(name) for name in names)
+    victims.extend(maintenance.victims(nouns))
+    victims.extend(_WEBSITE)  # last, so that it overrides a workload that is also called "website"
+    return victims
 
 
-def _instance_of(name: str, each: str | Select, last: str | Select, troubles: Mapping[str, VictimAction]) -> Victim:
+def _one_pod_victim(name: str, each: str | Select, last: str | Select, troubles: Mapping[str, VictimAction]) -> Victim:
     """Define "an instance of the website" and the like. It has no "crashes", since that pod would not be replaced.
 
     If the name stands for several workloads, `each` of them loses a pod, and the other faults hit only the `last`.
     """
     hang = Hit(means.FREEZE, Whom.ONE, last, hung_instance.HANGS_S)
     losses = {
-        KILLED_WITHOUT_WARNING: _action(means.KILL, Whom.ONE, each),
-        SHUT_DOWN: _action(means.DELETE, Whom.ONE, each),
+        KILLED_WITHOUT_WARNING: _fault_action(means.KILL, Whom.ONE, each),
+        SHUT_DOWN: _fault_action(means.DELETE, Whom.ONE, each),
     }
     return Victim(
         f"an instance of the {name}",
         {**losses, "hangs": remember(hang_pod, hang).hitting(hang)},
-        {**troubles, _SILENT: _action(means.FREEZE, Whom.ONE, last)},
-        _action(means.DROP, Whom.ONE, last),
+        {**troubles, _SILENT: _fault_action(means.FREEZE, Whom.ONE, last)},
+        _fault_action(means.DROP, Whom.ONE, last),
     )
 
 
-def _all_of(name: str, each: str | Select, last: str | Select) -> Victim:
-    """Define "every instance of the website" and the like."""
-    troubles = {_SILENT: _action(means.FREEZE, Whom.ALL, each), _STOPPED: _action(means.SCALE_DOWN, Whom.ALL, each)}
-    return Victim(f"every instance of the {name}", {}, troubles, _action(means.DROP, Whom.ALL, last))
+def _all_pods_victim(name: str, each: str | Select, last: str | Select) -> Victim:
+    """Define the fault target "every instance of the <name>".
+
+    Freezes and stops hit the workloads that `each` selects, and network faults the one that `last` selects.
+    """
+    troubles = {
+        _SILENT: _fault_action(means.FREEZE, Whom.ALL, each),
+        _STOPPED: _fault_action(means.SCALE_DOWN, Whom.ALL, each),
+    }
+    return Victim(f"every instance of the {name}", {}, troubles, _fault_action(means.DROP, Whom.ALL, last))
 
 
-def _disk_of(part: str) -> Victim:
-    return Victim(f"the disk of an instance of the {part}", troubles={"is full": _action(means.FILL, Whom.ONE, part)})
+def _disk_victim(workload: str) -> Victim:
+    """Define the fault target "the disk of an instance of the <workload>", which can be filled up."""
+    return Victim(
+        f"the disk of an instance of the {workload}",
+        troubles={"is full": _fault_action(means.FILL, Whom.ONE, workload)},
+    )
 
 
-def _action(by: Means, whom: Whom, of: str | Select) -> VictimAction:
-    """The action that injects what this record says."""
-    hit = Hit(by, whom, of)
-    return run(_INJECTIONS[by], hit).hitting(hit)
+def _fault_action(mechanism: Means, scope: Whom, workloads: str | Select) -> VictimAction:
+    """Return a step action that injects this kind of fault into one or all pods of the workloads."""
+    hit = Hit(mechanism, scope, workloads)
+    return run(_INJECTIONS[mechanism], hit).hitting(hit)
 
 
 def lose_pod(world: World, hit: Hit) -> None:
@@ -89,39 +103,42 @@ def lose_pod(world: World, hit: Hit) -> None:
 
 
 def hang_pod(world: World, hit: Hit) -> hung_instance.Hanging:
-    """Freezes one pod until it is restarted."""
+    """Freeze one pod until Kubernetes restarts it."""
     return hung_instance.hang_one(world, *hit.workloads(world.installation))
 
 
 def stop_pods(world: World, hit: Hit, seconds: float) -> None:
-    """Takes one pod or all pods of each workload away for `seconds`."""
+    """Stop one pod or all pods of each targeted workload for `seconds`."""
+    stop = replacement.stop_all if hit.whom is Whom.ALL else replacement.stop_one
     for name in hit.workloads(world.installation):
-        (replacement.stop_all if hit.whom is Whom.ALL else replacement.stop_one)(world, name, seconds)
+        stop(world, name, seconds)
 
 
 def freeze_pods(world: World, hit: Hit, seconds: float) -> None:
-    """Stops the processes of the pods for `seconds`."""
+    """Suspend the processes of the targeted pods for `seconds`."""
     disturb_pods(world, hit, lambda workload, pods: workload.frozen(pods, seconds))
 
 
 def fill_volume(world: World, hit: Hit, seconds: float) -> None:
-    """Leaves no space on the volume of a pod for `seconds`."""
+    """Fill up a pod's volume for `seconds`."""
     disturb_pods(world, hit, disturbances.full(seconds))
 
 
 def disturb_pods(world: World, hit: Hit, make: Maker) -> None:
-    """Injects a fault in all ready pods of each workload, or in the first by name that receives the traffic."""
+    """Inject the fault that `make` builds into all ready pods of each workload, or into one that receives traffic."""
     for name in hit.workloads(world.installation):
         workload = world.the(Workload, name)
         pods = workload.ready_pods() if hit.whom is Whom.ALL else pods_with_traffic(world, workload)
-        pods = sorted(pods, key=lambda pod: pod.name)[: None if hit.whom is Whom.ALL else 1]
+        pods = sorted(pods, key=lambda pod: pod.name)
+        if hit.whom is not Whom.ALL:
+            pods = pods[:1]
         if not pods:
             raise Unknown(f"{the(workload.name)} has no ready pod")
         let_happen(world, make(workload, pods), pods)
 
 
 def power_back(world: World) -> None:
-    """Ends the power cut, and every other fault of the scenario."""
+    """End the power cut, and every other fault of the scenario."""
     injector(world).end_all()
 
 
@@ -140,7 +157,7 @@ _APPLICATION = [
             "is set to one instance too few": remember(sizes.set_by_hand, WrongSize.TOO_FEW).hitting(_RESIZED),
             "is set to one instance too many": remember(sizes.set_by_hand, WrongSize.TOO_MANY).hitting(_RESIZED),
         },
-        aim=_action(means.DROP, Whom.ALL, application),
+        aim=_fault_action(means.DROP, Whom.ALL, application),
     ),
     Victim("the release", {"is withdrawn": run(rollout.take_back).hitting()}),
 ]
@@ -153,14 +170,14 @@ _WEBSITE = [
     ),
     Victim("the name service", troubles={"is silent": run(silence.silence_names).hitting(silence.SILENCE)}),
     Victim("a zone with an instance of the website", troubles={"is cut off from the network": _ZONE_LOST}),
-    _instance_of(WEBSITE, website, application, {}),
-    _all_of(WEBSITE, website, application),
+    _one_pod_victim(WEBSITE, website, application, {}),
+    _all_pods_victim(WEBSITE, website, application),
 ]
 _BLACKOUT = strike(cold_start.cut_all_power).hitting(
     Hit(means.POWER, Whom.ALL_NODES, everything, cold_start.POWER_BACK_S)
 )
 _POWER_CUT = replace(strike(nodes.cut_power), hits=nodes.hits_of_power_cut)
-_MACHINES = [
+_NODES = [
     Victim("this machine", {"loses its power": _POWER_CUT, "gets its power back": run(power_back).hitting()}),
     Victim("every machine", troubles={"is without power": _BLACKOUT}),
     Victim(

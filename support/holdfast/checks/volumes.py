@@ -1,4 +1,4 @@
-"""Checks the stores' PersistentVolumeClaims: as in the profile, bound, and really holding a ready pod's data."""
+"""Checks that the stores' PersistentVolumeClaims match the profile, are bound, and really hold the data."""
 
 from __future__ import annotations
 
@@ -43,9 +43,9 @@ class ClaimMount:
 
 @dataclass(frozen=True, slots=True)
 class Claim:
-    """One agreed claim beside what is there."""
+    """A PersistentVolumeClaim that the profile expects, with its actual manifest and the pods that mount it."""
 
-    part: str  # the profile's word
+    part: str  # the store's name in the profile
     name: str
     size: str
     path: str
@@ -53,33 +53,42 @@ class Claim:
     users: Sequence[ClaimMount]
 
     def complaints(self) -> list[str]:
-        """What is wrong; empty when a ready pod has its data on this claim."""
-        lost = f"{self.part} data is not on a persistent volume"
+        """Return the problems with this claim. The list is empty if one ready pod keeps its data on it."""
+        not_persistent = f"{self.part} data is not on a persistent volume"
         if self.body is None:
-            return [f"{lost}: claim {self.name} is missing"]
-        found = self._of_the_claim(self.body)
-        ready = [one for one in self.users if one.ready]
+            return [f"{not_persistent}: claim {self.name} is missing"]
+        problems = self._check_status_and_size(self.body)
+        ready = [user for user in self.users if user.ready]
         if not ready:
-            return [*found, f"{lost}: claim {self.name} is mounted by no ready pod"]
+            return [*problems, f"{not_persistent}: claim {self.name} is mounted by no ready pod"]
         if len(self.users) > 1:
-            found.append(f"claim {self.name} is shared by {', '.join(one.pod for one in self.users)}")
-        for one in ready:
-            if self.path not in one.mounts:
-                found.append(f"{lost}: {one.pod} has {self.name} at {', '.join(one.mounts) or 'no place'}")
-            wrong = [folder for folder in one.folders if folder.mount not in one.mounts]
-            found += [f"{lost}: {folder.folder} of {one.pod} lies on {folder.mount}" for folder in wrong]
-            found += [] if one.folders else [f"it is unknown where {one.pod} keeps its data"]
-        return found
+            problems.append(f"claim {self.name} is shared by {', '.join(user.pod for user in self.users)}")
+        for user in ready:
+            if self.path not in user.mounts:
+                problems.append(
+                    f"{not_persistent}: {user.pod} has {self.name} at {', '.join(user.mounts) or 'no place'}"
+                )
+            wrong = [folder for folder in user.folders if folder.mount not in user.mounts]
+            problems += [f"{not_persistent}: {folder.folder} of {user.pod} lies on {folder.mount}" for folder in wrong]
+            if not user.folders:
+                problems.append(f"it is unknown where {user.pod} keeps its data")
+        return problems
 
-    def _of_the_claim(self, body: Json) -> list[str]:
+    def _check_status_and_size(self, body: Json) -> list[str]:
+        """Return a message for each way in which the claim is unbound, terminating or of the wrong size."""
         status, spec = body.get("status", {}), body["spec"]
-        found = [] if status.get("phase") == "Bound" else [f"claim {self.name} is {status.get('phase')}"]
-        found += [f"claim {self.name} is being removed"] if "deletionTimestamp" in body["metadata"] else []
-        asked = str(spec.get("resources", {}).get("requests", {}).get("storage", "0"))
-        given = str(status.get("capacity", {}).get("storage", "0"))
-        if amount(asked) != amount(self.size) or amount(given) < amount(self.size):
-            found.append(f"claim {self.name} has {given} of {asked}, agreed are {self.size}")
-        return found
+        problems = []
+        if status.get("phase") != "Bound":
+            problems.append(f"claim {self.name} is {status.get('phase')}")
+        if "deletionTimestamp" in body["metadata"]:
+            problems.append(f"claim {self.name} is being removed")
+        requested = str(spec.get("resources", {}).get("requests", {}).get("storage", "0"))
+        capacity = str(status.get("capacity", {}).get("storage", "0"))
+        if amount(requested) != amount(self.size) or amount(capacity) < amount(self.size):
+            problems.append(
+                f"claim {self.name} requests {requested} and has {capacity}, but the profile expects {self.size}"
+            )
+        return problems
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,93 +105,122 @@ class Claims:
 
 
 def read_claims(system: Installation) -> Claims:
-    """Every agreed claim with its users; a database needs one all the same where none was agreed.
+    """Read the PersistentVolumeClaims that the profile expects, and the pods that mount them.
 
-    Raises Unknown when the profile has no such database, and does not say which claims are agreed.
+    A database is checked even if the profile names no volume for it. Raise Unknown if there is nothing to check.
     """
-    unsaid = [word for word, part in system.profile.section(DATABASE).items() if part.has_pods and not part.volume]
-    silent = unsaid and not any(part.volume for part in system.profile.entries.values())
-    agreed = [] if silent else agreed_claims(system.profile)
+    undeclared_databases = [
+        entry_name
+        for entry_name, entry in system.profile.section(DATABASE).items()
+        if entry.has_pods and not entry.volume
+    ]
+    none_declared = undeclared_databases and not any(entry.volume for entry in system.profile.entries.values())
+    expected = [] if none_declared else agreed_claims(system.profile)
     bodies = {
         body["metadata"]["name"]: body for body in system.cluster.list("persistentvolumeclaims", system.namespace)
     }
     pods = system.cluster.list("pods", system.namespace)
     running = [body for body in pods if not is_finished(body)]
     claims = [
-        Claim(word, name, volume.size, volume.path, bodies.get(name), _users(system, word, name, running))
-        for word, name, volume in agreed
+        Claim(
+            entry_name,
+            name,
+            volume.size,
+            volume.path,
+            bodies.get(name),
+            _pods_mounting(system, entry_name, name, running),
+        )
+        for entry_name, name, volume in expected
     ]
-    mounted = {name for body in running for name in claims_of(body).values()}
-    stores = [word for word, part in system.profile.entries.items() if isinstance(part, Server)]
-    without = [word for word in stores if not system.profile.entry(word).volume and word not in unsaid]
-    own = set() if system.subject else {name.rpartition("-")[0] for _, name, _ in agreed}  # a scale-down leaves claims
-    unused = sorted(name for name in bodies.keys() - mounted if name.rpartition("-")[0] in own)
-    return Claims(claims, unused, without, _lost(system, bodies) if unsaid else [])
+    mounted: set[str] = set()
+    for body in running:
+        mounted.update(claims_of(body).values())
+    stores = [entry_name for entry_name, entry in system.profile.entries.items() if isinstance(entry, Server)]
+    without = [
+        entry_name
+        for entry_name in stores
+        if not system.profile.entry(entry_name).volume and entry_name not in undeclared_databases
+    ]
+    # The generic features ignore unused claims, because a scale-down leaves them behind.
+    prefixes = set() if system.subject else {name.rpartition("-")[0] for _, name, _ in expected}
+    unused = sorted(name for name in bodies.keys() - mounted if name.rpartition("-")[0] in prefixes)
+    return Claims(claims, unused, without, _check_database_volumes(system, bodies) if undeclared_databases else [])
 
 
-def _lost(system: Installation, claims: Mapping[str, Json]) -> list[str]:
-    """What is wrong with the volumes of the only database: its data lies on none, a shared one, or one that goes."""
-    bodies, least = system.parts.bodies(system.database.name), system.database.entry.least
-    names = [name for body in bodies for name in claims_of(body).values()]
-    shared = [f"claim {name} is used by several members" for name in sorted(set(names)) if names.count(name) > 1]
-    few = [] if len(bodies) >= least else [f"{len(bodies)} members instead of {least}"]
-    going = [name for name, body in claims.items() if name in names and "deletionTimestamp" in body["metadata"]]
-    return [
-        *few,
-        *any_store_of(system, DATABASE).not_persistent(),
-        *shared,
-        *(f"claim {name} is being removed" for name in going),
-    ]
+def _check_database_volumes(system: Installation, claims: Mapping[str, Json]) -> list[str]:
+    """Return the database's storage problems: missing members, and data on no claim, a shared or a terminating one."""
+    pods = system.parts.bodies(system.database.name)
+    min_members = system.database.entry.least
+    names: list[str] = []
+    for pod in pods:
+        names.extend(claims_of(pod).values())
+    problems = []
+    if len(pods) < min_members:
+        problems.append(f"{len(pods)} members instead of {min_members}")
+    problems.extend(any_store_of(system, DATABASE).not_persistent())
+    problems.extend(f"claim {name} is used by several members" for name in sorted(set(names)) if names.count(name) > 1)
+    for name, body in claims.items():
+        if name in names and "deletionTimestamp" in body["metadata"]:
+            problems.append(f"claim {name} is being removed")
+    return problems
 
 
 def agreed_claims(profile: Profile) -> list[tuple[str, str, Volume]]:
-    """Workload, name and volume of each agreed claim; Unknown when there is none."""
-    found = [
-        (word, f"{part.volume.claim}-{part.name}-{number}", part.volume)
-        for word, part in profile.entries.items()
-        if part.volume
-        for number in range(part.least)
-    ]
-    if not found:
-        raise Unknown("the profile names no volume (key `volume` of an entry)")
-    return found
+    """Return (workload, claim name, volume) for each claim that the profile expects. Raise Unknown if there is none."""
+    claims = []
+    for entry_name, entry in profile.entries.items():
+        if entry.volume:
+            for ordinal in range(entry.least):
+                claims.append((entry_name, f"{entry.volume.claim}-{entry.name}-{ordinal}", entry.volume))
+    if not claims:
+        raise Unknown("the profile names no volume: set `volume` for a store or workload")
+    return claims
 
 
-def _users(system: Installation, word: str, claim: str, running: Sequence[Json]) -> list[ClaimMount]:
-    part, found = system.profile.entry(word), []
+def _pods_mounting(system: Installation, entry_name: str, claim: str, running: Sequence[Json]) -> list[ClaimMount]:
+    """Return the running pods that mount the claim, each with its mount paths and data folders."""
+    entry, mounts = system.profile.entry(entry_name), []
     for body in running:
         volumes = [volume for volume, name in claims_of(body).items() if name == claim]
         if volumes:
             pod = read_pod(body)
-            folders = _folders(system, word, pod) if pod.ready else []
-            found.append(ClaimMount(pod.name, pod.ready and not pod.leaving, _mounts(body, part, volumes), folders))
-    return found
+            folders = _read_data_folders(system, entry_name, pod) if pod.ready else []
+            mounts.append(
+                ClaimMount(pod.name, pod.ready and not pod.leaving, _mount_paths(body, entry, volumes), folders)
+            )
+    return mounts
 
 
-def _mounts(body: Json, part: WorkloadSection, volumes: Sequence[str]) -> list[str]:
-    containers = [one for one in body["spec"]["containers"] if one["name"] == part.container]
-    mounts = [mount for one in containers for mount in one.get("volumeMounts", [])]
+def _mount_paths(body: Json, entry: WorkloadSection, volumes: Sequence[str]) -> list[str]:
+    """Return the paths at which the pod's main container mounts these volumes."""
+    mounts: list[Json] = []
+    for container in body["spec"]["containers"]:
+        if container["name"] == entry.container:
+            mounts.extend(container.get("volumeMounts", []))
     return [mount["mountPath"].rstrip("/") for mount in mounts if mount["name"] in volumes]
 
 
-def _folders(system: Installation, word: str, pod: Pod) -> list[DataFolder]:
-    workload = system.the(workloads.Workload, word)
+def _read_data_folders(system: Installation, entry_name: str, pod: Pod) -> list[DataFolder]:
+    """Query the store in this pod for its data directories, and find the mount point of each."""
+    workload = system.the(workloads.Workload, entry_name)
     try:
         folders = workload.data_folders(pod)
     except (SqlError, ObserverError, RespError) as error:
-        raise Unknown(f"{pod.name} does not tell where it keeps its data: {error}") from error
+        raise Unknown(f"could not query {pod.name} for its data directory: {error}") from error
     return [DataFolder(folder, mount_point(workload, pod, folder)) for folder in folders]
 
 
 def hold_the_data() -> ComplaintMatcher[Claims]:
-    """Matches when each store has claims: bound, of the agreed size, each a volume of its own under one's data."""
+    """Match if every store member keeps its data on its own bound claim, of the size that the profile expects."""
 
-    def complaints(seen: Claims) -> list[str]:
-        found = [*seen.lost, *(text for claim in seen.claims for text in claim.complaints())]
-        found += [f"no volume was agreed for {the(word)}" for word in seen.without]
-        bound = [str(claim.body["spec"].get("volumeName", "")) for claim in seen.claims if claim.body]
-        twice = {name for name in bound if name and bound.count(name) > 1}
-        found += [f"several claims are bound to {name}" for name in sorted(twice)]
-        return found + [f"claim {name} is mounted by no pod" for name in seen.unused]
+    def complaints(inventory: Claims) -> list[str]:
+        problems = list(inventory.lost)
+        for claim in inventory.claims:
+            problems.extend(claim.complaints())
+        problems += [f"the profile names no volume for {the(name)}" for name in inventory.without]
+        bound = [str(claim.body["spec"].get("volumeName", "")) for claim in inventory.claims if claim.body]
+        shared = {name for name in bound if name and bound.count(name) > 1}
+        problems += [f"several claims are bound to {name}" for name in sorted(shared)]
+        return problems + [f"claim {name} is mounted by no pod" for name in inventory.unused]
 
-    return without_complaints("every store on a bound volume of its own, of the agreed size, in use", complaints)
+    return without_complaints("every store on a bound volume of its own, of the expected size, in use", complaints)

@@ -1,4 +1,4 @@
-"""Growth and shrinking: the load's lines, the autoscaler's view, samples, and every matcher with its text."""
+"""Autoscaling checks: load results, the HPA's state, replica samples, and each matcher's messages."""
 
 from __future__ import annotations
 
@@ -46,8 +46,8 @@ def load_of(*lines: str) -> LoadResult:
 
 def test_requests_of_the_load_are_attempts_like_those_of_a_probe() -> None:
     result = load_of("noise", *map(line, range(4)), line(4)[:-9])
-    assert [one.planned for one in result.attempts] == [1000, 1000.5, 1001, 1001.5]
-    assert [one.instance for one in result.attempts] == ["django-a"] * 4
+    assert [request.planned for request in result.attempts] == [1000, 1000.5, 1001, 1001.5]
+    assert [request.instance for request in result.attempts] == ["django-a"] * 4
     assert str(result.judge()) == "kept: 100.00% of 4 requests were answered"
 
 
@@ -61,9 +61,7 @@ def test_requests_of_the_load_are_attempts_like_those_of_a_probe() -> None:
         ([], "invalid", "only 0 of 4 planned requests are accounted for"),
     ],
 )
-def test_a_load_that_was_not_planned_so_or_not_answered_is_no_evidence(
-    lines: list[str], kind: str, reason: str
-) -> None:
+def test_an_off_schedule_or_unanswered_load_is_not_accepted(lines: list[str], kind: str, reason: str) -> None:
     verdict = load_of(*lines).judge()
     assert verdict.kind == kind
     assert reason in verdict.reason
@@ -82,7 +80,7 @@ def test_quantities(text: str, number: float) -> None:
     ("cores", "mebibytes", "slack", "instances"),
     [(0.05, 500, 1, 3), (0.7, 500, 1, 5), (0.6, 500, 1, 4), (0.61, 500, 0.9, 4), (3, 500, 1, 5), (0.1, 1200, 1, 5)],
 )
-def test_target_and_use_give_a_number_within_the_agreed_sizes(
+def test_required_replicas_stay_within_the_profiles_bounds(
     cores: float, mebibytes: float, slack: float, instances: int
 ) -> None:
     use = {"cpu": cores, "memory": mebibytes * 2**20}
@@ -196,14 +194,14 @@ CASES: dict[str, Callable[[], Case]] = {
         (replace(VIEW, steers="Deployment nginx"), "scaleTargetRef is Deployment nginx"),
         (replace(VIEW, targets={"cpu": "30 %", "memory": "280Mi"}), "target of CPU is 30 % instead of 300 %"),
         (replace(VIEW, targets={"cpu": "300 %"}), "target of memory is not set instead of 280Mi"),
-        (aiming_also_at(STRICTER), "a further target of CPU was not agreed"),
-        (aiming_also_at(EXTERNAL), "a further target of External was not agreed"),
+        (aiming_also_at(STRICTER), "an extra target for CPU is not in the profile"),
+        (aiming_also_at(EXTERNAL), "an extra target for External is not in the profile"),
         (autoscaler.AutoscalerView(exists=False), "there is no HPA"),
     ),
     "size corrected": lambda: Case(
         sizes.is_within(AGREED),
         SAMPLE,
-        (replace(SAMPLE, desired=2), "2 replicas are desired, 3 to 5 are agreed"),
+        (replace(SAMPLE, desired=2), "2 replicas are desired, but the profile allows 3 to 5"),
         (replace(SAMPLE, desired=6), "6 replicas are desired"),
         (replace(SAMPLE, ready=["a"]), "1 of 3 replicas are ready"),
         (replace(SAMPLE, living=[*"abcdef"]), "3 of 6 replicas are ready, 3 are desired"),
@@ -214,7 +212,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (GROWN, "the extra replicas were not removed: 5 are desired"),
         (replace(GROWN, trouble=[autoscaler.NO_METRICS]), autoscaler.NO_METRICS),
         (replace(SAMPLE, living=["a", "b"], ready=["a", "b"]), "2 alive"),
-        (replace(SAMPLE, desired=2), "only 2 replicas are desired, the agreed minimum is 3"),
+        (replace(SAMPLE, desired=2), "only 2 replicas are desired, the profile's minimum is 3"),
     ),
     "has grown": lambda: Case(
         load_peak.has_grown_within(120),
@@ -226,7 +224,7 @@ CASES: dict[str, Callable[[], Case]] = {
         (replace(GROWTH, due=0, story=story(during=[BLIND], peak=3)), "metrics API not available"),
         (replace(GROWTH, grown_after=130.0), "130 s passed"),
         (replace(GROWTH, idle=["e"]), "the new pod e was ready and served no request"),
-        (replace(GROWTH, story=story(peak=7)), "there were 7 replicas, the agreed maximum is 5"),
+        (replace(GROWTH, story=story(peak=7)), "there were 7 replicas, the profile's maximum is 5"),
         (
             replace(
                 GROWTH,
@@ -239,7 +237,7 @@ CASES: dict[str, Callable[[], Case]] = {
         load_peak.stays_small(),
         load_peak.Shrinking(FALLING),
         (load_peak.Shrinking(AGAIN), "the replicas rose again from 4 to 5 after a scale-down"),
-        (load_peak.Shrinking(BELOW), "there were only 2 replicas, the agreed minimum is 3"),
+        (load_peak.Shrinking(BELOW), "there were only 2 replicas, the profile's minimum is 3"),
         (load_peak.Shrinking(BELOW), "minReplicas did not hold: 2 replicas"),
     ),
     "parts elsewhere": lambda: Case(
@@ -247,7 +245,7 @@ CASES: dict[str, Callable[[], Case]] = {
         MOVED,
         (replace(MOVED, states=[AWAY]), "application django has 1 of 2 replicas on other nodes"),
         (replace(MOVED, states=[AWAY], staying=["b tolerates"]), "stay assigned to the lost node: b tolerates"),
-        (replace(MOVED, states=[]), "no part was found"),
+        (replace(MOVED, states=[]), "no workload without volumes"),
     ),
 }
 
@@ -285,13 +283,13 @@ UNKNOWN: dict[str, tuple[Callable[[], ComplaintMatcher[Any]], Any]] = {
 
 
 @pytest.mark.parametrize("name", UNKNOWN)
-def test_without_evidence_nothing_is_said(name: str) -> None:
+def test_missing_evidence_is_inconclusive(name: str) -> None:
     matcher, value = UNKNOWN[name]
     with pytest.raises(Unknown):
         matcher().matches(value)
 
 
-def test_what_stood_in_the_way_is_told_once() -> None:
+def test_each_scaling_problem_is_reported_once() -> None:
     assert samples.troubles([QUOTA, QUOTA, SILENT]) == [
         "quota forbids further pods: exceeded quota",
         "pods receive requests although they do not answer: e",
@@ -300,7 +298,7 @@ def test_what_stood_in_the_way_is_told_once() -> None:
     assert samples.longest_pause([SAMPLE, GROWN]) == 30.0
 
 
-def test_bars_follow_the_live_settings() -> None:
+def test_time_budgets_follow_the_live_settings() -> None:
     assert SETTINGS.growth().seconds == 60
     assert SETTINGS.shrinking(5, 3).seconds == 30 + 15 + 10 + 15 + 30
     half = replace(SETTINGS, down=[{"type": "Percent", "value": 50, "periodSeconds": 60}])
@@ -309,11 +307,11 @@ def test_bars_follow_the_live_settings() -> None:
 
 
 @pytest.mark.parametrize(("text", "seconds"), [("16s", 16), ("1m30s", 90), ("500ms", 0.5)])
-def test_spans_of_the_control_plane(text: str, seconds: float) -> None:
+def test_control_plane_durations_are_parsed(text: str, seconds: float) -> None:
     assert control_plane.span(text) == seconds
 
 
-def test_settings_of_the_control_plane_are_read_and_otherwise_as_in_stock() -> None:
+def test_control_plane_settings_are_read_with_kubernetes_defaults() -> None:
     words = ["kube-controller-manager", "--node-monitor-grace-period=16s"]
     pods = [{"spec": {"containers": [{"command": words}]}}]
 
@@ -332,7 +330,7 @@ def attempt(at: float, *, good: bool = True, by: str = "", late: float = 0.0) ->
     return Attempt("looks", int(at * 10), at, begun, begun + 0.1, "ok" if good else "fail", error, instance=by)
 
 
-def test_answers_are_timed_from_their_planned_start_and_failures_name_instances() -> None:
+def test_latency_counts_from_the_scheduled_start_and_failures_name_pods() -> None:
     seen = latency.latency_of(
         [
             attempt(9, late=3.0),
@@ -345,12 +343,16 @@ def test_answers_are_timed_from_their_planned_start_and_failures_name_instances(
         lambda moment: moment,
     )
     assert seen.p95 == pytest.approx(3.1)
-    assert [one.suspects for one in seen.failures] == ["coming or going: d, e", "django-z", "silent: e"]
+    assert [failure.suspects for failure in seen.failures] == [
+        "starting or stopping: d, e",
+        "django-z",
+        "not responding: e",
+    ]
     assert seen.failures[0].at == 15.0
     assert seen.absent == ["e"]
 
 
-def test_the_chart_shows_demand_sizes_and_answers() -> None:
+def test_the_chart_shows_load_replicas_and_latency() -> None:
     points = [ChartPoint(at / 2, OK if at % 9 else FAIL, 0.02) for at in range(-10, 100)]
     chart = GrowthChart(
         "A rush <of> customers", [ChartSeries("customers", points), ChartSeries("the rush", points[20:80])],
@@ -364,7 +366,7 @@ def test_the_chart_shows_demand_sizes_and_answers() -> None:
 
 
 @pytest.mark.parametrize("way", ["scaleUp", "scaleDown"])
-def test_an_autoscaler_that_may_not_scale_is_not_as_agreed(way: str) -> None:
+def test_disabled_scaling_differs_from_the_profile(way: str) -> None:
     body = {**HPA, "spec": {**HPA["spec"], "behavior": {way: {"selectPolicy": "Disabled"}}}}
     told = autoscaler.matches_profile(AGREED, "Deployment django").complaints(autoscaler.view_of(body, FRESH, []))
     assert told == [f"{way} is switched off (selectPolicy: Disabled)"]

@@ -1,4 +1,4 @@
-"""Calls between services, disturbed and counted by a real HAProxy, and traces as Jaeger tells them."""
+"""Faults and call counts between services, through a real HAProxy, and traces in Jaeger's format."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from support.tests.fakes.proxy_fake import CUT, NOTHING, PRICE, STOCK, ProxyClus
 from support.tests.marks import marks_tests
 from support.tests.patience import HUNG_S
 
-VICTIMS = {one.name: one for one in proxy_faults.victims([STOCK, PRICE])}
+VICTIMS = {victim.name: victim for victim in proxy_faults.victims([STOCK, PRICE])}
 
 
 class Scene:
@@ -81,9 +81,7 @@ def scene(running: ProxyCluster, monkeypatch: pytest.MonkeyPatch) -> Iterator[An
         ("breaks off its answer", 200),
     ],
 )
-def test_a_service_is_in_trouble_until_the_fault_ends(
-    running: ProxyCluster, scene: Any, trouble: str, status: int
-) -> None:
+def test_calls_fail_until_the_fault_ends(running: ProxyCluster, scene: Any, trouble: str, status: int) -> None:
     VICTIMS[f"the {PRICE}"].suffer(scene, trouble, 20)
     running.asked.clear()
     within = 0.5 if status == NOTHING else HUNG_S
@@ -135,15 +133,15 @@ def test_two_services_are_disturbed_at_once_and_the_janitor_can_end_both(running
     assert running.call(PRICE, "/one") == 200
 
 
-def test_a_second_trouble_of_a_service_takes_the_place_of_the_first(running: ProxyCluster, scene: Any) -> None:
+def test_a_second_fault_for_a_service_replaces_the_first(running: ProxyCluster, scene: Any) -> None:
     VICTIMS[f"the {PRICE}"].suffer(scene, "fails", 20)
     VICTIMS[f"the {PRICE}"].suffer(scene, "cannot be reached", 20)
     assert (running.call(PRICE), len(scene.runner.open)) == (503, 1)
 
 
-def test_a_fault_that_met_no_call_proves_nothing(scene: Any) -> None:
+def test_a_fault_that_affected_no_call_is_inconclusive(scene: Any) -> None:
     VICTIMS[f"the {PRICE}"].suffer(scene, "fails", 20)
-    with raises_explained(Unknown, context=f"the {PRICE} was not called.*disturbed"):
+    with raises_explained(Unknown, context=f"the {PRICE} was not called.*fault was active"):
         scene.clean_ups[0]()
 
 
@@ -174,7 +172,7 @@ def test_a_service_that_had_to_wait_for_another_one_is_named(running: ProxyClust
 
 
 @pytest.mark.parametrize(("calls", "waited", "named"), [(1, 3.0, True), (10, 3.0, False), (1, 0.1, False)])
-def test_a_service_that_holds_up_those_who_do_not_need_it_is_named(
+def test_a_service_that_blocks_unrelated_requests_is_named(
     running: ProxyCluster, calls: int, waited: float, named: bool
 ) -> None:
     attempts = [Attempt("looks", at, at, at, at + (waited if at >= 10 else 0.1), "ok") for at in range(15)]
@@ -217,7 +215,10 @@ def span(name: str, parent: str, service: str, start: int, duration: int, **tags
 
 def trace(*spans: dict[str, Any]) -> list[TraceSpan]:
     return read_spans(
-        {"spans": spans, "processes": {one["processID"]: {"serviceName": one["processID"]} for one in spans}}
+        {
+            "spans": spans,
+            "processes": {raw_span["processID"]: {"serviceName": raw_span["processID"]} for raw_span in spans},
+        }
     )
 
 

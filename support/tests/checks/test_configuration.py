@@ -1,4 +1,4 @@
-"""Settings and secrets, kept and in use: each way of being wrong is named."""
+"""ConfigMaps and Secrets, as stored and as pods use them: each kind of problem is reported."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def _without_none(table: Any) -> Any:
         ),
     ],
 )
-def test_what_is_missing_or_not_real_is_named(seen: Any, words: str) -> None:
+def test_missing_and_placeholder_values_are_reported(seen: Any, words: str) -> None:
     assert is_as_agreed().matches(KEPT), mismatch(is_as_agreed(), KEPT)
     assert is_as_agreed().matches(kept(settings={"app-config": {"SHOP_SWITCH": ""}}))
     assert words in mismatch(is_as_agreed(), seen)
@@ -71,7 +71,7 @@ def test_what_is_missing_or_not_real_is_named(seen: Any, words: str) -> None:
 @pytest.mark.parametrize(
     "value", ["changeme", "CHANGE_ME", "my-secret-1", "xxx", "xxxxxxxx", "aaaaaaaaaaaaaaaa", "TODO"]
 )
-def test_a_stand_in_is_no_secret(value: str) -> None:
+def test_a_placeholder_is_not_a_secret(value: str) -> None:
     assert configuration.is_dummy(value)
 
 
@@ -132,8 +132,8 @@ USED = in_use.InUse(SLIM, [ONE], SETTINGS, SECRETS, Versions("1.0.0", {"django-a
 
 def changed(*, environment: Any = None, env: Any = None) -> in_use.InUse:
     container = {**SPEC["containers"][0], **({"env": env} if env is not None else {})}
-    one = replace(ONE, environment={**ENVIRONMENT, **(environment or {})}, spec={**SPEC, "containers": [container]})
-    return replace(USED, instances=[one])
+    pod = replace(ONE, environment={**ENVIRONMENT, **(environment or {})}, spec={**SPEC, "containers": [container]})
+    return replace(USED, instances=[pod])
 
 
 @pytest.mark.parametrize(
@@ -141,7 +141,7 @@ def changed(*, environment: Any = None, env: Any = None) -> in_use.InUse:
     [
         (
             changed(environment={"REDIS_PASSWORD": "older"}),
-            "redis-0 works with another REDIS_PASSWORD than Secret redis",
+            "REDIS_PASSWORD in redis-0 differs from the current value in Secret redis",
         ),
         (changed(env=[]), "redis-0 does not take password from Secret redis-secrets"),
         (
@@ -164,8 +164,11 @@ def test_a_secret_from_elsewhere_is_named_but_not_shown(seen: Any, words: str) -
 @pytest.mark.parametrize(
     ("seen", "words"),
     [
-        (changed(environment={"LOG_LEVEL": "DEBUG"}), "redis-0 works with LOG_LEVEL=DEBUG, configured is value-1"),
-        (changed(environment={"HOST": "other"}), "redis-0 works with HOST=other"),
+        (
+            changed(environment={"LOG_LEVEL": "DEBUG"}),
+            "redis-0 runs with LOG_LEVEL=DEBUG, but its ConfigMap has value-1",
+        ),
+        (changed(environment={"HOST": "other"}), "redis-0 runs with HOST=other"),
         (changed(env=[]), "no pod uses redis-config"),
     ],
 )

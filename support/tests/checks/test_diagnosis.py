@@ -1,4 +1,4 @@
-"""The diagnosis names what a person would otherwise search for, near the top, and nothing when all is well."""
+"""The diagnosis lists causes first, and finds none on a healthy platform."""
 
 from __future__ import annotations
 
@@ -112,24 +112,24 @@ def shop(
 
 
 @pytest.mark.parametrize("area", ["growth", "failover", "fences"])
-def test_a_platform_that_is_well_has_no_cause(area: str) -> None:
+def test_a_healthy_platform_has_no_cause(area: str) -> None:
     finding = diagnosis.diagnose(shop(), area)
     assert diagnoses.names_no_cause().matches(finding)
     assert diagnoses.tells_how_it_is().matches(finding)
 
 
-def test_a_long_lease_is_not_called_the_cause_of_whatever_is_red() -> None:
+def test_a_long_lease_is_not_blamed_for_unrelated_failures() -> None:
     slow = shop(settings={"ttl": 80, "loop_wait": 2})
     assert diagnosis.diagnose(slow, "failover").causes == ["lease of 80 s makes takeover slower than 30 s"]
     assert diagnosis.known_causes(slow) == diagnosis.known_causes(shop())
 
 
-def test_instances_that_have_just_begun_are_no_cause() -> None:
+def test_newly_started_pods_are_not_a_cause() -> None:
     assert diagnosis.known_causes(shop(conditions=[YOUNG])) == diagnosis.known_causes(shop())
 
 
 @pytest.mark.parametrize(("age_s", "named"), [(5, False), (90, True)])
-def test_figures_that_are_missing_are_a_cause_once_they_are_overdue(age_s: float, named: bool) -> None:
+def test_missing_metrics_are_a_cause_once_overdue(age_s: float, named: bool) -> None:
     since = (NOW - timedelta(seconds=age_s)).isoformat()
     condition = {**NO_FIGURES, "message": "no metrics returned from resource metrics API", "lastTransitionTime": since}
     found = diagnosis.diagnose(shop(conditions=[condition]), "growth").causes
@@ -160,7 +160,7 @@ def test_the_cause_is_named_first(area: str, changes: dict[str, Any], cause: str
 @pytest.mark.parametrize(
     ("way", "told"), [("Ingress", "no ingress is allowed to front"), ("Egress", "front has no allowed egress")]
 )
-def test_a_policy_that_shuts_a_part_off_is_named(way: str, told: str) -> None:
+def test_a_policy_that_isolates_a_workload_is_named(way: str, told: str) -> None:
     deny = {"metadata": {"name": "deny"}, "spec": {"podSelector": {}, "policyTypes": [way]}}
     allow = {"metadata": {"name": "allow"}, "spec": {"podSelector": {}, "policyTypes": [way], way.lower(): [{}]}}
     assert diagnosis.diagnose(shop(policies=[deny]), "fences").causes == [f"{told}: network policy deny"]
@@ -191,15 +191,17 @@ def test_a_system_may_do_without_network_policies() -> None:
 
 def test_a_job_that_gets_the_requests_of_customers_is_one_clear_cause() -> None:
     told = "the Service nginx-service also leads to pod a-migration, which does not belong to the Deployment nginx"
-    assert [told] == [one for one in diagnosis.known_causes(shop(strangers=["a-migration"])) if "a-migration" in one]
+    assert [told] == [
+        cause for cause in diagnosis.known_causes(shop(strangers=["a-migration"])) if "a-migration" in cause
+    ]
 
 
 def test_a_service_that_leads_to_a_port_where_nobody_listens_is_one_clear_cause() -> None:
     told = "nginx-service leads to port 8001, where no process listens: 10.0.0.1"
-    assert [told] == [one for one in diagnosis.known_causes(shop(target=8001)) if "listens" in one]
+    assert [told] == [cause for cause in diagnosis.known_causes(shop(target=8001)) if "listens" in cause]
 
 
-def test_an_instance_that_runs_and_is_not_ready_tells_why() -> None:
+def test_an_unready_pod_is_reported_with_its_probe_failure() -> None:
     system, told = shop(), "Readiness probe failed: HTTP probe failed with statuscode: 404"
     lists, objects = cast(Any, system.cluster).lists, cast(Any, system.cluster).objects
     objects["deployments", "nginx"] = {"metadata": {"creationTimestamp": NOW.isoformat()}, "spec": {"replicas": 3}}
@@ -210,7 +212,7 @@ def test_an_instance_that_runs_and_is_not_ready_tells_why() -> None:
         {"message": "Readiness probe failed: connection refused", "lastTimestamp": "2026-01-01T00:00:01Z"},
         {"message": "Liveness probe failed: connection refused", "lastTimestamp": "2026-01-01T00:00:11Z"},
     ]
-    assert [one for one in diagnosis.known_causes(system) if "nginx-1" in one] == [f"nginx-1: {told}"]
+    assert [cause for cause in diagnosis.known_causes(system) if "nginx-1" in cause] == [f"nginx-1: {told}"]
 
 
 def test_a_missing_metrics_api_is_named_too() -> None:
@@ -226,13 +228,13 @@ def test_a_missing_metrics_api_is_named_too() -> None:
         ({"matchLabels": {"component": "django"}}, "0 of 1 pods are selected by one; not nginx-1"),
     ],
 )
-def test_a_pod_without_a_policy_is_told_and_is_no_cause(selector: dict[str, Any], told: str) -> None:
+def test_a_pod_without_a_policy_is_listed_but_not_a_cause(selector: dict[str, Any], told: str) -> None:
     policy = {"metadata": {"name": "x"}, "spec": {"podSelector": selector}}
     found = diagnosis.diagnose(shop(policies=[policy]), "fences")
     assert (found.seen[-1], found.causes) == (told, [])
 
 
-def test_settings_that_cannot_be_read_are_unknown_and_never_fine() -> None:
+def test_unreadable_settings_are_inconclusive() -> None:
     with raises_explained(Unknown, headline="cannot be read"):
         diagnosis.diagnose(shop(settings={}), "failover")
 
@@ -243,7 +245,7 @@ def test_a_diagnosis_that_says_nothing_or_too_late_does_not_match() -> None:
     assert "not within the first 10 lines: cause 11" in mismatch(diagnoses.tells_how_it_is(), late)
 
 
-def test_what_cannot_be_looked_at_leaves_the_other_causes() -> None:
+def test_a_failing_check_does_not_hide_other_causes() -> None:
     system = shop(settings={"pause": True})
     cast(Any, system.cluster).get = lambda *_: (_ for _ in ()).throw(error_for(500, "x", "y"))
     assert "no member may take over: the failover is paused" in diagnosis.known_causes(system)
@@ -256,7 +258,7 @@ def test_what_the_run_has_broken_itself_is_not_called_the_cause() -> None:
     assert [entry.text for entry in explanation.entries()] == ["it is ready", "database has 0 of 1 replicas", "more"]
 
 
-def test_causes_stand_right_below_the_owners_line_of_every_red_result() -> None:
+def test_causes_follow_the_headline_of_every_failed_result() -> None:
     red = Outcome(FAILED, Explanation("A sale is missing.", observations=["9 sales"]))
     cause = "scheduler celery-beat has 0 of 1 replicas"
     assert [entry.text for entry in explained(red, [cause, cause]).explanation.entries()] == [cause, "9 sales"]
@@ -283,7 +285,7 @@ def test_an_ingress_that_leads_nowhere_is_a_cause(name: str, port: dict[str, obj
     system.cluster.lists["services"] = [
         {"metadata": {"name": "front"}, "spec": {"ports": [{"name": "http", "port": 80}]}}
     ]
-    assert [one for one in diagnosis.known_causes(system) if "Ingress" in one] == ([told] if told else [])
+    assert [cause for cause in diagnosis.known_causes(system) if "Ingress" in cause] == ([told] if told else [])
 
 
 def test_a_metrics_api_that_was_never_installed_is_no_cause_of_other_trouble() -> None:

@@ -1,4 +1,4 @@
-"""When a drain, a cut-off primary and a silent store are green, red, or tell nothing."""
+"""When a drain, an isolated primary and an unreachable store pass, fail or are inconclusive."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def with_(*things: Any) -> Any:
         (ApiError(403, "Forbidden", "a webhook denies it"), Unknown, "a webhook denies it"),
     ],
 )
-def test_what_holds_a_drain_up(error: ApiError | None, verdict: type[Exception], told: str) -> None:
+def test_drain_obstacles_are_reported(error: ApiError | None, verdict: type[Exception], told: str) -> None:
     with pytest.raises(verdict, match=told):
         maintenance.demand_empty(with_(drain({OWN: error})), 300)
 
@@ -51,7 +51,7 @@ def test_a_drain_is_judged_by_when_it_was_done_not_by_when_that_is_asked() -> No
     maintenance.demand_empty(with_(drain({}, ago=400, took=59)), 60)
     with raises_explained(Broken, observation="was empty after 61 s"):
         maintenance.demand_empty(with_(drain({}, ago=400, took=61)), 60)
-    with raises_explained(Unknown, headline="drain.*given up"):
+    with raises_explained(Unknown, headline="abandons a drain"):
         maintenance.demand_empty(with_(drain({})), 3600)
 
 
@@ -105,14 +105,14 @@ def test_writes_that_still_hang_after_the_limit_are_waited_for() -> None:
 
     def so_far(probe: str) -> Any:
         looks.append(1)
-        return [one for one in type(whole).attempts(whole, probe) if len(looks) > 1 or one.start < IN_EFFECT + 45]
+        return [write for write in type(whole).attempts(whole, probe) if len(looks) > 1 or write.start < IN_EFFECT + 45]
 
     whole.attempts = so_far  # type: ignore[method-assign,assignment]
     stops(incident)
     assert len(looks) > 1
 
 
-def test_a_cut_that_shows_nothing_is_never_green() -> None:
+def test_a_partition_without_evidence_never_passes() -> None:
     with raises_explained(Unknown, headline=" 0 of 10 writes"):
         stops(failover(attempts(DIRECT), beside=attempts(MINORITY, 90.0, IN_EFFECT, lasts=40)))
     with raises_explained(Unknown, headline="longer than 61 s"):
@@ -131,7 +131,7 @@ def answered(incident: Any, noun: str = "database", address: str = "") -> list[s
     return caveats
 
 
-def test_an_error_in_time_is_an_answer_and_one_late_request_is_red() -> None:
+def test_a_fast_error_passes_and_one_late_request_fails() -> None:
     assert answered(waited(9.9)) == []
     with raises_explained(Broken, observation="database was silent.*longest.*database_unavailable") as broken:
         answered(waited(20, attempts(SALES, 0.1, IN_EFFECT + 59)))
@@ -143,7 +143,7 @@ def test_a_request_from_before_or_after_the_fault_does_not_count(since: float) -
     answered(waited(20, attempts(SALES, 1, since)))
 
 
-def test_customers_who_could_not_have_seen_it_give_no_verdict() -> None:
+def test_traffic_that_cannot_detect_a_long_wait_is_inconclusive() -> None:
     with raises_explained(Unknown, headline="customers are patiently using the website"):
         answered(waited(5, patience=5))
     with raises_explained(Unknown, headline="only 20 of 30 requests"):
@@ -153,16 +153,16 @@ def test_customers_who_could_not_have_seen_it_give_no_verdict() -> None:
 def test_a_request_that_is_still_open_is_not_counted_as_answered() -> None:
     incident = waited(1, attempts(SALES, 0.1, IN_EFFECT, outcome="open"))
     incident.traffic.run.journal.end_reason = ""
-    with raises_explained(Broken, headline="The requests must end"):
+    with raises_explained(Broken, headline="Some requests neither finished nor timed out"):
         answered(incident)
 
 
 def test_a_page_that_never_needed_the_store_is_skipped_not_green() -> None:
     incident = waited(0, attempts(SALES))
-    assert answered(incident) == ["No request needed the database while it was silent, so no time limit was tried."]
+    assert answered(incident) == ["No request needed the database while it was unreachable, so no timeout was tested."]
     with pytest.raises(Skipped, match="no request needed orders:5432"):
         answered(incident, address="orders:5432")
     incident.traffic = Visitors(incident.traffic.run, "", SALES, incident.traffic.run.journal, patience=20)
-    with pytest.raises(Skipped, match="served without the database: name a `journey`"):
+    with pytest.raises(Skipped, match="does not need the database: name a `journey`"):
         answered(incident)
     assert answered(incident, "name service")

@@ -1,4 +1,4 @@
-"""From the words of a step to the agent's plan: who is hit, which packets are lost, and which place is chosen."""
+"""From a step to the node agent's plan: which pods are hit, which packets are dropped, and which node or zone."""
 
 from __future__ import annotations
 
@@ -113,7 +113,9 @@ def store(tmp_path: Path, cloud: Cloud) -> Any:
 def share_lost(rules: list[Json], way: str, address: str, own: int = 40000, other: int = 40001) -> float:
     """As nftables decides, which the tests of the agent show."""
     asked = {"addresses": address, "own_ports": own, "other_ports": other}
-    fitting = (one for one in rules if one["way"] == way and all(asked[key] in one[key] for key in asked & one.keys()))
+    fitting = (
+        rule for rule in rules if rule["way"] == way and all(asked[key] in rule[key] for key in asked & rule.keys())
+    )
     return float(next(fitting, {"share": 0})["share"])
 
 
@@ -143,9 +145,7 @@ def test_who_is_cut_off_from_whom(scenario: Any, cloud: Cloud, victim: str, whom
     assert share_lost(rules, "in", "kubelet", own=8000) == (whom == "network")
 
 
-def test_a_leader_keeps_its_clients_the_names_and_the_observer_of_its_node_and_loses_all_else(
-    store: Any, cloud: Cloud
-) -> None:
+def test_an_isolated_primary_reaches_only_clients_dns_and_the_local_observer(store: Any, cloud: Cloud) -> None:
     leader = [pod for pod in store.ready_pods() if pod.name == "other-0"]
     rules = rules_of(fault := disturbances.cut_off("others", 30)(store, leader), cloud)
     assert EVERYBODY.keys() - cut_from(rules) == {"notes-0", "notes-1", "observer-two"}
@@ -185,7 +185,7 @@ def test_a_client_loses_only_the_port_of_a_store_outside(tmp_path: Path, cloud: 
         disturbances.cut_off("cache", 30)(client, client.ready_pods())
 
 
-def test_the_name_service_is_silent_for_every_pod_that_serves_the_website(scenario: Any, cloud: Cloud) -> None:
+def test_dns_is_blocked_for_every_pod_of_the_website(scenario: Any, cloud: Cloud) -> None:
     VICTIMS["the name service"].suffer(scenario(), "is silent", 30)
     assert sorted(cloud.plans()) == ["front-0", "front-1", "notes-0", "notes-1"]
     rules = cloud.plans()["front-0"]["rules"]
@@ -198,7 +198,7 @@ def test_a_percentage_becomes_a_share_of_the_incoming_packets(scenario: Any, clo
     assert [share_lost(cloud.plans()["notes-0"]["rules"], way, "10.0.7.7") for way in ("in", "out")] == [0.3, 0]
 
 
-def test_what_would_be_no_fault_is_a_mistake(scenario: Any, cloud: Cloud) -> None:
+def test_a_fault_without_effect_is_rejected(scenario: Any, cloud: Cloud) -> None:
     with raises_explained(Unknown, headline="0 % is no fault"):
         disturbances.losing(0, 9)
     with raises_explained(Unknown, headline="5 seconds late at most"):
@@ -210,7 +210,7 @@ def test_what_would_be_no_fault_is_a_mistake(scenario: Any, cloud: Cloud) -> Non
     assert cloud.jobs == {}
 
 
-def test_without_consent_it_is_skipped_and_nothing_is_changed(scenario: Any, cloud: Cloud) -> None:
+def test_without_opt_in_the_fault_is_skipped_and_nothing_changes(scenario: Any, cloud: Cloud) -> None:
     with pytest.raises(Skipped, match="which the profile does not allow"):
         VICTIMS["an instance of the website"].suffer(scenario(SITE), "is cut off from the network", 9)
     assert cloud.mutations == []
@@ -247,7 +247,7 @@ def test_the_only_claim_of_a_container_is_filled_and_none_is_guessed(
         disturbances.full(9)(server, server.ready_pods())
 
 
-def test_a_lost_node_is_the_platforms_where_it_can_and_else_the_systems_pods_there(scenario: Any, cloud: Cloud) -> None:
+def test_node_loss_uses_the_platform_or_else_isolates_the_pods(scenario: Any, cloud: Cloud) -> None:
     world = scenario()
     fault: Any = lost_nodes.node_lost(world, "two", 60, "power-off")
     assert (fault.pods, cut_from(rules_of(fault, cloud))) == (["front-0", "notes-0"], {*EVERYBODY})
@@ -296,7 +296,7 @@ def test_the_zone_with_most_of_the_website_is_lost_and_what_only_it_had_is_the_c
     assert sorted(cloud.plans()) == ["front-0", "notes-0", "notes-1"]
 
 
-def test_a_place_with_a_primary_is_chosen_last() -> None:
+def test_a_failure_domain_with_a_primary_is_chosen_last() -> None:
     cache = RedisStore.__new__(RedisStore)
     cache.name, cache.leading_pod = "cache", lambda: fake(node="two")
     pods = [fake(node=node) for node in ("two", "two", "three")]
@@ -329,7 +329,7 @@ def test_the_traffic_of_a_drain_comes_from_another_node(scenario: Any, cloud: Cl
 @pytest.mark.parametrize(
     ("when", "red", "judged"), [("during", False, False), ("after", True, False), ("after", False, True)]
 )
-def test_a_drain_whose_node_vanishes_is_not_judged(
+def test_a_drain_whose_node_vanishes_is_inconclusive(
     scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch, when: str, red: bool, judged: bool
 ) -> None:
     monkeypatch.setattr(drain, "_AGAIN_S", 0.02)
@@ -342,7 +342,7 @@ def test_a_drain_whose_node_vanishes_is_not_judged(
         cloud.delete("nodes", "two")
     injector(world).end_all()
     cloud.objects.pop(("nodes", None, "two"), None)
-    with nullcontext() if judged else pytest.raises(Refusal, match="Not judged: somebody else has removed the node"):
+    with nullcontext() if judged else pytest.raises(Refusal, match="Inconclusive: somebody else has removed the node"):
         maintenance.demand_node(world, red=red)
     assert (cloud.list("jobs"), intents.read_all(cloud)) == ([], [])
 
@@ -360,7 +360,11 @@ def test_a_drain_names_the_budget_that_lets_all_pods_go(
     assert budgets.unprotected(system, "server", "two") == [], "a pod on another node serves on"
     cloud.move("two", "notes-1")
     found = budgets.unprotected(system, "server", "two")
-    assert [one.rule.code for one in found if "spare" in one] == codes == [one.rule.code for one in found]
+    assert (
+        [finding.rule.code for finding in found if "spare" in finding]
+        == codes
+        == [finding.rule.code for finding in found]
+    )
 
 
 @pytest.mark.parametrize("refused", [False, True])
@@ -368,7 +372,7 @@ def test_the_step_of_a_drain_returns_when_the_node_is_empty_or_held_up(
     scenario: Any, cloud: Cloud, monkeypatch: pytest.MonkeyPatch, refused: bool
 ) -> None:
     monkeypatch.setattr(drain, "_AGAIN_S", 0.02)
-    monkeypatch.setattr(maintenance, "_REFUSED_S", 0.0)
+    monkeypatch.setattr(maintenance, "_REFUSED_EVICTION_WAIT_S", 0.0)
     cloud.move("two", "notes-1")
     cloud.refusing = {"notes-1": BUDGET} if refused else {}
     watch(world := drainable(scenario))
@@ -380,5 +384,5 @@ def test_the_step_of_a_drain_returns_when_the_node_is_empty_or_held_up(
     finally:
         injector(world).end_all()
     assert {*cloud.evicted()} == {"front-0", "notes-0", "notes-1"}
-    assert world.remarks == ["The machine was not empty yet when the next step began: notes-1."] * refused
+    assert world.remarks == ["The node was not empty yet when the next step began: notes-1."] * refused
     assert not cloud.get("nodes", "two")["spec"]

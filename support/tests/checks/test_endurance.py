@@ -1,4 +1,4 @@
-"""Long use, groups of customers that are judged alone, other settings, and the tables of databases."""
+"""Soak tests, separately judged groups of customers, changed settings, and database tables."""
 
 from __future__ import annotations
 
@@ -78,11 +78,11 @@ def proxy(*lines: Mapping[str, object]) -> Any:
 
 def test_a_deadline_of_grpc_is_read_in_any_unit() -> None:
     assert call_counts.are_at_most(0.5).matches(["498m", "501m", "499800u"])
-    assert "for up to 30 s" in mismatch(call_counts.are_at_most(0.5), ["30S"])
-    assert "for up to inf s" in mismatch(call_counts.are_at_most(0.5), ["-"])
+    assert "a deadline of 30 s" in mismatch(call_counts.are_at_most(0.5), ["30S"])
+    assert "a deadline of inf s" in mismatch(call_counts.are_at_most(0.5), ["-"])
 
 
-def test_a_failure_is_told_to_callers_over_grpc_by_its_code() -> None:
+def test_http_statuses_become_grpc_codes() -> None:
     assert proxy().disturbance("stock", "kind=status,arg=503,count=2", 20).plan == "kind=status,arg=14,count=2"
     assert proxy().disturbance("stock", "kind=latency,arg=350", 20).plan == "kind=latency,arg=350"
     with raises_explained(Unknown, headline="called over gRPC"):
@@ -90,12 +90,12 @@ def test_a_failure_is_told_to_callers_over_grpc_by_its_code() -> None:
 
 
 def test_pauses_of_a_failing_service_are_read_from_its_calls(monkeypatch: pytest.MonkeyPatch) -> None:
-    seconds = [0.0, 1.0, 1.1, 31.5, 62.0, *(62.1 + one / 10 for one in range(30))]
+    seconds = [0.0, 1.0, 1.1, 31.5, 62.0, *(62.1 + index / 10 for index in range(30))]
     fault = proxy().disturbance("stock", "kind=status,arg=500", 39)
-    calls = [{"start_ms": one * 1000, "fault": fault.id if 1 <= one < 40 else "-"} for one in [-100.0, *seconds]]
+    calls = [{"start_ms": start * 1000, "fault": fault.id if 1 <= start < 40 else "-"} for start in [-100.0, *seconds]]
     monkeypatch.setattr(backoff, "proxy_of", lambda _: fake(calls=lambda _: calls))
     tries = backoff.look(fake(installation=fake(), incident=fake(injection=fake(fault=fault))), "stock", 30)
-    assert [round(one, 1) for one in tries.pauses] == [30.4, 30.5]
+    assert [round(pause, 1) for pause in tries.pauses] == [30.4, 30.5]
     assert backoff.are_kept(30).matches(tries)
     for wrong, since in (([], 900), ([30.4], 50), ([30.4, 35], 50), ([31, 31], 1)):
         assert not backoff.are_kept(30).matches(backoff.Tries(wrong, since))
@@ -128,7 +128,7 @@ def test_a_second_change_of_settings_takes_the_place_of_the_first(monkeypatch: p
     world: Any = fake(installation=system, eventually=lambda look, matcher, *_, **__: matcher.matches(look(None)))
     overrides.change(world, "till", {"SHARE": "10"}, "a tenth")
     overrides.change(world, "till", {"SHARE": "25"}, "a quarter")
-    ((fault,),) = [[one.fault for one in open_]]
+    ((fault,),) = [[injection.fault for injection in open_]]
     assert isinstance(fault, Released)
     assert fault.what == "a quarter"
     (container,) = patched[0]["spec"]["template"]["spec"]["containers"]
@@ -152,7 +152,7 @@ AGREED = {"sales": "", "lines": "sales"}
         ({"sales": None, "lines": "sale_id"}, 3, "3 lines in the orders are without sales"),
     ],
 )
-def test_a_database_must_have_its_tables_and_what_ties_them_together(rows: Any, lost: int, words: str) -> None:
+def test_a_database_must_have_its_tables_and_constraints(rows: Any, lost: int, words: str) -> None:
     told = [{"name": name, "orphans": key, "others": 1, "open": name == "secrets"} for name, key in rows.items()]
     sql = fake(ask=lambda *_: told, value=lambda *_: lost)
     database: Any = fake(name="orders", entry=fake(tables=AGREED), leader_address="x", sql=sql)

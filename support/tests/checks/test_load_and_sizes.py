@@ -1,4 +1,4 @@
-"""Faults of size and load against a fake cluster, and what a sample tells of instances in service."""
+"""Scaling and load faults against a fake cluster, and what replica samples show about pods in service."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def sized(size: int, generation: int) -> dict[str, Any]:
     return {"metadata": {"name": "django", "uid": "1", "generation": generation}, "spec": {"replicas": size}}
 
 
-def test_a_size_set_by_hand_is_proved_by_a_change_and_put_back_unless_it_was_corrected() -> None:
+def test_manual_scaling_is_verified_and_reverted_unless_corrected() -> None:
     fake, fault = FakeCluster(), ReplicasSet("shop", "django", 6)
     fake.put("deployments", sized(3, 1), "shop")
     assert fault.precheck(fake.as_cluster()) == "3 replicas"
@@ -65,7 +65,7 @@ def test_a_size_set_by_hand_is_proved_by_a_change_and_put_back_unless_it_was_cor
         ReplicasSet("shop", "django", 3).precheck(fake.as_cluster())
 
 
-def test_a_workload_that_is_stopped_has_no_instance_and_gets_its_size_back() -> None:
+def test_a_stopped_workload_has_no_pods_and_gets_its_replicas_back() -> None:
     fake, pods = FakeCluster(), [read_pod(pod("django-a", "10.0.0.1"))]
     fake.put("deployments", sized(2, 1), "shop")
     fake.put("pods", pod("django-a", "10.0.0.1"), "shop")
@@ -156,7 +156,7 @@ def test_a_machine_without_a_registry_puts_the_generator_together_and_runs_it(
 @pytest.mark.parametrize(
     ("rate", "seconds", "shares"), [(500, 60, [500]), (1001, 60, [333, 334, 334]), (200, 240, [100, 100])]
 )
-def test_what_one_pod_can_neither_make_nor_log_is_split(rate: int, seconds: int, shares: list[int]) -> None:
+def test_a_load_too_large_for_one_pod_is_split(rate: int, seconds: int, shares: list[int]) -> None:
     assert replace(PLAN, rate=rate, seconds=seconds).shares(500) == shares
 
 
@@ -169,14 +169,14 @@ def test_the_requests_of_all_pods_are_judged_together(
     def logs(_: str, name: str, container: str) -> str:
         assert container == "load"  # a pod with a sidecar has no other log
         times = [dict.fromkeys(("planned", "start", "end"), float(name) + seq) for seq in range(2)]
-        return "\n".join(json.dumps({"seq": seq, "outcome": "ok", **one}) for seq, one in enumerate(times))
+        return "\n".join(json.dumps({"seq": seq, "outcome": "ok", **timing}) for seq, timing in enumerate(times))
 
     fake = FakeJobs()
     monkeypatch.setattr(fake, "logs", logs, raising=False)
     load = LoadRun(fake.as_cluster(), PLAN, replace(GENERATOR, source=Source(load_per_pod=1)), "r1")
     load.start()
-    for one in begun:
-        metadata = {"name": str(one), "labels": {"job-name": load.name}}
+    for start_time in begun:
+        metadata = {"name": str(start_time), "labels": {"job-name": load.name}}
         fake.put("pods", {"metadata": metadata, "status": {"phase": "Running"}}, "holdfast")
     assert said in load.read().judge().reason
     assert bool(load.held_up()) == (len(begun) == 1)
@@ -202,7 +202,7 @@ def test_a_load_that_finds_no_room_says_so() -> None:
     assert load.held_up() == "cannot be placed: 0/3 nodes are available: 3 Insufficient cpu"
 
 
-def test_a_load_whose_pod_is_refused_says_so_in_the_clusters_words() -> None:
+def test_a_rejected_load_pod_reports_the_api_error() -> None:
     fake = FakeJobs()
     load = LoadRun(fake.as_cluster(), PLAN, GENERATOR, "r1")
     load.start()
@@ -216,10 +216,10 @@ def test_every_request_of_a_load_is_counted() -> None:
     assert replace(PLAN, rate=200, seconds=120, grows=90).requests == 30 * 200 + 90 * 100
 
 
-def test_a_crowd_is_judged_by_the_moments_at_which_each_was_to_come() -> None:
+def test_load_latency_counts_from_each_scheduled_start() -> None:
     served = [replace(attempt(at / 10), planned=at / 10 - 0.2, end=at / 10 + 0.4) for at in range(100)]
     got = load_ramp.served_under(
-        LoadResult((*served[:95], *(replace(one, outcome="fail") for one in served[95:])), 100), 10
+        LoadResult((*served[:95], *(replace(request, outcome="fail") for request in served[95:])), 100), 10
     )
     assert (got.requests, got.failed, round(got.p95, 3)) == (100, 5, 0.6)
     with raises_explained(Unknown, headline="schedule.* 100 of 200"):
@@ -237,7 +237,7 @@ def pod(name: str, ip: str) -> dict[str, Any]:
     return {"metadata": {"name": name, "uid": name}, "status": status}
 
 
-def test_an_instance_in_service_where_nobody_listens_is_told_from_one_that_is_busy() -> None:
+def test_an_endpoint_that_is_not_listening_differs_from_a_busy_one() -> None:
     """Each is asked until it has answered once."""
 
     class Seen:
@@ -285,10 +285,10 @@ def test_an_instance_in_service_where_nobody_listens_is_told_from_one_that_is_bu
     ],
     ids=["told later than it was there", "from the beginning", "at once", "a figure in between", "the longest time"],
 )
-def test_growth_counts_from_the_demand_for_it(
+def test_scale_up_time_counts_from_when_replicas_were_required(
     samples: list[ScalingSample], size: int, until: float, waited: float
 ) -> None:
-    assert load_peak._waited(story(samples), size, until) == waited
+    assert load_peak._scale_up_delay(story(samples), size, until) == waited
 
 
 @pytest.mark.parametrize(
@@ -305,7 +305,7 @@ def test_growth_counts_from_the_demand_for_it(
         "never more than twice as much",
     ],
 )
-def test_a_rush_is_made_larger_by_what_the_last_figures_say(use: float, more: int) -> None:
+def test_the_load_is_raised_according_to_the_latest_metrics(use: float, more: int) -> None:
     agreed = SHOP.autoscaler
     seen = [ScalingSample(float(at), 3, "abc", "abc", {"cpu": use if at > 50 else 9.0}) for at in range(60)]
     starts = [SimpleNamespace(start=at / 20) for at in range(1200)]  # 20 a second for a minute
@@ -315,7 +315,7 @@ def test_a_rush_is_made_larger_by_what_the_last_figures_say(use: float, more: in
     assert load_calibration.missing([*seen, replace(seen[-1], desired=4)], traffic, 12, 0.05, agreed) == 0
 
 
-def test_a_rush_begins_with_what_the_smallest_size_can_do() -> None:
+def test_the_load_starts_within_the_capacity_of_min_replicas() -> None:
     agreed = SHOP.autoscaler
     assert load_calibration.first_rate(agreed) == 12
     assert load_calibration.first_rate(agreed.model_copy(update={"peak_per_s": 1})) == 1
@@ -333,7 +333,7 @@ def test_a_rush_begins_with_what_the_smallest_size_can_do() -> None:
     ],
     ids=["not long enough", "long enough", "replaced", "given back", "a figure that asks for more", "starting"],
 )
-def test_a_shop_is_calm_when_nothing_of_before_asks_for_more(seen: list[ScalingSample], calm: bool) -> None:
+def test_replicas_are_stable_when_no_recent_sample_requires_more(seen: list[ScalingSample], calm: bool) -> None:
     assert samples.is_calm(seen, 25.0) == calm
 
 
@@ -346,8 +346,8 @@ def test_a_shop_is_calm_when_nothing_of_before_asks_for_more(seen: list[ScalingS
     ],
     ids=["of less than the present rate", "told", "grown already"],
 )
-def test_a_rush_waits_for_figures_of_its_present_rate(seen: list[ScalingSample], told: bool) -> None:
-    assert load_peak._is_told(story(seen), 130.0, seen[-1]) == told
+def test_the_load_waits_for_metrics_of_its_current_rate(seen: list[ScalingSample], told: bool) -> None:
+    assert load_peak._has_metrics_or_scaled_up(story(seen), 130.0, seen[-1]) == told
 
 
 @pytest.mark.parametrize(
@@ -362,27 +362,25 @@ def test_a_rush_waits_for_figures_of_its_present_rate(seen: list[ScalingSample],
     ],
     ids=["nothing", "at the end", "before, and answered", "a moment, not answered", "too eager", "nobody tells"],
 )
-def test_what_is_due_is_what_use_and_target_give_at_the_end_or_gave_when_it_grew(
-    seen: list[ScalingSample], due: int
-) -> None:
-    assert load_peak._due(story(seen)) == due
+def test_required_replicas_follow_the_final_usage_or_that_at_scale_up(seen: list[ScalingSample], due: int) -> None:
+    assert load_peak._replicas_required_by_peak(story(seen)) == due
 
 
 @pytest.mark.parametrize("desired", [3, 4])
 def test_at_the_edge_of_its_tolerance_the_hpa_may_scale_up_and_need_not(desired: int) -> None:
     seen = replace(SAMPLE, desired=desired, use={"cpu": 0.499})  # the target of three replicas is 0.45
-    assert load_peak._due(story(every_second(10, 80, seen))) == desired
+    assert load_peak._replicas_required_by_peak(story(every_second(10, 80, seen))) == desired
 
 
 def test_two_loads_of_the_same_time_are_judged_as_one() -> None:
-    one, other = (LoadResult((attempt(at),), planned) for at, planned in ((0.0, 4), (1.0, 3)))
-    assert together([one, other]) == LoadResult((*one.attempts, *other.attempts), 7)
+    first, other = (LoadResult((attempt(at),), planned) for at, planned in ((0.0, 4), (1.0, 3)))
+    assert together([first, other]) == LoadResult((*first.attempts, *other.attempts), 7)
 
 
-def test_the_age_of_figures_is_counted_by_the_clusters_clock() -> None:
+def test_the_age_of_metrics_uses_the_clusters_clock() -> None:
     system = MagicMock(profile=load_profile("jewelry-shop"))
     system.cluster.now.return_value = datetime.fromisoformat("2001-01-01T10:00:20Z")  # far from this machine's
     figure = {"metadata": {"name": "web-0"}, "timestamp": "2001-01-01T10:00:00Z"}
     system.cluster.list = lambda kind, *_: [figure] if kind == "podmetrics" else []
     assert read_pod_metrics(system).ages == {"web-0": 20}
-    assert [one.age for one in usage.read(system).figures] == [20]
+    assert [pod_usage.age for pod_usage in usage.read(system).figures] == [20]

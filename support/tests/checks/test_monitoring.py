@@ -1,4 +1,4 @@
-"""Health pages, counters, figures of use and journals as they are judged."""
+"""The checks of health pages, counters, usage metrics and logs."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ NOT_READY = (READY, 503, {"status": "not_ready", "database": AWAY})
         ("database", pages((DETAILED, 503, checks(database=AWAY)), NOT_READY)),
     ],
 )
-def test_pages_that_tell_the_truth_are_accepted(missing: str, seen: health_pages.HealthPages) -> None:
+def test_accurate_health_pages_are_accepted(missing: str, seen: health_pages.HealthPages) -> None:
     matcher = health_pages.tells_the_truth(3, missing)
     assert matcher.matches(seen), mismatch(matcher, seen)
 
@@ -98,7 +98,7 @@ def test_pages_that_tell_the_truth_are_accepted(missing: str, seen: health_pages
         ("database", pages((DETAILED, 503, checks(database=OK)), NOT_READY), "the database is away and is called"),
     ],
 )
-def test_pages_that_do_not_are_refused(missing: str, seen: health_pages.HealthPages, words: str) -> None:
+def test_inaccurate_health_pages_are_rejected(missing: str, seen: health_pages.HealthPages, words: str) -> None:
     matcher = health_pages.tells_the_truth(3, missing)
     assert not matcher.matches(seen)
     assert words in mismatch(matcher, seen)
@@ -117,7 +117,7 @@ shop_db_pool_connections{state="free"} 3
 
 
 def readings(*figures: tuple[int, int, int, int]) -> Sequence[metrics.Reading]:
-    return [metrics.read_text(METRICS % one) for one in figures]
+    return [metrics.read_text(METRICS % values) for values in figures]
 
 
 COUNTED = counter_checks.CounterReadings(
@@ -151,7 +151,7 @@ def test_counters_that_go_back_are_named() -> None:
     assert not counter_checks.never_go_back().matches(gone)
 
 
-def test_without_readings_nothing_is_said_of_counters() -> None:
+def test_counters_without_readings_are_inconclusive() -> None:
     for none in ({}, {"a": readings((1, 1, 1, 1))}):
         with pytest.raises(Unknown):
             counter_checks.never_go_back().matches(replace(COUNTED, readings=none))
@@ -163,7 +163,7 @@ FIGURE = usage.PodUsage("a", 12.0, {"django": (Decimal("0.01"), Decimal(1024))})
 USAGE = usage.Usage({"a": frozenset({"django"})}, [FIGURE], "")
 
 
-def test_figures_of_exactly_the_running_instances_are_accepted() -> None:
+def test_metrics_of_exactly_the_running_pods_are_accepted() -> None:
     assert usage.is_known(60).matches(USAGE)
 
 
@@ -173,7 +173,7 @@ def test_figures_of_exactly_the_running_instances_are_accepted() -> None:
         (replace(USAGE, announced="MissingEndpoints"), "autoscaler has no metrics: metrics API not available"),
         (replace(USAGE, error="503"), "metrics API not available (503)"),
         (replace(USAGE, figures=[]), "there are no metrics of a"),
-        (replace(USAGE, running={}), "nothing runs"),
+        (replace(USAGE, running={}), "no pod is running"),
         (replace(USAGE, running={}), "a has metrics and does not run"),
         (replace(USAGE, figures=[replace(FIGURE, age=61.0)]), "the metrics of a are 61 s old"),
         (replace(USAGE, figures=[replace(FIGURE, age=-9.0)]), "are -9 s old"),
@@ -184,7 +184,7 @@ def test_figures_of_exactly_the_running_instances_are_accepted() -> None:
         ),
     ],
 )
-def test_other_figures_are_refused(seen: usage.Usage, words: str) -> None:
+def test_missing_or_invalid_metrics_are_rejected(seen: usage.Usage, words: str) -> None:
     assert not usage.is_known(60).matches(seen)
     assert words in mismatch(usage.is_known(60), seen)
 
@@ -197,7 +197,7 @@ def with_guests(cluster: FakeCluster) -> Any:
     return fake(cluster=cluster, namespace="shop", profile=fake(entries=["django"]), parts=parts)
 
 
-def test_the_figures_of_guests_are_not_judged() -> None:
+def test_metrics_of_foreign_pods_are_ignored() -> None:
     cluster = FakeCluster()
     system, available = with_guests(cluster), {"conditions": [{"type": "Available", "status": "True"}]}
     cluster.put("apiservices", {"metadata": {"name": "v1beta1.metrics.k8s.io"}, "status": available})
@@ -220,13 +220,13 @@ def test_only_the_logs_of_the_system_must_be_readable(monkeypatch: pytest.Monkey
 
     monkeypatch.setattr(cluster, "logs", log, raising=False)
     system, agreed = with_guests(cluster), fake(jobs={}, titles={}, own=["django"])
-    assert [one.pod for one in log_checks.read_logs(system, agreed)] == ["a", "just-begun"]
+    assert [container_log.pod for container_log in log_checks.read_logs(system, agreed)] == ["a", "just-begun"]
     silent.add("a")
     with raises_explained(Unknown, headline="log of a .*500"):
         log_checks.read_logs(system, agreed)
 
 
-def test_figures_are_read_as_the_cluster_writes_them() -> None:
+def test_pod_metrics_are_parsed() -> None:
     assert usage.quantity("7879525n") == Decimal("0.007879525")
     assert usage.quantity("46732Ki") == 46732 * 1024
     assert [usage.quantity(text) for text in ("5m", "2", "0")] == [Decimal("0.005"), Decimal(2), Decimal(0)]
@@ -256,7 +256,7 @@ def journal(*lines: Any, word: str = "application") -> logs.ContainerLog:
     return logs.ContainerLog(word, title, "django-a", own, text)
 
 
-def test_lines_with_the_agreed_fields_are_accepted() -> None:
+def test_log_lines_with_the_expected_fields_are_accepted() -> None:
     matcher = FIELDS
     good = journal({}, {**ASKED, "route": "", "duration_ms": 1.0})
     assert matcher.matches([good, journal("any text", word="database")]), mismatch(matcher, [good])
@@ -276,17 +276,17 @@ def test_lines_with_the_agreed_fields_are_accepted() -> None:
         (json.dumps({"ts": LINE["ts"], "level": "INFO"}), "lacks msg"),
     ],
 )
-def test_other_lines_are_refused(line: Any, words: str) -> None:
+def test_malformed_log_lines_are_rejected(line: Any, words: str) -> None:
     matcher = FIELDS
     assert words in mismatch(matcher, [journal({}, line)])
 
 
-def test_the_fronts_own_troubles_are_in_a_form_of_their_own() -> None:
+def test_the_proxys_error_lines_may_have_their_own_format() -> None:
     line = "2026/11/21 15:43:56 [error] 10#10: *11 upstream timed out"
     assert FIELDS.matches([journal({}), journal(line, word="front")])
 
 
-def test_a_service_without_lines_says_nothing() -> None:
+def test_a_service_without_log_lines_proves_nothing() -> None:
     with raises_explained(Unknown, headline="no line of application"):
         FIELDS.matches([journal(word="application")])
 
@@ -295,7 +295,7 @@ TOKEN = "eyJhbGciOiJIUzI1NiJ9.eyJ1c2VyX2lkIjoxMjM0NTY3ODkw.c2lnbmF0dXJlc2lnbmF0d
 SECRETS = {"correct-horse": "password", TOKEN: "token"}
 
 
-def test_journals_without_secrets_are_accepted() -> None:
+def test_logs_without_secrets_are_accepted() -> None:
     assert secrets_in_logs.keep_secrets(SECRETS).matches([journal({}, "horse")])
 
 
@@ -318,7 +318,7 @@ def test_a_secret_in_any_spelling_is_found_and_not_shown(text: Any, words: str) 
     assert "correct-horse" not in said
 
 
-def test_without_journals_or_secrets_nothing_is_said() -> None:
+def test_missing_logs_or_secrets_are_inconclusive() -> None:
     for written, secrets in (([], SECRETS), ([journal({})], {})):
         with pytest.raises(Unknown):
             secrets_in_logs.keep_secrets(secrets).matches(written)
@@ -329,7 +329,7 @@ DAY = log_checks.ExpectedLogs(
 )
 
 
-def test_requests_are_followed_from_the_front_to_the_worker() -> None:
+def test_requests_are_followed_from_the_proxy_to_the_worker() -> None:
     both, order = {"front": {"request"}, "application": {"request"}}, "an order for a valuation"
     known = {"a sale": both, order: {**both, "background worker": {"job_started", "job_finished"}}}
     good, matcher = log_checks.FollowedRequests(known, True), log_checks.can_be_followed(DAY)

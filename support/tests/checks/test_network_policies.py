@@ -1,4 +1,4 @@
-"""Ways between the parts: what an attempt means, who tries what, and how a broken fence is named."""
+"""Connections between workloads: what a result means, which are tried, and how a wrong NetworkPolicy is reported."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ WAY = ConnectionTarget("redis-0:6379", "10.0.0.1", 6379, "resp")
         (9, "", Outcome.INVALID),
     ],
 )
-def test_only_silence_and_refusal_count_as_blocked(code: int, said: str, outcome: Outcome) -> None:
+def test_only_timeouts_and_refusals_count_as_blocked(code: int, said: str, outcome: Outcome) -> None:
     assert judge(code, said)[0] is outcome
 
 
@@ -53,7 +53,7 @@ def container(stdout: str, stderr: str = "") -> Cluster:
     return cast(Cluster, Fake())
 
 
-def test_answers_belong_to_their_ways_in_whatever_order_they_come() -> None:
+def test_results_are_matched_to_targets_in_any_order() -> None:
     ways = [
         ConnectionTarget("a", "h", 1, "resp"),
         ConnectionTarget("b", "h", 2, "sql"),
@@ -61,12 +61,12 @@ def test_answers_belong_to_their_ways_in_whatever_order_they_come() -> None:
         ConnectionTarget("d", "h", 4),
     ]
     tried = try_targets(container("1 20000 0 N\n0 3000000 124 \n2 1 2 \n", "bash: broken"), "n", "p", None, ways, 3.0)
-    assert [one.outcome for one in tried] == [Outcome.BLOCKED, Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID]
-    assert [one.seconds for one in tried[:2]] == [3.0, 0.02]
+    assert [result.outcome for result in tried] == [Outcome.BLOCKED, Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID]
+    assert [result.seconds for result in tried[:2]] == [3.0, 0.02]
     assert "bash: broken" in tried[3].said
 
 
-def test_a_connection_counts_as_open_whatever_is_spoken_there() -> None:
+def test_a_connection_counts_as_open_in_any_protocol() -> None:
     ways = [
         ConnectionTarget("a", "h", 1),
         ConnectionTarget("b", "h", 2),
@@ -75,7 +75,7 @@ def test_a_connection_counts_as_open_whatever_is_spoken_there() -> None:
     ]
     text = "0 0.001 0.002 1 Received HTTP/0.9\n1 0.000000 5.0 28 Connection timed out\n2 0.0 0.1 7 Failed\n"
     tried = knock(container(text), "n", "p", None, ways, 5.0)
-    assert [one.outcome for one in tried] == [
+    assert [result.outcome for result in tried] == [
         Outcome.ANSWERED, Outcome.BLOCKED, Outcome.BLOCKED, Outcome.INVALID,
     ]  # fmt: skip
 
@@ -116,7 +116,7 @@ OK, SILENT, UNTRIED = Outcome.ANSWERED, Outcome.BLOCKED, Outcome.INVALID
         ([attempt(SILENT), attempt(UNTRIED)], "cannot reach"),
     ],
 )
-def test_ways_that_are_needed(attempts: Sequence[network_policies.ConnectionAttempt], words: str) -> None:
+def test_required_connections_must_succeed(attempts: Sequence[network_policies.ConnectionAttempt], words: str) -> None:
     assert not network_policies.ConnectionAttempts([attempt(OK)]).late_or_failed(3.0)
     assert words in "; ".join(network_policies.ConnectionAttempts(attempts).late_or_failed(3.0))
 
@@ -134,13 +134,15 @@ def test_ways_that_are_needed(attempts: Sequence[network_policies.ConnectionAtte
         ([attempt(UNTRIED), attempt(OK)], "can be reached"),
     ],
 )
-def test_ways_that_must_be_closed(attempts: Sequence[network_policies.ConnectionAttempt], words: str) -> None:
+def test_forbidden_connections_must_be_blocked(
+    attempts: Sequence[network_policies.ConnectionAttempt], words: str
+) -> None:
     matcher = network_policies.are_closed()
     assert matcher.matches(network_policies.ConnectionAttempts([attempt(SILENT)]))
     assert words in mismatch(matcher, network_policies.ConnectionAttempts(attempts))
 
 
-def test_what_could_not_be_tried_is_not_known() -> None:
+def test_a_connection_that_was_not_attempted_is_inconclusive() -> None:
     untried = attempt(UNTRIED, "no such program")
     with raises_explained(Unknown, headline="nothing is known"):
         network_policies.ConnectionAttempts([attempt(OK), untried]).late_or_failed(3.0)
@@ -162,13 +164,16 @@ def test_what_could_not_be_tried_is_not_known() -> None:
         ("name", "10.0.0.1 STREAM x", True),
     ],
 )
-def test_an_answer_must_be_in_the_language_of_the_question(how: Any, said: str, speaks: bool) -> None:
-    assert network_policies._speaks(how, said) is speaks
+def test_a_response_must_be_in_the_requested_protocol(how: Any, said: str, speaks: bool) -> None:
+    assert network_policies._is_valid_response(how, said) is speaks
 
 
-def test_the_ways_of_every_part_follow_from_the_profile() -> None:
+def test_each_workloads_connections_follow_from_the_profile() -> None:
     system: Any = SimpleNamespace(profile=SHOP, namespace="shop", parts=SimpleNamespace(ready_pods=lambda _: [POD]))
-    needed = {part: {one.part for one in network_policies._needed(system, part, {})} for part in SHOP.entries}
+    needed = {
+        part: {destination.part for destination in network_policies._required_destinations(system, part, {})}
+        for part in SHOP.entries
+    }
     assert needed["application"] == {network_policies.NAMES, "database", "cache", "cache watcher"}
     assert needed["front"] == {network_policies.NAMES, "application"}
     assert needed["database"] == {
@@ -177,29 +182,27 @@ def test_the_ways_of_every_part_follow_from_the_profile() -> None:
         network_policies.SUPERVISOR,
         "database",
     }
-    closed = {one.part for one in network_policies._store_targets(system)}
+    closed = {destination.part for destination in network_policies._store_targets(system)}
     assert closed == {"database", network_policies.SUPERVISOR, "cache", "cache watcher"}
-    assert {one.way.name for one in network_policies._application_targets(system)} >= {
+    assert {destination.way.name for destination in network_policies._application_targets(system)} >= {
         "django-service.shop:80",
         "django-service.shop:8000",
     }
 
 
 @pytest.mark.parametrize("selector", ["app=db, tier=data", "app==db,tier", "app in (db,cache),tier!=web,!old"])
-def test_a_disguise_has_the_labels_that_a_selector_of_any_form_names(selector: str) -> None:
+def test_probe_pods_copy_the_labels_of_any_form_of_selector(selector: str) -> None:
     pod = fake(labels={"app": "db", "tier": "data", "revision": "7"})
     system = fake(profile=fake(entry=lambda _: fake(selector=selector)), parts=fake(ready_pods=lambda _: [pod]))
-    assert network_policies._labels(system, "database") == {"app": "db", "tier": "data"}
+    assert network_policies._selector_labels(system, "database") == {"app": "db", "tier": "data"}
 
 
-def test_a_store_outside_the_cluster_is_not_passed_over_in_silence(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_an_external_store_is_reported_as_untested(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     told: list[str] = []
     monkeypatch.setattr(network_policies, "attach_caveat", told.append)
     mixed = loaded(tmp_path, {"redis": {"cache": {"statefulset": "redis"}}})
     system = fake(profile=mixed, namespace="shop", parts=fake(ready_pods=lambda _: [POD]))
-    assert {one.part for one in network_policies._store_targets(system)} == {"cache"}
-    assert ["orders" in one and "was not tried" in one for one in told] == [True]
+    assert {destination.part for destination in network_policies._store_targets(system)} == {"cache"}
+    assert ["orders" in caveat and "was not tried" in caveat for caveat in told] == [True]
     with pytest.raises(Skipped, match="outside the cluster"):
         network_policies._store_targets(fake(profile=loaded(tmp_path)))

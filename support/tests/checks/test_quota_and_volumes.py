@@ -1,4 +1,4 @@
-"""Resource quota, need and volumes: each way of being wrong is named."""
+"""ResourceQuotas, peak resource needs and volumes: each kind of problem is reported."""
 
 from __future__ import annotations
 
@@ -46,35 +46,35 @@ BUDGETS: list[tuple[Callable[[], quota.ResourceQuota], str]] = [
     (lambda: budget_of(seen_quota(), seen_quota(pods="25")), "the quota has pods 25 instead of 30"),
     (lambda: budget_of(seen_quota(), {**seen_quota(pods="5"), "metadata": {"name": "cap"}}), "ResourceQuota q and cap"),
     (lambda: budget_of(), "there is no ResourceQuota"),
-    (lambda: budget_of(seen_quota(), IDLE), "a scoped ResourceQuota for BestEffort was not agreed"),
+    (lambda: budget_of(seen_quota(), IDLE), "a scoped ResourceQuota for BestEffort is not in the profile"),
     (lambda: budget_of(IDLE), "there is no ResourceQuota"),
     (lambda: budget_of(seen_quota(), limits={"type": "Pod"}), "the max of a container has cpu nothing instead"),
     (
         lambda: budget_of(seen_quota(), limits={**RANGE, "default": {"cpu": "1", "memory": "128Mi"}}),
         "the default of a container has cpu 1 instead of 0.2",
     ),
-    (lambda: budget_of(seen_quota(), limits={**RANGE, "min": {"cpu": "1"}}), "a rule about min was not agreed"),
-    (lambda: budget_of(seen_quota(), limits={**RANGE, "type": "Pod"}), "a rule for every Pod was not agreed"),
+    (lambda: budget_of(seen_quota(), limits={**RANGE, "min": {"cpu": "1"}}), "a rule about min is not in the profile"),
+    (lambda: budget_of(seen_quota(), limits={**RANGE, "type": "Pod"}), "a rule for every Pod is not in the profile"),
     (lambda: budget_of({**seen_quota(), "status": {}}), "q is not in force"),
 ]
 
 
-def test_a_budget_as_agreed_is_accepted_however_it_is_written() -> None:
+def test_a_matching_quota_is_accepted_in_any_notation() -> None:
     matcher = is_as_agreed()
     assert matcher.matches(budget_of(seen_quota())), mismatch(matcher, budget_of(seen_quota()))
     assert matcher.matches(budget_of(seen_quota(**{"requests.cpu": "1.2", "limits.memory": "6Gi"})))
 
 
-def test_a_budget_for_some_instances_forbids_no_others() -> None:
+def test_a_scoped_quota_does_not_limit_other_pods() -> None:
     assert budget_of(seen_quota(), IDLE).hard["pods"] == 30
 
 
 @pytest.mark.parametrize(("seen", "words"), BUDGETS)
-def test_a_figure_that_differs_is_named(seen: Callable[[], quota.ResourceQuota], words: str) -> None:
+def test_a_limit_that_differs_is_reported(seen: Callable[[], quota.ResourceQuota], words: str) -> None:
     assert words in mismatch(is_as_agreed(), seen())
 
 
-def test_a_stricter_rule_beside_the_agreed_one_is_named() -> None:
+def test_an_additional_stricter_rule_is_reported() -> None:
     agreed = budget_of(seen_quota())
     stricter = {"spec": {"limits": [{"type": "Container", "max": {"memory": "512Mi"}}]}}
     both = replace(agreed, ranges=[stricter, *agreed.ranges])
@@ -99,12 +99,12 @@ def newcomer(demand: str = MEMORY, created: Any = None, refusal: str = RULE, lef
         (newcomer(refusal="exceeded quota: q"), 'does not name the rule "maximum memory usage per Container"'),
     ],
 )
-def test_a_budget_that_is_not_enforced_is_named(seen: quota.AdmissionAttempt, words: str) -> None:
+def test_a_quota_that_is_not_enforced_is_reported(seen: quota.AdmissionAttempt, words: str) -> None:
     assert is_refused_because(TOO_MUCH).matches(newcomer())
     assert words in mismatch(is_refused_because(TOO_MUCH), seen)
 
 
-def test_what_is_left_of_a_refused_program_is_named() -> None:
+def test_leftovers_of_a_rejected_pod_are_reported() -> None:
     assert quota.has_left_nothing().matches(newcomer())
     assert mismatch(quota.has_left_nothing(), newcomer(left=["newcomer-1"])) == "newcomer-1 is left behind"
 
@@ -114,7 +114,7 @@ def without_sizes(**resources: Any) -> quota.AdmissionAttempt:
     return newcomer("does not say what it needs", {"spec": {"containers": [{"resources": given}]}}, "")
 
 
-def test_something_without_sizes_is_given_the_agreed_ones() -> None:
+def test_a_pod_without_resources_gets_the_defaults() -> None:
     matcher = quota.has_the_agreed_sizes(PROFILE)
     assert matcher.matches(without_sizes())
     assert "its limit has cpu nothing" in mismatch(matcher, without_sizes(limits={"memory": "128Mi"}))
@@ -137,11 +137,11 @@ def test_a_profile_without_sizes_proves_nothing() -> None:
         ({}, 5, 2),  # a quarter, rounded up
     ],
 )
-def test_further_instances_during_a_replacement(strategy: Any, size: int, further: int) -> None:
+def test_surge_pods_during_a_rollout(strategy: Any, size: int, further: int) -> None:
     assert capacity.surge(strategy, size) == further
 
 
-def test_what_one_instance_takes() -> None:
+def test_effective_resources_of_one_pod() -> None:
     small = {"resources": {"requests": {"cpu": "50m"}, "limits": {"cpu": "1", "memory": "320Mi"}}}
     first = {"resources": {"limits": {"cpu": "2", "memory": "64Mi"}}}
     found = capacity.each_of({"containers": [small, {}], "initContainers": [first]}, budget_of(seen_quota()))
@@ -151,7 +151,7 @@ def test_what_one_instance_takes() -> None:
     assert found["limits.memory"] == (320 + 128) * 1024**2
 
 
-def test_every_line_of_the_budget_is_compared_with_its_need() -> None:
+def test_every_quota_resource_is_compared_with_its_need() -> None:
     each = {"requests.memory": quota.amount("100Mi"), "limits.memory": quota.amount("1Gi")}
     lines = capacity.lines_of([capacity.Demand("a", 20, each), capacity.Demand("b", 3, {})], budget_of(seen_quota()))
     known = {line.name: line for line in lines}
@@ -170,7 +170,7 @@ def test_every_line_of_the_budget_is_compared_with_its_need() -> None:
         ([], "no ResourceQuota"),
     ],
 )
-def test_a_line_without_room_is_named(lines: Any, words: str) -> None:
+def test_a_resource_without_headroom_is_reported(lines: Any, words: str) -> None:
     matcher = capacity.leaves(Decimal(10))
     assert matcher.matches(capacity.ResourceNeed([capacity.Line("pods", Decimal(27), Decimal(30))]))
     assert words in mismatch(matcher, capacity.ResourceNeed(lines))
@@ -194,7 +194,7 @@ def test_of_a_cronjob_one_run_takes_room_however_many_have_finished() -> None:
     assert pods.need == len(PROFILE.entries) + 2
 
 
-def test_the_agreed_claims_are_nine() -> None:
+def test_the_profile_expects_nine_claims() -> None:
     names = [name for _, name, _ in volumes.agreed_claims(PROFILE)]
     assert len(names) == 9
     assert {"pgdata-jewelry-shop-db-0", "data-redis-2", "data-redis-sentinel-1"} <= set(names)
@@ -219,7 +219,7 @@ LOST = "database data is not on a persistent volume"
         ({"body": None}, f"{LOST}: claim pgdata-db-0 is missing"),
         ({"body": {**BODY, "status": {"phase": "Pending"}}}, "claim pgdata-db-0 is Pending"),
         ({"body": {**BODY, "metadata": GOING}}, "claim pgdata-db-0 is being removed"),
-        ({"size": "2Gi"}, "claim pgdata-db-0 has 1024Mi of 1Gi, agreed are 2Gi"),
+        ({"size": "2Gi"}, "claim pgdata-db-0 requests 1Gi and has 1024Mi, but the profile expects 2Gi"),
         ({"users": []}, f"{LOST}: claim pgdata-db-0 is mounted by no ready pod"),
         ({"users": [replace(USER, ready=False)]}, "mounted by no ready pod"),
         ({"users": [USER, replace(USER, pod="db-1")]}, "is shared by db-0, db-1"),
@@ -242,7 +242,7 @@ def test_shared_unused_and_missing_volumes_are_named() -> None:
     twice = volumes.Claims([CLAIM, replace(CLAIM, name="pgdata-db-1")], ["old"])
     assert "several claims are bound to pv-1" in mismatch(matcher, twice)
     assert "claim old is mounted by no pod" in mismatch(matcher, twice)
-    assert "no volume was agreed for the cache" in mismatch(matcher, volumes.Claims([CLAIM], [], ["cache"]))
+    assert "the profile names no volume for the cache" in mismatch(matcher, volumes.Claims([CLAIM], [], ["cache"]))
 
 
 @pytest.mark.parametrize(
@@ -260,10 +260,10 @@ def test_shared_unused_and_missing_volumes_are_named() -> None:
         ({"services": "1"}, {"services": "1"}, 2, []),
     ],
 )
-def test_a_budget_that_has_no_room_for_further_pods(
+def test_a_quota_without_room_for_more_pods_is_reported(
     hard: dict[str, str], used: dict[str, str], more: int, found: list[str]
 ) -> None:
     body = {"metadata": {"name": "q"}, "spec": {"hard": hard}, "status": {"hard": hard, "used": used}}
     seen = quota.forbids_pods(budget_of(body), more)
     assert len(seen) == len(found)
-    assert all(one.startswith(begin) for one, begin in zip(seen, found, strict=True))
+    assert all(message.startswith(begin) for message, begin in zip(seen, found, strict=True))

@@ -1,4 +1,4 @@
-"""What is read from the cluster and the stores for quota, settings, volumes and lives, with a cluster in memory."""
+"""Reading quotas, settings, volumes and restarts from an in-memory cluster and its stores."""
 
 from __future__ import annotations
 
@@ -45,12 +45,12 @@ class Memory:
     def list(self, kind: str, namespace: str | None = None, labels: str = "", fields: str = "") -> list[Json]:
         wanted = dict(pair.split("=", 1) for pair in labels.split(",") if pair)
         found = self.objects.get(kind, [])
-        return [one for one in found if wanted.items() <= one["metadata"].get("labels", {}).items()]
+        return [body for body in found if wanted.items() <= body["metadata"].get("labels", {}).items()]
 
     def get(self, kind: str, name: str, namespace: str | None = None) -> Json:
-        for one in self.objects.get(kind, []):
-            if one["metadata"]["name"] == name:
-                return one
+        for body in self.objects.get(kind, []):
+            if body["metadata"]["name"] == name:
+                return body
         raise NotFound(404, "NotFound", name)
 
     def create(self, kind: str, body: Json, namespace: str | None = None) -> Json:
@@ -135,7 +135,7 @@ def system_of(memory: Memory) -> Any:
 _TOLD = {"CONFIG": ["dir", "/var/lib/redis"], "INFO": "# Server\r\nconfig_file:/var/lib/redis/sentinel.conf\r\n"}
 
 
-def test_what_an_instance_works_with_is_asked_of_the_instance(memory: Memory) -> None:
+def test_the_environment_is_read_from_the_running_pod(memory: Memory) -> None:
     seen = in_use.ask_instances(system_of(memory))
     assert len(seen.instances) == len(PROFILE.entries)
     assert seen.instances[0].environment == {"REDIS_PASSWORD": "hidden-value-1", "LOG_LEVEL": "INFO", "EMPTY": ""}
@@ -143,7 +143,7 @@ def test_what_an_instance_works_with_is_asked_of_the_instance(memory: Memory) ->
     assert "hidden-value-1" not in repr(seen)
 
 
-def test_an_instance_that_cannot_be_asked_is_unknown(memory: Memory) -> None:
+def test_an_unreadable_environment_is_inconclusive(memory: Memory) -> None:
     memory.told = ExecResult("", "no such file", 1)
     with raises_explained(Unknown, headline="cannot be read"):
         in_use.ask_instances(system_of(memory))
@@ -165,7 +165,7 @@ def world_of(memory: Memory) -> Any:
     return SimpleNamespace(installation=system_of(memory), suite=suite, clean_ups=CleanUps())
 
 
-def test_a_newcomer_is_never_run_and_always_removed(memory: Memory) -> None:
+def test_the_quota_test_pod_never_runs_and_is_always_deleted(memory: Memory) -> None:
     world = world_of(memory)
     seen = quota.start_newcomer(world, "does not say what it needs")
     assert seen.created
@@ -183,26 +183,26 @@ def test_a_newcomer_is_never_run_and_always_removed(memory: Memory) -> None:
         ("needs more than the whole system may have", [{"cpu": "2", "memory": "1Gi"}] * 7),
     ],
 )
-def test_a_newcomer_asks_for_too_much(memory: Memory, demand: str, containers: list[Json]) -> None:
+def test_the_quota_test_pod_exceeds_the_limit(memory: Memory, demand: str, containers: list[Json]) -> None:
     seen = quota.start_newcomer(world_of(memory), demand)
     assert seen.created
-    assert [one["resources"]["limits"] for one in seen.created["spec"]["containers"]] == containers
+    assert [container["resources"]["limits"] for container in seen.created["spec"]["containers"]] == containers
 
 
-def test_a_refused_newcomer_leaves_nothing(memory: Memory) -> None:
+def test_a_rejected_quota_test_pod_leaves_nothing(memory: Memory) -> None:
     memory.refusal = ApiError(403, "Forbidden", "maximum memory usage per Container is 1Gi")
     seen = quota.start_newcomer(world_of(memory), "needs more memory than one instance may have")
     assert is_refused_because(TOO_MUCH).matches(seen), mismatch(is_refused_because(TOO_MUCH), seen)
 
 
 @pytest.mark.parametrize("status", [429, 504])
-def test_a_busy_api_server_has_not_refused_a_newcomer(memory: Memory, status: int) -> None:
+def test_a_busy_api_server_is_not_a_quota_rejection(memory: Memory, status: int) -> None:
     memory.refusal = error_for(status, "busy", "try again later")
     with raises_explained(Unknown, headline="try again later"):
         quota.start_newcomer(world_of(memory), "does not say what it needs")
 
 
-def test_without_the_right_to_start_anything_a_refusal_proves_nothing(memory: Memory) -> None:
+def test_without_permission_to_create_pods_the_quota_test_is_inconclusive(memory: Memory) -> None:
     memory.may = False
     with pytest.raises(Unknown):
         quota.start_newcomer(world_of(memory), "does not say what it needs")
@@ -239,18 +239,18 @@ def test_a_claim_is_seen_with_its_users_and_their_folders(memory: Memory) -> Non
         ("cache watcher", ["/var/lib/redis"]),
     ],
 )
-def test_every_store_tells_where_it_keeps_its_data(memory: Memory, part: str, folders: list[str]) -> None:
+def test_every_store_reports_its_data_directory(memory: Memory, part: str, folders: list[str]) -> None:
     system = system_of(memory)
-    found = volumes._folders(system, part, system.parts.pods(part)[0])
-    assert [one.folder for one in found] == folders
-    assert {one.mount for one in found} == {"/var/lib/redis"}
+    found = volumes._read_data_folders(system, part, system.parts.pods(part)[0])
+    assert [data_folder.folder for data_folder in found] == folders
+    assert {data_folder.mount for data_folder in found} == {"/var/lib/redis"}
 
 
-def test_the_lives_of_all_parts_are_read(memory: Memory) -> None:
+def test_container_statuses_of_all_workloads_are_read(memory: Memory) -> None:
     lives = restarts.read_lives(system_of(memory))
     assert len(lives.lives) == len(PROFILE.entries)
     assert lives.desired["redis"] == 1
     assert restarts.go_on_undisturbed(lives).matches(lives)
-    memory.objects["pods"] = [one for one in memory.objects["pods"] if one["metadata"]["name"] != "nginx-0"]
+    memory.objects["pods"] = [body for body in memory.objects["pods"] if body["metadata"]["name"] != "nginx-0"]
     with raises_explained(Unknown, headline="nginx has no pod"):
         restarts.read_lives(system_of(memory))

@@ -1,4 +1,4 @@
-"""Parts that fail silently are named; the suite's own faults are not blamed on them."""
+"""Containers that fail silently are reported, but not blamed for holdfast's own faults."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def lives(*found: restarts.ContainerRestarts, desired: int = 1, faults: Any = ()
         (replace(LIFE, waiting="ImagePullBackOff"), "is stuck waiting: ImagePullBackOff"),
     ],
 )
-def test_a_part_that_has_failed_is_named(life: restarts.ContainerRestarts, words: str) -> None:
+def test_a_crashed_container_is_reported(life: restarts.ContainerRestarts, words: str) -> None:
     assert words in mismatch(restarts.have_not_failed(), lives(life))
 
 
@@ -51,11 +51,11 @@ def test_a_part_that_has_failed_is_named(life: restarts.ContainerRestarts, words
         replace(LIFE, last=restarts.End("Unknown", 255, KILLED.at)),  # away with its machine
     ],
 )
-def test_what_is_no_failure_is_not_blamed(life: restarts.ContainerRestarts) -> None:
+def test_a_harmless_termination_is_not_reported(life: restarts.ContainerRestarts) -> None:
     assert restarts.have_not_failed().matches(lives(life))
 
 
-def test_an_end_by_a_fault_of_the_suite_is_not_blamed() -> None:
+def test_a_termination_during_an_injected_fault_is_not_reported() -> None:
     span = history.Span(KILLED.at.timestamp() - 20, KILLED.at.timestamp() - 10) if KILLED.at else None
     assert span
     killed = replace(LIFE, last=KILLED)
@@ -72,13 +72,13 @@ def test_an_end_by_a_fault_of_the_suite_is_not_blamed() -> None:
         (lives(replace(LIFE, uid="u9", restarts=0)), "redis-0 is gone and was replaced"),
     ],
 )
-def test_a_part_that_does_not_go_on_is_named(now: restarts.Lives, words: str) -> None:
+def test_a_container_that_does_not_keep_running_is_reported(now: restarts.Lives, words: str) -> None:
     matcher = restarts.go_on_undisturbed(lives(LIFE))
     assert matcher.matches(lives(LIFE))
     assert words in mismatch(matcher, now)
 
 
-def test_what_an_autoscaler_gives_back_is_no_failure() -> None:
+def test_a_scale_down_is_not_a_failure() -> None:
     before = lives(LIFE, replace(LIFE, uid="u1", pod="redis-1"), desired=2)
     assert restarts.go_on_undisturbed(before).matches(lives(LIFE, desired=1))
     assert not restarts.go_on_undisturbed(before).matches(lives(LIFE, desired=2))
@@ -124,7 +124,7 @@ def seen_at_noon(restarted: int, lasted: float, since: float, sidecar: str = "si
 
 
 @pytest.mark.parametrize("since", [0, 7, 14.9])
-def test_what_is_restarted_again_and_again_is_not_ready_in_its_good_moments(since: float) -> None:
+def test_a_crash_looping_pod_is_not_ready_between_crashes(since: float) -> None:
     told = ["db-0 restarts again and again: sidecar (Error, exit code 1)"]
     assert seen_at_noon(restarted=5, lasted=15, since=since) == told
 
@@ -138,7 +138,7 @@ def test_a_restart_that_is_over_is_forgiven(restarted: int, lasted: float, since
     assert seen_at_noon(restarted, lasted, since) == []
 
 
-def test_restarts_by_faults_of_the_suite_are_forgiven(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_restarts_caused_by_injected_faults_are_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(history, "spans", lambda _: [history.Span(NOON.timestamp() - 60, NOON.timestamp() - 50)])
     assert seen_at_noon(restarted=5, lasted=15, since=5) == []
 

@@ -1,4 +1,4 @@
-"""Parts, addresses, database and cache as they are seen: each way of being wrong is named."""
+"""The observed state of workloads, Services, the database and the cache: each kind of problem is reported."""
 
 from __future__ import annotations
 
@@ -34,18 +34,18 @@ PART_CASES: list[tuple[dict[str, Any], str]] = [
 ]
 
 
-def test_a_complete_part_is_accepted() -> None:
+def test_a_healthy_workload_is_accepted() -> None:
     assert are_complete().matches([STATE])
 
 
 @pytest.mark.parametrize(("change", "words"), PART_CASES)
-def test_an_incomplete_part_is_named(change: dict[str, Any], words: str) -> None:
+def test_an_unhealthy_workload_is_reported(change: dict[str, Any], words: str) -> None:
     states = [replace(STATE, **change)]
     assert not are_complete().matches(states)
     assert words in mismatch(are_complete(), states)
 
 
-def test_no_part_at_all_is_not_complete() -> None:
+def test_a_system_without_workloads_is_not_healthy() -> None:
     assert "no part at all" in mismatch(are_complete(), [])
 
 
@@ -119,7 +119,7 @@ def replica_set(number: int, template: str) -> Json:
     return {"metadata": metadata}
 
 
-def test_a_part_is_compared_with_the_profile_and_not_with_its_own_setting() -> None:
+def test_replicas_are_compared_with_the_profile_and_not_the_spec() -> None:
     state = parts({"deployments": [deployment("celery-beat", 0)]}).state("scheduler")
     assert state.complaints() == ["scheduler celery-beat has 0 of 1 replicas"]
 
@@ -139,7 +139,7 @@ def test_the_autoscaler_decides_within_the_promised_bounds() -> None:
         assert parts({"deployments": [deployment("django", desired)]}).state("application").wanted == wanted
 
 
-def test_a_part_without_workload_is_missing() -> None:
+def test_an_entry_without_a_workload_is_missing() -> None:
     assert parts({}).state("scheduler").complaints() == ["scheduler celery-beat is missing"]
 
 
@@ -192,7 +192,9 @@ DATABASE = ClusterView(
 
 
 def with_member(number: int, **change: Any) -> ClusterView:
-    members = [replace(one, **change) if one.name == f"db-{number}" else one for one in DATABASE.members]
+    members = [
+        replace(current, **change) if current.name == f"db-{number}" else current for current in DATABASE.members
+    ]
     return replace(DATABASE, members=members)
 
 
@@ -220,13 +222,13 @@ DATABASE_CASES: list[tuple[Callable[[], ClusterView], str]] = [
 ]
 
 
-def test_a_database_of_one_mind_is_accepted() -> None:
+def test_database_members_that_agree_are_accepted() -> None:
     assert agrees_on_one_leader(2).matches(DATABASE), mismatch(agrees_on_one_leader(2), DATABASE)
     assert DATABASE.timeline == 4
 
 
 @pytest.mark.parametrize(("view", "words"), DATABASE_CASES)
-def test_a_database_of_two_minds_is_named(view: Callable[[], ClusterView], words: str) -> None:
+def test_database_members_that_disagree_are_reported(view: Callable[[], ClusterView], words: str) -> None:
     assert not agrees_on_one_leader(2).matches(view())
     assert words in mismatch(agrees_on_one_leader(2), view())
 
@@ -284,13 +286,13 @@ CACHE_CASES: list[tuple[Callable[[], CacheView], str]] = [
 ]
 
 
-def test_a_cache_of_one_mind_is_accepted() -> None:
+def test_cache_members_that_agree_are_accepted() -> None:
     assert agrees_on_one_master(2, 3).matches(CACHE), mismatch(agrees_on_one_master(2, 3), CACHE)
     assert CACHE.master is not None
 
 
 @pytest.mark.parametrize(("view", "words"), CACHE_CASES)
-def test_a_cache_of_two_minds_is_named(view: Callable[[], CacheView], words: str) -> None:
+def test_cache_members_that_disagree_are_reported(view: Callable[[], CacheView], words: str) -> None:
     assert not agrees_on_one_master(2, 3).matches(view())
     assert words in mismatch(agrees_on_one_master(2, 3), view())
 
@@ -302,7 +304,7 @@ def test_a_lease_that_is_too_long_is_named() -> None:
     assert failover_settings({"ttl": 20, "loop_wait": 2}, Clients()).blame(30) == []
 
 
-def test_a_lease_below_the_smallest_works_as_the_smallest() -> None:
+def test_a_lease_below_the_minimum_counts_as_the_minimum() -> None:
     assert failover_settings({"ttl": 15, "loop_wait": 2}, Clients()).lease == 20
 
 

@@ -1,4 +1,4 @@
-"""Hanging instances, maintenance and releases: each way of breaking the promise is named."""
+"""Hung pods, evictions and releases: each way of breaking the promise is reported."""
 
 from __future__ import annotations
 
@@ -31,18 +31,18 @@ def hung(last_in: float, first_out: float) -> hung_instance.Hanging:
     return hung_instance.Hanging(nothing, POD, nothing, 100.0, 101.0, last_in, first_out)
 
 
-def test_an_instance_that_was_out_in_time_is_accepted() -> None:
-    hung_instance._judge_out(hung(106.0, 107.0), 8, "late")
+def test_a_hung_pod_that_left_the_endpoints_in_time_is_accepted() -> None:
+    hung_instance._assert_removal_time(hung(106.0, 107.0), 8, "late")
 
 
-def test_one_that_was_in_service_for_too_long_is_named() -> None:
+def test_a_hung_pod_that_stayed_in_service_too_long_is_reported() -> None:
     with raises_explained(Broken, headline=r"at least 9\.0 s"):
-        hung_instance._judge_out(hung(110.0, 110.2), 8, "late")
+        hung_instance._assert_removal_time(hung(110.0, 110.2), 8, "late")
     with raises_explained(Unknown, headline="too close.* 8 s"):
-        hung_instance._judge_out(hung(107.0, 109.0), 8, "late")
+        hung_instance._assert_removal_time(hung(107.0, 109.0), 8, "late")
 
 
-def test_every_other_instance_must_have_served() -> None:
+def test_every_other_pod_must_have_served() -> None:
     assert hung_instance.all_served().matches(hung_instance.Others({"django-2": SERVED}))
     bad = hung_instance.Others({"django-2": replace(SERVED, failed=2, errors={"time is over": 2})})
     assert mismatch(hung_instance.all_served(), bad) == "django-2: 2 of 200 requests failed: 2 x time is over"
@@ -57,7 +57,7 @@ PARTS = ("application", "front", "database")
 ASKED = [replacement.Evictions(part, "a", "b", "", "the budget needs it", 1) for part in PARTS]
 
 
-def test_one_of_each_part_is_accepted() -> None:
+def test_one_eviction_per_workload_is_accepted() -> None:
     assert replacement.one_at_a_time().matches(replacement.Maintenance(ASKED, PARTS))
 
 
@@ -72,12 +72,12 @@ def test_one_of_each_part_is_accepted() -> None:
         ({"first_refused": "needs 2"}, "application: the first eviction was refused: needs 2"),
     ],
 )
-def test_a_part_that_gives_too_much_or_too_little_is_named(change: dict[str, Any], words: str) -> None:
+def test_too_many_or_too_few_evictions_are_reported(change: dict[str, Any], words: str) -> None:
     seen = replacement.Maintenance([replace(ASKED[0], **change), *ASKED[1:]], PARTS)
     assert words in mismatch(replacement.one_at_a_time(), seen)
 
 
-def test_a_part_that_was_not_asked_is_unknown() -> None:
+def test_an_untested_workload_is_inconclusive() -> None:
     with raises_explained(Unknown, headline="database"):
         replacement.one_at_a_time().matches(replacement.Maintenance(ASKED[:-1], PARTS))
 
@@ -90,8 +90,8 @@ BODY = {"spec": {"replicas": 2}, "status": {"conditions": [{"type": "Progressing
 ROLLOUT = rollout.Rollout(BODY, [POD, OTHER], frozenset({POD.ip, OTHER.ip}))
 
 
-def test_old_instances_in_service_are_enough() -> None:
-    assert rollout._not_serving(STORY, ROLLOUT) == []
+def test_old_pods_in_service_are_enough() -> None:
+    assert rollout._old_pod_problems(STORY, ROLLOUT) == []
     assert ROLLOUT.reason == "ReplicaSetUpdated"
 
 
@@ -106,14 +106,14 @@ def test_old_instances_in_service_are_enough() -> None:
         replace(ROLLOUT, serving=frozenset({POD.ip})),
     ],
 )
-def test_an_old_instance_that_does_not_serve_is_named(seen: rollout.Rollout) -> None:
-    assert rollout._not_serving(STORY, seen) == ["1 of 2 old pods serve (django-2 do not)"]
+def test_an_old_pod_that_does_not_serve_is_reported(seen: rollout.Rollout) -> None:
+    assert rollout._old_pod_problems(STORY, seen) == ["1 of 2 old pods serve (django-2 do not)"]
 
 
-def test_the_cause_of_a_replacement_that_cannot_start_is_told() -> None:
+def test_a_replacement_that_cannot_start_is_reported_with_its_cause() -> None:
     trouble = "cannot start: key app-password missing in Secret postgres-secrets"
     seen = replace(ROLLOUT, pods=[POD, replace(OTHER, uid="new", trouble=trouble)])
-    assert rollout._troubles(STORY, seen) == [f"replacement pod {trouble}"]
+    assert rollout._new_pod_problems(STORY, seen) == [f"replacement pod {trouble}"]
 
 
 def test_every_instance_must_report_the_version() -> None:

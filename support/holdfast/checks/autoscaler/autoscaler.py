@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 from typing import ClassVar
 
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -25,13 +26,13 @@ _CONDITIONS = ("AbleToScale", "ScalingActive")
 
 
 def quantity(text: str) -> float:
-    """The number behind a quantity such as "150m" or "280Mi"."""
+    """Parse a Kubernetes quantity such as "150m" or "280Mi"."""
     return float(usage.quantity(text))
 
 
 @dataclass(frozen=True, slots=True)
 class PodMetrics:
-    """Usage of the application's pods from the metrics API; `error` when that fails."""
+    """The CPU and memory usage of the application's pods, or the error that the metrics API returned."""
 
     use: Mapping[str, float] = field(default_factory=dict)  # cores and bytes of all pods together
     ages: Mapping[str, float] = field(default_factory=dict)  # seconds, by pod
@@ -40,7 +41,7 @@ class PodMetrics:
 
 @dataclass(frozen=True, slots=True)
 class AutoscalerView:
-    """The HPA at one moment."""
+    """A snapshot of the HorizontalPodAutoscaler's spec and status, with the pod metrics that it acts on."""
 
     exists: bool
     steers: str = ""  # kind and name
@@ -56,15 +57,15 @@ class AutoscalerView:
     instances: Sequence[str] = ()  # ready ones
 
     def __str__(self) -> str:
-        seen = ", ".join(f"{NAMES.get(name, name)} {value}" for name, value in self.sees.items()) or "nothing"
-        return f"sees {seen}; holds {self.minimum} to {self.maximum}; wants {self.desired}"
+        metrics = ", ".join(f"{NAMES.get(name, name)} {value}" for name, value in self.sees.items()) or "none"
+        return f"current metrics: {metrics}; {self.minimum} to {self.maximum} replicas allowed; {self.desired} desired"
 
 
 @dataclass(frozen=True, slots=True)
 class HpaRules(Inspection):
     """The HPA's spec, compared with the profile."""
 
-    mismatch_headline: ClassVar[str] = "The application does not grow by the agreed rules"
+    mismatch_headline: ClassVar[str] = "The application's autoscaling rules differ from the profile"
     view: AutoscalerView
     profile: Profile
 
@@ -73,32 +74,33 @@ class HpaRules(Inspection):
         return f"{self.view.minimum} to {self.view.maximum} replicas, scaled by {targets or 'nothing'}"
 
     def differences(self) -> Sequence[str]:
-        part = self.profile.entry(growing(self.profile))
-        return matches_profile(self.profile.autoscaler, f"{part.kind} {part.name}").complaints(self.view)
+        """Return a message for each setting of the HPA that differs from the profile."""
+        entry = self.profile.entry(growing(self.profile))
+        return matches_profile(self.profile.autoscaler, f"{entry.kind} {entry.name}").complaints(self.view)
 
 
 def growing(profile: Profile) -> str:
-    """The name of the autoscaled workload. ValueError when the profile names no HPA."""
-    agreed = profile.autoscaler
-    return next(name for name, entry in profile.entries.items() if entry.autoscaler is agreed)
+    """Return the name of the autoscaled workload. Raise ValueError if the profile names no HPA."""
+    expected = profile.autoscaler
+    return next(name for name, entry in profile.entries.items() if entry.autoscaler is expected)
 
 
 def read_pod_metrics(system: Installation) -> PodMetrics:
-    """Usage of the application's pods, with the age of each sample."""
+    """Read the total CPU and memory usage of the autoscaled pods, and the age of each pod's metrics."""
     selector = system.profile.entry(growing(system.profile)).selector
     try:
-        found = system.cluster.list("podmetrics", system.namespace, selector)
+        bodies = system.cluster.list("podmetrics", system.namespace, selector)
     except ApiError as error:
         return PodMetrics(error=str(error))
     now = system.cluster.now()
-    pods = [usage.pod_usage_of(body, now) for body in found]
-    used = [pair for one in pods for pair in one.containers.values()]
+    pods = [usage.pod_usage_of(body, now) for body in bodies]
+    used = list(chain.from_iterable(pod.containers.values() for pod in pods))
     use = {CPU: float(sum(cores for cores, _ in used)), MEMORY: float(sum(memory for _, memory in used))}
-    return PodMetrics(use if found else {}, {one.pod: one.age for one in pods})
+    return PodMetrics(use if bodies else {}, {pod.pod: pod.age for pod in pods})
 
 
 def read_autoscaler(system: Installation) -> AutoscalerView:
-    """The HPA and the pod metrics that it acts on."""
+    """Read the HPA and the pod metrics that it acts on."""
     body = find(system.cluster, "horizontalpodautoscalers", system.profile.autoscaler.name, system.namespace)
     if not body:
         return AutoscalerView(exists=False)
@@ -107,136 +109,158 @@ def read_autoscaler(system: Installation) -> AutoscalerView:
 
 
 def read_rules(system: Installation) -> HpaRules:
-    """The HPA's current targets and replica bounds."""
+    """Read the HPA's targets and replica bounds, for comparison with the profile."""
     return HpaRules(read_autoscaler(system), system.profile)
 
 
-def view_of(body: Json, figures: PodMetrics, instances: Sequence[str]) -> AutoscalerView:
+def view_of(body: Json, metrics: PodMetrics, ready_pods: Sequence[str]) -> AutoscalerView:
+    """Build a snapshot from an HPA's manifest, the pod metrics and the names of the ready pods."""
     spec, status = body["spec"], body.get("status", {})
     return AutoscalerView(
         exists=True,
         steers=f"{spec['scaleTargetRef']['kind']} {spec['scaleTargetRef']['name']}",
-        minimum=int(spec.get("minReplicas", 1)),  # as Kubernetes has it when nothing is set
+        minimum=int(spec.get("minReplicas", 1)),  # Kubernetes' default
         maximum=int(spec["maxReplicas"]),
-        targets=dict(_values(spec.get("metrics", []), "target")),
-        further=_further(spec.get("metrics", [])),
-        barred=[way for way, rules in (spec.get("behavior") or {}).items() if rules.get("selectPolicy") == "Disabled"],
-        sees=dict(_values(status.get("currentMetrics") or [], "current")),
-        conditions={name: why for name in _CONDITIONS if (why := _why(condition_of(body, name)))},
+        targets=dict(_metric_values(spec.get("metrics", []), "target")),
+        further=_extra_metrics(spec.get("metrics", [])),
+        barred=[
+            direction
+            for direction, rules in (spec.get("behavior") or {}).items()
+            if rules.get("selectPolicy") == "Disabled"
+        ],
+        sees=dict(_metric_values(status.get("currentMetrics") or [], "current")),
+        conditions={name: problem for name in _CONDITIONS if (problem := _condition_problem(condition_of(body, name)))},
         desired=int(status.get("desiredReplicas", 0)),
-        figures=figures,
-        instances=instances,
+        figures=metrics,
+        instances=ready_pods,
     )
 
 
-def _values(metrics: Sequence[Json], side: str) -> list[tuple[str, str]]:
-    """By resource: averageUtilization if present, else averageValue."""
-    found = []
+def _metric_values(metrics: Sequence[Json], key: str) -> list[tuple[str, str]]:
+    """Return (resource, value) for each resource metric of an HPA. `key` is "target" or "current".
+
+    The value is averageUtilization if that is present, and otherwise averageValue.
+    """
+    pairs = []
     for metric in metrics:
         resource = metric.get("resource") or {}
-        told = resource.get(side, {})
-        if told.get("averageUtilization") is not None:
-            found.append((str(resource["name"]), f"{told['averageUtilization']} %"))
-        elif told.get("averageValue") is not None:
-            found.append((str(resource["name"]), str(told["averageValue"])))
-    return found
+        value = resource.get(key, {})
+        if value.get("averageUtilization") is not None:
+            pairs.append((str(resource["name"]), f"{value['averageUtilization']} %"))
+        elif value.get("averageValue") is not None:
+            pairs.append((str(resource["name"]), str(value["averageValue"])))
+    return pairs
 
 
-def _further(metrics: Sequence[Json]) -> list[str]:
-    """Metrics other than CPU and memory, and duplicates of those."""
+def _extra_metrics(metrics: Sequence[Json]) -> list[str]:
+    """Return the names of an HPA's metrics other than the first for CPU and the first for memory."""
     names = [str((metric.get("resource") or {}).get("name") or metric.get("type")) for metric in metrics]
-    return [name for place, name in enumerate(names) if name not in NAMES or name in names[:place]]
+    return [name for index, name in enumerate(names) if name not in NAMES or name in names[:index]]
 
 
-def _why(condition: Json) -> str:
+def _condition_problem(condition: Json) -> str:
+    """Return the reason and message of a status condition, or "" if its status is True."""
     if condition.get("status") == "True":
         return ""
-    return f"{condition.get('reason', 'not told')}: {condition.get('message', '')}"
+    return f"{condition.get('reason', 'no reason given')}: {condition.get('message', '')}"
 
 
 def sees_fresh_metrics(limit: float) -> ComplaintMatcher[AutoscalerView]:
+    """Match if the HPA is active, and every ready pod has CPU and memory metrics at most `limit` seconds old."""
+
     def complaints(view: AutoscalerView) -> list[str]:
         if not view.exists:
             return ["there is no HPA"]
-        found = [f"{NO_METRICS} ({view.figures.error})"] if view.figures.error else []
-        found += [f"the HPA is not {name}: {why}" for name, why in view.conditions.items()]
-        found += [f"the HPA sees no {word} use" for name, word in NAMES.items() if name not in view.sees]
+        problems = [f"{NO_METRICS} ({view.figures.error})"] if view.figures.error else []
+        problems += [f"the HPA is not {name}: {reason}" for name, reason in view.conditions.items()]
+        problems += [f"the HPA sees no {title} use" for name, title in NAMES.items() if name not in view.sees]
         if view.figures.error:
-            return found
+            return problems
         if not view.instances:
-            return [*found, "no pod is ready to have metrics"]
-        found += [f"there are no metrics of {name}" for name in view.instances if name not in view.figures.ages]
+            return [*problems, "no pod is ready, so there are no metrics"]
+        problems += [f"there are no metrics of {name}" for name in view.instances if name not in view.figures.ages]
         old = {name: age for name, age in view.figures.ages.items() if age > limit}
-        return found + [f"the metrics of {name} are {age:.0f} s old" for name, age in old.items()]
+        return problems + [f"the metrics of {name} are {age:.0f} s old" for name, age in old.items()]
 
     return without_complaints(f"CPU and memory metrics, none older than {limit:g} s", complaints)
 
 
 def demand_known_use(world: World, limit: float) -> None:
-    """Raises Broken unless every pod has fresh metrics; a new pod's arrive after a delay.
+    """Raise Broken unless every pod has fresh metrics within `limit` seconds. A new pod's arrive after a delay.
 
-    If the scenario has read the HPA's rules, the HPA must see the metrics, too.
+    If the scenario has read the HPA's rules, the HPA must receive the metrics too.
     """
     system = world.installation
     if world.things.find(HpaRules):
         reason = "The automatic scaling does not know how busy the application is"
         world.eventually(lambda _: read_autoscaler(system), sees_fresh_metrics(limit), limit, reason)
     else:
-        reason = "Nobody knows how busy the system is"
+        reason = "The system has no current CPU and memory metrics"
         world.eventually(lambda _: usage.read(system), usage.is_known(limit), limit, reason)
 
 
-def matches_profile(agreed: Autoscaler, part: str) -> ComplaintMatcher[AutoscalerView]:
-    """Matches when the HPA targets `part` and has exactly the profile's targets and replica bounds."""
-    wanted = {CPU: f"{agreed.cpu_percent} %", MEMORY: agreed.memory_average}
+def matches_profile(expected: Autoscaler, workload: str) -> ComplaintMatcher[AutoscalerView]:
+    """Match if the HPA scales `workload`, with exactly the profile's targets and replica bounds."""
+    wanted = {CPU: f"{expected.cpu_percent} %", MEMORY: expected.memory_average}
 
     def complaints(view: AutoscalerView) -> list[str]:
         if not view.exists:
             return ["there is no HPA"]
         pairs = [
-            ("scaleTargetRef", view.steers, part),
-            ("minReplicas", view.minimum, agreed.min),
-            ("maxReplicas", view.maximum, agreed.max),
+            ("scaleTargetRef", view.steers, workload),
+            ("minReplicas", view.minimum, expected.min),
+            ("maxReplicas", view.maximum, expected.max),
         ]
-        found = [f"{name} is {seen} instead of {right}" for name, seen, right in pairs if seen != right]
-        for name, word in NAMES.items():
-            if not _same(view.targets.get(name, ""), wanted[name]):
-                found.append(f"target of {word} is {view.targets.get(name) or 'not set'} instead of {wanted[name]}")
-        found += [f"{way} is switched off (selectPolicy: Disabled)" for way in view.barred]
+        problems = [
+            f"{name} is {actual} instead of {required}" for name, actual, required in pairs if actual != required
+        ]
+        for name, title in NAMES.items():
+            if not _is_same_target(view.targets.get(name, ""), wanted[name]):
+                problems.append(f"target of {title} is {view.targets.get(name) or 'not set'} instead of {wanted[name]}")
+        problems += [f"{direction} is switched off (selectPolicy: Disabled)" for direction in view.barred]
         # The HPA follows whichever metric asks for the most replicas.
-        return found + [f"a further target of {NAMES.get(name, name)} was not agreed" for name in view.further]
+        return problems + [
+            f"an extra target for {NAMES.get(name, name)} is not in the profile" for name in view.further
+        ]
 
-    return without_complaints(f"{agreed.min} to {agreed.max} replicas, {wanted[CPU]} and {wanted[MEMORY]}", complaints)
-
-
-def _same(seen: str, wanted: str) -> bool:
-    if not seen or seen.endswith("%") or wanted.endswith("%"):
-        return seen == wanted
-    return quantity(seen) == quantity(wanted)
+    return without_complaints(
+        f"{expected.min} to {expected.max} replicas, {wanted[CPU]} and {wanted[MEMORY]}", complaints
+    )
 
 
-def needed(use: Mapping[str, float], request: float, agreed: Autoscaler, slack: float = 1.0) -> int:
-    """Replicas that the profile's targets require for this usage, within its bounds.
+def _is_same_target(actual: str, wanted: str) -> bool:
+    """Return whether two HPA targets are equal. Quantities are compared by value, so "1Gi" equals "1024Mi"."""
+    if not actual or actual.endswith("%") or wanted.endswith("%"):
+        return actual == wanted
+    return quantity(actual) == quantity(wanted)
+
+
+def needed(use: Mapping[str, float], request: float, expected: Autoscaler, slack: float = 1.0) -> int:
+    """Return how many replicas the profile's targets require at this total usage, within its replica bounds.
 
     `request` is one pod's CPU request in cores. A `slack` below 1 allows for the HPA's tolerance.
     """
-    share = {CPU: use.get(CPU, 0.0) / (request * agreed.cpu_percent / 100)}  # percent
-    if agreed.memory_average:
-        share[MEMORY] = use.get(MEMORY, 0.0) / quantity(agreed.memory_average)
-    return min(max(math.ceil(max(share.values()) * slack), agreed.min), agreed.max)
+    replicas_by_resource = {CPU: use.get(CPU, 0.0) / (request * expected.cpu_percent / 100)}  # percent
+    if expected.memory_average:
+        replicas_by_resource[MEMORY] = use.get(MEMORY, 0.0) / quantity(expected.memory_average)
+    return min(max(math.ceil(max(replicas_by_resource.values()) * slack), expected.min), expected.max)
 
 
-def must_have(use: Mapping[str, float], request: float, agreed: Autoscaler, size: int) -> int:
-    """The replicas that the HPA must set at this usage when it has set `size`: the same, or more."""
-    wanted = needed(use, request, agreed)
-    return wanted if needed(use, request, agreed, SLACK) > size else size
+def must_have(use: Mapping[str, float], request: float, expected: Autoscaler, size: int) -> int:
+    """Return the replica count that the HPA must scale up to at this usage, or `size` if that is within its
+    tolerance.
+    """
+    wanted = needed(use, request, expected)
+    return wanted if needed(use, request, expected, SLACK) > size else size
 
 
 def requested_cores(system: Installation) -> float:
-    """The CPU request of one pod in cores, as the HPA sums it: with injected and native sidecars."""
+    """Return one pod's CPU request in cores, as the HPA sums it: including injected and native sidecars."""
     name = growing(system.profile)
     pods = [body for body in system.parts.bodies(name) if "deletionTimestamp" not in body["metadata"]]
     spec = (pods[0] if pods else system.parts.objects(name)[0]["spec"]["template"])["spec"]
-    sidecars = [one for one in spec.get("initContainers", []) if one.get("restartPolicy") == "Always"]
-    asked = [one.get("resources", {}).get("requests", {}).get(CPU) for one in (spec, *spec["containers"], *sidecars)]
-    return quantity(asked[0]) if asked[0] else sum(quantity(text or "0") for text in asked)
+    if pod_level_request := spec.get("resources", {}).get("requests", {}).get(CPU):
+        return quantity(pod_level_request)
+    sidecars = [container for container in spec.get("initContainers", []) if container.get("restartPolicy") == "Always"]
+    requests = [container.get("resources", {}).get("requests", {}) for container in (*spec["containers"], *sidecars)]
+    return sum(quantity(request.get(CPU) or "0") for request in requests)

@@ -12,31 +12,42 @@ from holdfast.verdicts.attempts import Attempt
 _LIMIT_S = 2.0  # latency limit that the chart draws
 
 
-def attach(story: LoadPeak) -> None:
-    """Attaches a chart of load, replicas and latency over time."""
-    attach_svg("Load, replicas and latency", growth_chart(chart_of(story)))
+def attach(load_peak: LoadPeak) -> None:
+    """Attach a chart of load, replicas and latency over time to the report."""
+    attach_svg("Load, replicas and latency", growth_chart(chart_of(load_peak)))
 
 
-def chart_of(story: LoadPeak) -> GrowthChart:
-    run, zero = story.traffic.run, story.began
-    customers = [_point(one, run.to_suite_time(0.0) - zero) for one in story.traffic.attempts(story.traffic.leading)]
+def chart_of(load_peak: LoadPeak) -> GrowthChart:
+    """Build the chart of requests and replica counts, with times counted from the start of the load peak."""
+    run, start = load_peak.traffic.run, load_peak.began
+    customers = [
+        _chart_point(attempt, run.to_suite_time(0.0) - start)
+        for attempt in load_peak.traffic.attempts(load_peak.traffic.leading)
+    ]
     # The load generator reports the cluster's wall-clock time; the clocks differ only by an offset.
-    wall = SYSTEM_CLOCK.now() - story.system.cluster.now().timestamp()
-    load = [_point(one, wall - zero) for one in (story.result.attempts if story.result else ())]
-    agreed = story.system.profile.autoscaler
-    sizes = [SizePoint(one.at - zero, one.desired, len(one.ready), one.need or None) for one in story.samples]
-    marks = {story.reached - zero: "smallest size again"} if story.reached else {}
+    clock_offset = SYSTEM_CLOCK.now() - load_peak.system.cluster.now().timestamp()
+    load = [
+        _chart_point(attempt, clock_offset - start)
+        for attempt in (load_peak.result.attempts if load_peak.result else ())
+    ]
+    bounds = load_peak.system.profile.autoscaler
+    sizes = [
+        SizePoint(sample.at - start, sample.desired, len(sample.ready), sample.need or None)
+        for sample in load_peak.samples
+    ]
+    marks = {load_peak.reached - start: "back at minReplicas"} if load_peak.reached else {}
     return GrowthChart(
-        title=f"A rush of customers: {len(story.before)} instances, then {story.peak}",
-        demand=[ChartSeries("customers at their pace", customers), ChartSeries("the load peak", load)],
+        title=f"A load spike: {len(load_peak.before)} replicas, then {load_peak.peak}",
+        demand=[ChartSeries("steady traffic", customers), ChartSeries("the load peak", load)],
         sizes=sizes,
-        smallest=agreed.min,
-        largest=agreed.max,
-        rush_until=max(story.ended - zero, 0.0),
+        smallest=bounds.min,
+        largest=bounds.max,
+        rush_until=max(load_peak.ended - start, 0.0),
         limit=_LIMIT_S,
         marks=marks,
     )
 
 
-def _point(attempt: Attempt, shift: float) -> ChartPoint:
+def _chart_point(attempt: Attempt, shift: float) -> ChartPoint:
+    """Convert a request to a point with its outcome and latency, `shift` seconds after its scheduled start."""
     return ChartPoint(attempt.planned + shift, OK if attempt.ok else FAIL, attempt.end - attempt.planned)

@@ -17,7 +17,7 @@ _PERCENTILE = 0.95
 
 @dataclass(frozen=True, slots=True)
 class FailedRequest:
-    """One request that was not answered well, and the pods that may have caused it."""
+    """A failed request, and the pods that may have caused its failure."""
 
     at: float  # seconds from the beginning of the load peak
     error: str
@@ -42,53 +42,63 @@ class Latency:
 
 
 def read_latency(world: World) -> Latency:
-    """Stops the traffic and evaluates it from the start of the load peak.
+    """Stop the traffic, and return its latency and failures since the start of the load peak.
 
-    Raises Unknown when there were too few or the observer did not keep its own pace.
+    Raise Unknown if there was no load peak, or if the observer fell behind its schedule.
     """
-    story = world.things.get(LoadPeak)
-    if story.injection is None:
+    load_peak = world.things.get(LoadPeak)
+    if load_peak.injection is None:
         raise Unknown("there was no load peak")
-    journal = story.traffic.stop()
-    since = journal.marks[story.injection.before]
-    attempts = [one for one in journal.attempts(story.traffic.leading) if one.planned >= since]
-    watch = unwatched(journal.attempts(story.traffic.leading), 1 / journal.planned_rates[story.traffic.leading])
-    if journal.interrupted or watch.too_much:
-        raise Unknown(f"the observer itself was late or interrupted ({watch}; {journal.end_reason})")
-    seen = latency_of(attempts, story.samples, story.began, story.traffic.run.to_suite_time)
-    rows = [(f"{one.at:.1f} s", one.error, one.suspects) for one in seen.failures]
+    journal = load_peak.traffic.stop()
+    since = journal.marks[load_peak.injection.before]
+    attempts = [attempt for attempt in journal.attempts(load_peak.traffic.leading) if attempt.planned >= since]
+    pauses = unwatched(
+        journal.attempts(load_peak.traffic.leading), 1 / journal.planned_rates[load_peak.traffic.leading]
+    )
+    if journal.interrupted or pauses.too_much:
+        raise Unknown(f"the observer itself was late or interrupted ({pauses}; {journal.end_reason})")
+    latency = latency_of(attempts, load_peak.samples, load_peak.began, load_peak.traffic.run.to_suite_time)
+    rows = [(f"{failure.at:.1f} s", failure.error, failure.suspects) for failure in latency.failures]
     attach_table("Failed requests", ["when", "error", "pods"], rows)
-    pace = f"{journal.rates[story.traffic.leading]:g} requests a second, timed from their planned start"
-    attach_figures([("requests failed", f"{len(rows)} of {seen.requests}", pace), ("95 %", f"{seen.p95:.2f} s", pace)])
-    return seen
+    pace = f"{journal.rates[load_peak.traffic.leading]:g} requests a second, timed from their planned start"
+    attach_figures(
+        [("requests failed", f"{len(rows)} of {latency.requests}", pace), ("95 %", f"{latency.p95:.2f} s", pace)]
+    )
+    return latency
 
 
 def latency_of(
-    attempts: Sequence[Attempt], samples: Sequence[ScalingSample], began: float, to_suite: Callable[[float], float]
+    attempts: Sequence[Attempt], samples: Sequence[ScalingSample], began: float, to_local_time: Callable[[float], float]
 ) -> Latency:
-    """Evaluates the attempts, relating each failure to the samples around it. `began` is on the suite's clock."""
-    lengths = sorted(one.end - one.planned for one in attempts if one.ok)
-    failures = [
-        FailedRequest(
-            to_suite(one.planned) - began, one.error or one.outcome, _suspects(one, samples, to_suite(one.end))
-        )
-        for one in attempts
-        if not one.ok
-    ]
-    p95 = lengths[min(len(lengths) - 1, int(len(lengths) * _PERCENTILE))] if lengths else float("inf")
-    absent = sorted({name for one in samples for name in one.absent})
-    return Latency(len(attempts), failures, p95, troubles(samples), absent)
+    """Compute the p95 latency of the attempts, and relate each failure to the state of the pods at that time.
+
+    `to_local_time` converts from the observer's clock to holdfast's, on which the load peak started at `began`.
+    """
+    latencies = sorted(attempt.end - attempt.planned for attempt in attempts if attempt.ok)
+    failures = []
+    for attempt in attempts:
+        if not attempt.ok:
+            offset = to_local_time(attempt.planned) - began
+            suspects = _describe_suspect_pods(attempt, samples, to_local_time(attempt.end))
+            failures.append(FailedRequest(offset, attempt.error or attempt.outcome, suspects))
+    p95 = latencies[min(len(latencies) - 1, int(len(latencies) * _PERCENTILE))] if latencies else float("inf")
+    not_listening: set[str] = set()
+    for sample in samples:
+        not_listening.update(sample.absent)
+    return Latency(len(attempts), failures, p95, troubles(samples), sorted(not_listening))
 
 
-def _suspects(attempt: Attempt, samples: Sequence[ScalingSample], at: float) -> str:
-    """The pod that answered; else those that did not answer, or that came or went, at that moment."""
+def _describe_suspect_pods(attempt: Attempt, samples: Sequence[ScalingSample], at: float) -> str:
+    """Name the pod that handled a failed request, or else the pods that hung, started or stopped at that time."""
     if attempt.instance:
         return attempt.instance
-    before = next((one for one in reversed(samples) if one.at <= at), None)
-    after = next((one for one in samples if one.at > at), None)
-    around = [one for one in (before, after) if one]
-    silent = sorted({name for one in around for name in one.silent})
-    if silent:
-        return f"silent: {', '.join(silent)}"
-    moved = sorted(set(around[0].ready) ^ set(around[-1].ready)) if around else []
-    return f"coming or going: {', '.join(moved)}" if moved else "no pod came, went or was silent"
+    before = next((sample for sample in reversed(samples) if sample.at <= at), None)
+    after = next((sample for sample in samples if sample.at > at), None)
+    nearest = [sample for sample in (before, after) if sample]
+    unresponsive: set[str] = set()
+    for sample in nearest:
+        unresponsive.update(sample.silent)
+    if unresponsive:
+        return f"not responding: {', '.join(sorted(unresponsive))}"
+    changed = sorted(set(nearest[0].ready) ^ set(nearest[-1].ready)) if nearest else []
+    return f"starting or stopping: {', '.join(changed)}" if changed else "no pod was starting, stopping or unresponsive"

@@ -33,107 +33,132 @@ from holdfast.scenario.traffic.response_times import NORMAL, answers_of
 from holdfast.scenario.traffic.watch import FULL_STRENGTH_S
 from holdfast.scenario.world import World
 
-_EVERY_S = 2.0  # between two samples: sampling takes CPU from the system under test
+_SAMPLE_INTERVAL_S = 2.0  # between two samples: sampling takes CPU from the system under test
 _LONGEST_PAUSE_S = 15.0  # without a sample: the HPA acts every 15 s, so no replica count is missed
 _PLATEAU_S = 40.0  # at the end of the peak, when load and replicas have settled: two scrapes, two HPA cycles
-_STARTING_S = 60.0  # seconds for a generator to start and to end beside the load peak itself
+_GENERATOR_OVERHEAD_S = 60.0  # seconds for a generator to start and to end beside the load peak itself
 _SCALE_UP_S = 50.0  # from the last step until a new pod serves: metrics 25, HPA 15, start 10
-_HOLDS_S = 30.0  # for which minReplicas must hold: two HPA cycles
+_FLAP_WATCH_S = 30.0  # for which minReplicas must hold: two HPA cycles
 _LAG_MARGIN_S = 6.0  # beyond the metrics lag, after which every sample in use reflects the current rate
 
 
 def prepare(world: World) -> None:
-    """Installs the load generator, and waits until the application is idle at minReplicas.
+    """Install the load generator, and wait until the application is idle at minReplicas.
 
-    Raises Broken when it does not scale down by itself.
+    Raise Broken if it does not scale down by itself.
     """
-    system, smallest = world.installation, world.installation.profile.autoscaler.min
+    system, min_replicas = world.installation, world.installation.profile.autoscaler.min
     _ = system.observer  # on a new cluster this creates holdfast's namespace, which the generator needs
     world.things.put(load_generator.provide(system.cluster, system.profile.observer, Steps()))
     sampler = Sampler(system, requested_cores(system))
-    matcher = is_of_size(smallest)
-    reason = "The application does not have its smallest size before the rush"
+    matcher = is_of_size(min_replicas)
+    reason = "The application is not at its minimum number of replicas before the load spike"
     world.eventually(lambda _: sampler.look(), matcher, FULL_STRENGTH_S, reason)
     # Stale metrics, such as those of starting pods, must not trigger a scale-up during the peak.
-    late = read_settings(system).metrics_lag
-    _sample(world, sampler, lambda _: is_calm(sampler.samples, late), FULL_STRENGTH_S, "The pod metrics do not settle")
+    metrics_lag = read_settings(system).metrics_lag
+    _sample_until(
+        world,
+        sampler,
+        lambda _: is_calm(sampler.samples, metrics_lag),
+        FULL_STRENGTH_S,
+        "The pod metrics do not settle",
+    )
 
 
 def is_of_size(size: int) -> ComplaintMatcher[ScalingSample]:
-    def complaints(seen: ScalingSample) -> list[str]:
-        if (seen.desired, len(seen.living), len(seen.ready)) == (size, size, size):
+    """Match if exactly `size` replicas are desired, running and ready."""
+
+    def complaints(sample: ScalingSample) -> list[str]:
+        if (sample.desired, len(sample.living), len(sample.ready)) == (size, size, size):
             return []
-        if seen.desired < size:
-            return [f"only {seen.desired} replicas are desired, the agreed minimum is {size}"]
-        counts = f"{seen.desired} are desired, {len(seen.living)} alive, {len(seen.ready)} ready"
+        if sample.desired < size:
+            return [f"only {sample.desired} replicas are desired, the profile's minimum is {size}"]
+        counts = f"{sample.desired} are desired, {len(sample.living)} alive, {len(sample.ready)} ready"
         # Without metrics the HPA does not scale down, so that cause is listed first.
-        return [*seen.trouble, f"the extra replicas were not removed: {counts}, the agreed minimum is {size}"]
+        return [*sample.trouble, f"the extra replicas were not removed: {counts}, the profile's minimum is {size}"]
 
     return without_complaints(f"{size} replicas, all ready", complaints)
 
 
 def begin_peak(world: World, seconds: float) -> LoadPeak:
-    """Applies load for `seconds` while sampling the replicas; returns when the load has ended."""
+    """Apply load for `seconds` while sampling the replicas, and return the record when the load has ended."""
     system, traffic = world.installation, world.traffic
     traffic.warm_up(world.suite.limits.warm_up)
-    traffic.run.keep_rate()  # the rush is the load, and this traffic only watches it
+    traffic.run.keep_rate()  # the generator makes the load; this traffic only measures its effect
     request = requested_cores(system)
     sampler = Sampler(system, request)
-    story = LoadPeak(system, traffic, read_settings(system), request, sampler, frozenset(sampler.look().living))
-    world.clean_ups.add("draw the load peak", lambda: growth_picture.attach(story))
-    ready = injector(world)  # before the clock starts: it waits for a steady state
-    story.began = SYSTEM_CLOCK.now()
-    _add_load(world, story, first_rate(system.profile.autoscaler), seconds)
-    _rise(world, story, seconds)
-    left = story.began + seconds + _STARTING_S - SYSTEM_CLOCK.now()
-    _sample(world, sampler, lambda _: all(one.over() for one in story.loads), left, "The load does not end")
-    story.ended = SYSTEM_CLOCK.now()
-    story.result = together([one.read() for one in story.loads])
-    answers_of("customers in a rush", NORMAL, story.result.attempts).attach()
-    ready.end_all()
-    return story
+    load_peak = LoadPeak(system, traffic, read_settings(system), request, sampler, frozenset(sampler.look().living))
+    world.clean_ups.add("draw the load peak", lambda: growth_picture.attach(load_peak))
+    fault_injector = injector(world)  # before the clock starts: it waits for a steady state
+    load_peak.began = SYSTEM_CLOCK.now()
+    _add_load(world, load_peak, first_rate(system.profile.autoscaler), seconds)
+    _raise_load_in_steps(world, load_peak, seconds)
+    remaining_s = load_peak.began + seconds + _GENERATOR_OVERHEAD_S - SYSTEM_CLOCK.now()
+    _sample_until(
+        world,
+        sampler,
+        lambda _: all(load.over() for load in load_peak.loads),
+        remaining_s,
+        "The load generator did not finish in time",
+    )
+    load_peak.ended = SYSTEM_CLOCK.now()
+    load_peak.result = together([load.read() for load in load_peak.loads])
+    answers_of("customers in a rush", NORMAL, load_peak.result.attempts).attach()
+    fault_injector.end_all()
+    return load_peak
 
 
-def _rise(world: World, story: LoadPeak, seconds: float) -> None:
-    """Raises the load step by step, waiting for each step's metrics, until one more replica is due or most fail."""
-    latest = story.began + seconds - _PLATEAU_S - _SCALE_UP_S
-    wait = _LAG_MARGIN_S + story.settings.metrics_lag
-    agreed = story.system.profile.autoscaler
-    while not asked_for(story.samples, agreed) and (told := SYSTEM_CLOCK.now() + wait) <= latest:
-        _sample(world, story.sampler, partial(_is_told, story, told), wait + _LONGEST_PAUSE_S, "No pod metrics arrived")
-        if is_failing(story.traffic, story.samples[-1].at):
+def _raise_load_in_steps(world: World, load_peak: LoadPeak, seconds: float) -> None:
+    """Raise the load in steps until the HPA should add a replica, or until most requests fail.
+
+    Each step waits for the metrics of the previous one.
+    """
+    latest = load_peak.began + seconds - _PLATEAU_S - _SCALE_UP_S
+    wait = _LAG_MARGIN_S + load_peak.settings.metrics_lag
+    bounds = load_peak.system.profile.autoscaler
+    while not asked_for(load_peak.samples, bounds) and (metrics_due := SYSTEM_CLOCK.now() + wait) <= latest:
+        _sample_until(
+            world,
+            load_peak.sampler,
+            partial(_has_metrics_or_scaled_up, load_peak, metrics_due),
+            wait + _LONGEST_PAUSE_S,
+            "No pod metrics arrived",
+        )
+        if is_failing(load_peak.traffic, load_peak.samples[-1].at):
             return
-        rate = sum(load.plan.rate for load in story.loads)
-        if more := missing(story.samples, story.traffic, rate, story.request, agreed):
-            _add_load(world, story, more, story.began + seconds - SYSTEM_CLOCK.now())
+        rate = sum(load.plan.rate for load in load_peak.loads)
+        if extra_rate := missing(load_peak.samples, load_peak.traffic, rate, load_peak.request, bounds):
+            _add_load(world, load_peak, extra_rate, load_peak.began + seconds - SYSTEM_CLOCK.now())
 
 
-def _is_told(story: LoadPeak, since: float, last: ScalingSample) -> bool:
-    """Whether metrics of the present rate are there, or no longer needed."""
-    return last.at >= since or last.desired > story.system.profile.autoscaler.min
+def _has_metrics_or_scaled_up(load_peak: LoadPeak, since: float, last: ScalingSample) -> bool:
+    """Return whether the sample is late enough to reflect the current load, or the HPA has already scaled up."""
+    return last.at >= since or last.desired > load_peak.system.profile.autoscaler.min
 
 
-def _add_load(world: World, story: LoadPeak, rate: int, seconds: float) -> None:
-    """Starts another load generator that ends together with the earlier ones."""
-    url, headers = story.traffic.request()
+def _add_load(world: World, load_peak: LoadPeak, rate: int, seconds: float) -> None:
+    """Start another load generator that ends together with the earlier ones."""
+    url, headers = load_peak.traffic.request()
     plan = LoadPlan(url, rate, round(seconds), headers)
-    load = LoadRun(story.system.cluster, plan, world.things.get(Generator), story.system.run)
-    injection = injector(world).inject(Rush(story.system.namespace, load), [story.traffic.run], [])
-    story.loads.append(load)
-    story.injection = story.injection or injection
+    load = LoadRun(load_peak.system.cluster, plan, world.things.get(Generator), load_peak.system.run)
+    injection = injector(world).inject(Rush(load_peak.system.namespace, load), [load_peak.traffic.run], [])
+    load_peak.loads.append(load)
+    load_peak.injection = load_peak.injection or injection
 
 
-def _sample(
-    world: World, sampler: Sampler, enough: Callable[[ScalingSample], bool], within: float, reason: str
+def _sample_until(
+    world: World, sampler: Sampler, is_done: Callable[[ScalingSample], bool], within: float, reason: str
 ) -> ScalingSample:
-    """Samples until `enough` holds. Raises Unknown on timeout."""
-    over: ComplaintMatcher[ScalingSample] = without_complaints("the end", lambda one: [] if enough(one) else [str(one)])
+    """Sample the replicas until `is_done` accepts a sample, and return it. Raise Unknown after `within` seconds."""
+    matcher: ComplaintMatcher[ScalingSample] = without_complaints(
+        "the end of the sampling period", lambda sample: [] if is_done(sample) else [str(sample)]
+    )
     try:
         return world.eventually(
-            lambda _: sampler.look(), over, within, reason, pause=steadily(_EVERY_S), must_take_it=True
+            lambda _: sampler.look(), matcher, within, reason, pause=steadily(_SAMPLE_INTERVAL_S), must_take_it=True
         )
-    except AssertionError as late:
-        raise Unknown(str(late)) from late
+    except AssertionError as timeout:
+        raise Unknown(str(timeout)) from timeout
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,135 +167,158 @@ class Growth:
 
     story: LoadPeak
     due: int  # replicas that usage and target required at the end of the peak; 0 without metrics
-    grown_after: float | None  # seconds from the demand for them until so many were ready; None when they never were
+    grown_after: float | None  # seconds from when they were required until they were ready; None if they never were
     idle: list[str]  # new pods that were ready and served no request
     forbidden: list[str] = field(default_factory=list)  # why the ResourceQuota would not admit maxReplicas
 
     def __str__(self) -> str:
         when = "never" if self.grown_after is None else f"after {self.grown_after:.0f} s"
-        return f"{self.story.peak} desired at most, {self.due} due, ready {when}"
+        return f"at most {self.story.peak} replicas desired, {self.due} required, ready {when}"
 
 
 def growth(world: World) -> Growth:
-    """Evaluates the load peak and attaches its measurements."""
-    story = world.things.get(LoadPeak)
-    due = _due(story)
-    size = max(due, story.peak)
-    full = next((one for one in story.during if due and len(one.ready) >= size), None)
-    after = _waited(story, size, full.at) if full else None
-    room = forbids_pods(read_quota(story.system), story.system.profile.autoscaler.max - len(story.samples[-1].living))
-    seen = Growth(story, due, after, _idle(story), room)
-    _attach_growth(seen)
-    return seen
+    """Evaluate how the application scaled up during the load peak, and attach the measurements to the report."""
+    load_peak = world.things.get(LoadPeak)
+    required = _replicas_required_by_peak(load_peak)
+    size = max(required, load_peak.peak)
+    first_complete = next((sample for sample in load_peak.during if required and len(sample.ready) >= size), None)
+    delay = _scale_up_delay(load_peak, size, first_complete.at) if first_complete else None
+    quota_problems = forbids_pods(
+        read_quota(load_peak.system), load_peak.system.profile.autoscaler.max - len(load_peak.samples[-1].living)
+    )
+    scale_up = Growth(load_peak, required, delay, _idle_new_pods(load_peak), quota_problems)
+    _attach_scale_up(scale_up)
+    return scale_up
 
 
-def _waited(story: LoadPeak, size: int, until: float) -> float:
-    """The longest unbroken time for which `size` replicas were required before they were ready.
+def _scale_up_delay(load_peak: LoadPeak, size: int, until: float) -> float:
+    """Return the longest continuous time in seconds for which `size` replicas were required but not yet ready.
 
     The metrics lag is added. A single high sample, such as that of a starting pod, may pass before the HPA sees it,
     so it does not start the clock.
     """
-    agreed, since, longest = story.system.profile.autoscaler, until, 0.0
-    for one in story.during:
-        asked = must_have(one.use, story.request, agreed, one.desired) if one.use else one.desired
-        since = min(since, one.at) if asked >= size else until
-        longest = max(longest, min(one.at, until) - since)
-    return min(until - story.began, longest + story.settings.metrics_lag)
+    bounds, since, longest = load_peak.system.profile.autoscaler, until, 0.0
+    for sample in load_peak.during:
+        required = must_have(sample.use, load_peak.request, bounds, sample.desired) if sample.use else sample.desired
+        since = min(since, sample.at) if required >= size else until
+        longest = max(longest, min(sample.at, until) - since)
+    return min(until - load_peak.began, longest + load_peak.settings.metrics_lag)
 
 
-def _due(story: LoadPeak) -> int:
-    """Replicas that usage and target require at the end of the peak, or required earlier if the HPA scaled up."""
-    plateau = [one.use for one in story.during if one.use and one.at > story.ended - _PLATEAU_S]
+def _replicas_required_by_peak(load_peak: LoadPeak) -> int:
+    """Return how many replicas the usage required at the end of the peak, or earlier if the HPA scaled up for it.
+
+    Return 0 if there were no metrics.
+    """
+    plateau = [sample.use for sample in load_peak.during if sample.use and sample.at > load_peak.ended - _PLATEAU_S]
     if not plateau:
         return 0
-    agreed = story.system.profile.autoscaler
-    use = {name: median(one[name] for one in plateau) for name in plateau[0]}
-    least = needed(use, story.request, agreed, SLACK)
+    bounds = load_peak.system.profile.autoscaler
+    use = {name: median(usage[name] for usage in plateau) for name in plateau[0]}
+    required_at_end = needed(use, load_peak.request, bounds, SLACK)
     # Usage may fall just below the threshold after the scale-up, if the CPUs have become faster.
     # No slack here: the HPA may act before it must, and the load stops rising as soon as it has.
-    asked = max((needed(one.use, story.request, agreed) for one in story.during if one.use), default=0)
-    return max(least, min(asked, story.peak))
+    most_required = max(
+        (needed(sample.use, load_peak.request, bounds) for sample in load_peak.during if sample.use), default=0
+    )
+    return max(required_at_end, min(most_required, load_peak.peak))
 
 
-def _idle(story: LoadPeak) -> list[str]:
-    ready = {name for one in story.during for name in one.ready} - story.before
-    if not story.system.names_instances:
-        return sorted(ready - story.sampler.answered)
-    attempts = story.result.attempts if story.result else ()
-    served = {one.instance for one in (*attempts, *story.traffic.run.attempts()) if one.ok}
+def _idle_new_pods(load_peak: LoadPeak) -> list[str]:
+    """Return the names of the pods that became ready during the load peak, but served no request."""
+    ready: set[str] = set()
+    for sample in load_peak.during:
+        ready.update(sample.ready)
+    ready -= load_peak.before
+    if not load_peak.system.names_instances:
+        return sorted(ready - load_peak.sampler.answered)
+    attempts = load_peak.result.attempts if load_peak.result else ()
+    served = {attempt.instance for attempt in (*attempts, *load_peak.traffic.run.attempts()) if attempt.ok}
     return sorted(ready - served)
 
 
 def has_grown_within(limit: float) -> ComplaintMatcher[Growth]:
-    """Matches when the required replicas were ready in time and served, and maxReplicas was never exceeded.
+    """Match if the required replicas were ready and serving within `limit` seconds, without exceeding maxReplicas.
 
-    Raises Unknown when the load was not the one that was planned, or asked for no growth.
+    Raise Unknown if the load was not as planned, or too low to require a scale-up.
     """
 
-    def complaints(seen: Growth) -> list[str]:
-        story, agreed = seen.story, seen.story.system.profile.autoscaler
-        verdict = _demand_evidence(story)
-        found = [verdict] if verdict else []
-        if story.peak > agreed.max or any(len(one.living) > agreed.max for one in story.samples):
-            largest = max([story.peak, *(len(one.living) for one in story.samples)])
-            found.append(f"there were {largest} replicas, the agreed maximum is {agreed.max}")
-        if not seen.due:
-            found.append("the replicas have not followed the load: no usage was reported at the end of the peak")
-        elif seen.due <= agreed.min:
-            raise Unknown(f"the load peak required no more than {agreed.min} replicas: {_use(story)}")
-        elif story.peak < seen.due:
-            found.append(f"{story.peak} replicas were desired, usage and target require {seen.due}: {_use(story)}")
-        elif seen.grown_after is None:
-            most = max(len(one.ready) for one in story.during)
-            found.append(f"only {most} of {max(seen.due, story.peak)} replicas became ready during the load peak")
-        elif seen.grown_after > limit:
-            found.append(f"{seen.grown_after:.0f} s passed until {seen.due} replicas were ready")
-        found += [f"the new pod {name} was ready and served no request" for name in seen.idle]
-        found += seen.forbidden
-        missing = [] if story.settings.exists else ["there is no HPA"]
-        return [*missing, *troubles(story.during), *found] if found else []
+    def complaints(scale_up: Growth) -> list[str]:
+        load_peak, bounds = scale_up.story, scale_up.story.system.profile.autoscaler
+        load_errors = _describe_load_errors(load_peak)
+        problems = [load_errors] if load_errors else []
+        if load_peak.peak > bounds.max or any(len(sample.living) > bounds.max for sample in load_peak.samples):
+            largest = max([load_peak.peak, *(len(sample.living) for sample in load_peak.samples)])
+            problems.append(f"there were {largest} replicas, the profile's maximum is {bounds.max}")
+        if not scale_up.due:
+            problems.append("the replicas have not followed the load: no usage was reported at the end of the peak")
+        elif scale_up.due <= bounds.min:
+            raise Unknown(f"the load peak required no more than {bounds.min} replicas: {_describe_peak_cpu(load_peak)}")
+        elif load_peak.peak < scale_up.due:
+            problems.append(
+                f"{load_peak.peak} replicas were desired, usage and target require {scale_up.due}: "
+                f"{_describe_peak_cpu(load_peak)}"
+            )
+        elif scale_up.grown_after is None:
+            most = max(len(sample.ready) for sample in load_peak.during)
+            problems.append(
+                f"only {most} of {max(scale_up.due, load_peak.peak)} replicas became ready during the load peak"
+            )
+        elif scale_up.grown_after > limit:
+            problems.append(f"{scale_up.grown_after:.0f} s passed until {scale_up.due} replicas were ready")
+        problems += [f"the new pod {name} was ready and served no request" for name in scale_up.idle]
+        problems += scale_up.forbidden
+        no_hpa = [] if load_peak.settings.exists else ["there is no HPA"]
+        return [*no_hpa, *troubles(load_peak.during), *problems] if problems else []
 
     return without_complaints(f"as many replicas as the load requires, serving within {limit:g} s", complaints)
 
 
-def _demand_evidence(story: LoadPeak) -> str:
-    """What is wrong with the answers to the load. Raises Unknown when load or samples say nothing."""
-    demand_samples(story)
-    if story.result is None:
-        raise Unknown("nothing is known of the load")
-    verdict = story.result.judge()
+def _describe_load_errors(load_peak: LoadPeak) -> str:
+    """Describe the load generator's failed requests, or return "" if its result is acceptable.
+
+    Raise Unknown if its result or the replica samples are too incomplete for a verdict.
+    """
+    demand_samples(load_peak)
+    if load_peak.result is None:
+        raise Unknown("the load generator reported no result")
+    verdict = load_peak.result.judge()
     if verdict.kind not in ("kept", "broken"):
-        raise Unknown(f"the load: {verdict}; {'; '.join(troubles(story.during))}".rstrip("; "))
-    errors = sorted({one.error for one in story.result.attempts if not one.ok})
+        raise Unknown(f"the load test is not usable: {verdict}; {'; '.join(troubles(load_peak.during))}".rstrip("; "))
+    errors = sorted({attempt.error for attempt in load_peak.result.attempts if not attempt.ok})
     return "" if verdict.kept else f"{verdict.reason}: {'; '.join(errors[:3])}"  # three show the pattern
 
 
-def demand_samples(story: LoadPeak) -> None:
-    """Raises Unknown when a gap between samples could hide a change of replicas."""
-    if story.pause > _LONGEST_PAUSE_S:
-        raise Unknown(f"the replicas could not be sampled for {story.pause:.0f} s")
+def demand_samples(load_peak: LoadPeak) -> None:
+    """Raise Unknown if a gap between samples is long enough to hide a change of replicas."""
+    if load_peak.pause > _LONGEST_PAUSE_S:
+        raise Unknown(f"the replicas could not be sampled for {load_peak.pause:.0f} s")
 
 
-def _use(story: LoadPeak) -> str:
-    most = max((one.use.get("cpu", 0.0) for one in story.during), default=0.0)
+def _describe_peak_cpu(load_peak: LoadPeak) -> str:
+    most = max((sample.use.get("cpu", 0.0) for sample in load_peak.during), default=0.0)
     return f"{most * 1000:.0f}m CPU used at most"  # millicores
 
 
-def _attach_growth(seen: Growth) -> None:
-    story, bar = seen.story, seen.story.settings.growth()
-    when = "never" if seen.grown_after is None else f"{seen.grown_after:.0f} s"
-    result = story.result
+def _attach_scale_up(scale_up: Growth) -> None:
+    load_peak, budget = scale_up.story, scale_up.story.settings.growth()
+    when = "never" if scale_up.grown_after is None else f"{scale_up.grown_after:.0f} s"
+    result = load_peak.result
     rows = [
-        ("grown after", when, str(bar)),
-        ("replicas", f"{len(story.before)} to {story.peak}", f"usage and target require {seen.due}; {_use(story)}"),
+        ("grown after", when, str(budget)),
+        (
+            "replicas",
+            f"{len(load_peak.before)} to {load_peak.peak}",
+            f"usage and target require {scale_up.due}; {_describe_peak_cpu(load_peak)}",
+        ),
         (
             "load",
             str(result.judge()) if result else "unknown",
-            f"{', then '.join(f'{load.plan.rate}' for load in story.loads)} more requests a second",
+            f"{', then '.join(f'{load.plan.rate}' for load in load_peak.loads)} more requests a second",
         ),
     ]
-    if seen.grown_after is not None and seen.grown_after > bar.seconds:
-        rows.append(("remark", "slower than its settings allow", str(bar)))
+    if scale_up.grown_after is not None and scale_up.grown_after > budget.seconds:
+        rows.append(("remark", "slower than its settings allow", str(budget)))
     attach_figures(rows)
 
 
@@ -281,51 +329,70 @@ class Shrinking:
     story: LoadPeak
 
     def __str__(self) -> str:
-        return " ".join(str(one.desired) for one in self.story.samples if one.at >= self.story.ended)
+        return " ".join(str(sample.desired) for sample in self.story.samples if sample.at >= self.story.ended)
 
 
 def demand_shrinking(world: World, limit: float) -> None:
-    """Raises Broken unless minReplicas is reached in time after the load peak; attaches the measurements."""
-    story, smallest = world.things.get(LoadPeak), world.installation.profile.autoscaler.min
-    if story.peak <= smallest:
-        raise Broken("The size has not changed: nothing was given back, because the application had not grown")
-    at_rest = is_of_size(smallest)
+    """Raise Broken unless the application is back at minReplicas within `limit` seconds after the load peak."""
+    load_peak, min_replicas = world.things.get(LoadPeak), world.installation.profile.autoscaler.min
+    if load_peak.peak <= min_replicas:
+        raise Broken("The application never scaled up, so it could not scale down")
+    at_rest = is_of_size(min_replicas)
     matcher: ComplaintMatcher[ScalingSample] = without_complaints(
-        f"{smallest} replicas again", lambda one: [*at_rest.complaints(one), *_blame(story, one, smallest)]
+        f"{min_replicas} replicas again",
+        lambda sample: [*at_rest.complaints(sample), *_scale_down_blockers(load_peak, sample, min_replicas)],
     )
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - story.ended))
-    reason = f"The extra instances were not given back within {limit:g} s"
-    world.eventually(lambda _: story.sampler.look(), matcher, left, reason, pause=steadily(_EVERY_S))
-    story.reached = SYSTEM_CLOCK.now()
-    bar = story.settings.shrinking(story.peak, smallest)
-    rows = [("given back after", f"{story.reached - story.ended:.0f} s", str(bar))]
-    if story.reached - story.ended > bar.seconds:
-        rows.append(("remark", "slower than its settings allow", str(bar)))
+    remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - load_peak.ended))
+    reason = f"The application did not scale back down within {limit:g} s"
+    world.eventually(
+        lambda _: load_peak.sampler.look(), matcher, remaining_s, reason, pause=steadily(_SAMPLE_INTERVAL_S)
+    )
+    load_peak.reached = SYSTEM_CLOCK.now()
+    budget = load_peak.settings.shrinking(load_peak.peak, min_replicas)
+    rows = [("given back after", f"{load_peak.reached - load_peak.ended:.0f} s", str(budget))]
+    if load_peak.reached - load_peak.ended > budget.seconds:
+        rows.append(("remark", "slower than its settings allow", str(budget)))
     attach_figures(rows)
 
 
-def _blame(story: LoadPeak, seen: ScalingSample, smallest: int) -> list[str]:
-    return story.settings.blame() if seen.desired > smallest else []
+def _scale_down_blockers(load_peak: LoadPeak, sample: ScalingSample, min_replicas: int) -> list[str]:
+    """Return the HPA settings that prevent a scale-down, if the sample is still above minReplicas."""
+    return load_peak.settings.blame() if sample.desired > min_replicas else []
 
 
 def hold(world: World) -> Shrinking:
-    """Keeps sampling for a while, to catch an HPA that flaps."""
-    story = world.things.get(LoadPeak)
-    until = SYSTEM_CLOCK.now() + _HOLDS_S
-    _sample(world, story.sampler, lambda one: one.at >= until, _HOLDS_S + _LONGEST_PAUSE_S, "The time does not pass")
-    return Shrinking(story)
+    """Keep sampling the replicas for two HPA cycles, to catch an HPA that flaps."""
+    load_peak = world.things.get(LoadPeak)
+    until = SYSTEM_CLOCK.now() + _FLAP_WATCH_S
+    _sample_until(
+        world,
+        load_peak.sampler,
+        lambda sample: sample.at >= until,
+        _FLAP_WATCH_S + _LONGEST_PAUSE_S,
+        "Sampling the replica count timed out",
+    )
+    return Shrinking(load_peak)
 
 
 def stays_small() -> ComplaintMatcher[Shrinking]:
-    def complaints(seen: Shrinking) -> list[str]:
-        story, smallest = seen.story, seen.story.system.profile.autoscaler.min
-        if story.reached is None:
+    """Match if the replica count stayed at minReplicas, never fell below it, and never rose after a scale-down."""
+
+    def complaints(scale_down: Shrinking) -> list[str]:
+        load_peak, min_replicas = scale_down.story, scale_down.story.system.profile.autoscaler.min
+        if load_peak.reached is None:
             raise Unknown("minReplicas was not reached")
-        demand_samples(story)
-        least = min(min(one.desired, len(one.living)) for one in story.samples)
-        found = [f"there were only {least} replicas, the agreed minimum is {smallest}"] if least < smallest else []
-        late = [one for one in story.samples if one.at > story.reached and one.desired != smallest]
-        found += [f"minReplicas did not hold: {late[0].desired} replicas"] if late else []
-        return found + rises_after_a_fall(story.samples)
+        demand_samples(load_peak)
+        least = min(min(sample.desired, len(sample.living)) for sample in load_peak.samples)
+        problems = (
+            [f"there were only {least} replicas, the profile's minimum is {min_replicas}"]
+            if least < min_replicas
+            else []
+        )
+        late = [
+            sample for sample in load_peak.samples if sample.at > load_peak.reached and sample.desired != min_replicas
+        ]
+        if late:
+            problems.append(f"minReplicas did not hold: {late[0].desired} replicas")
+        return problems + rises_after_a_fall(load_peak.samples)
 
     return without_complaints("minReplicas, after one scale-up and one scale-down", complaints)

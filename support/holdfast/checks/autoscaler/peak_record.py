@@ -18,7 +18,7 @@ from holdfast.scenario.traffic import Traffic
 
 @dataclass(slots=True)
 class LoadPeak:
-    """What is known of one load peak. Times are seconds on the suite's clock."""
+    """The measurements of one load peak. Times are seconds on holdfast's clock."""
 
     system: Installation
     traffic: Traffic
@@ -40,13 +40,14 @@ class LoadPeak:
     @property
     def pause(self) -> float:
         """The longest gap between samples in seconds, not counting the wait for the load to start."""
-        return longest_pause([one for one in self.samples if one.at >= self.began])
+        return longest_pause([sample for sample in self.samples if sample.at >= self.began])
 
     @property
     def during(self) -> list[ScalingSample]:
         """The samples taken during the load peak."""
-        return [one for one in self.samples if self.began <= one.at <= self.ended]
+        return [sample for sample in self.samples if self.began <= sample.at <= self.ended]
 
     @property
     def peak(self) -> int:
-        return max((one.desired for one in self.samples), default=0)
+        """The highest desired replica count in any sample."""
+        return max((sample.desired for sample in self.samples), default=0)

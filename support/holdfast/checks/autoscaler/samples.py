@@ -5,7 +5,7 @@ from __future__ import annotations
 import errno
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from itertools import pairwise
+from itertools import chain, pairwise
 
 from holdfast.base.waiting import SYSTEM_CLOCK
 from holdfast.checks.autoscaler.autoscaler import NO_METRICS, growing, needed, read_pod_metrics
@@ -14,14 +14,14 @@ from holdfast.kube.lookups import condition_of
 from holdfast.kube.workloads import objects_of
 from holdfast.scenario.platform.installation import Installation
 
-_ANSWER_S = 1.0  # seconds for one answer of a pod that has just come into service
+_RESPONSE_TIMEOUT_S = 1.0
 _QUOTA = "exceeded quota"
 _REFUSED = f"[Errno {errno.ECONNREFUSED}]"
 
 
 @dataclass(frozen=True, slots=True)
 class ScalingSample:
-    """One sample. Times are seconds on the suite's clock."""
+    """The application's replicas and resource usage at one time, on holdfast's clock."""
 
     at: float
     desired: int  # spec.replicas
@@ -38,7 +38,7 @@ class ScalingSample:
 
 
 class Sampler:
-    """Takes samples and keeps them."""
+    """Samples the autoscaled workload's replicas and usage, and keeps the samples."""
 
     def __init__(self, system: Installation, request: float) -> None:
         self._system, self._request = system, request
@@ -46,74 +46,80 @@ class Sampler:
         self.samples: list[ScalingSample] = []
 
     def look(self) -> ScalingSample:
-        """One more sample. Raises ApiError when the cluster does not answer."""
+        """Take, store and return one sample. Raise ApiError if the API server does not respond."""
         system = self._system
         name = growing(system.profile)
         workload = objects_of(system.cluster, system.namespace, system.profile.entry(name))[0]
         pods = [pod for pod in system.parts.pods(name) if not pod.leaving]
-        figures = read_pod_metrics(system)
-        silent = {pod.name: trouble for pod in pods if pod.ready and (trouble := self._trouble(pod.name, pod.ip))}
+        metrics = read_pod_metrics(system)
+        probe_errors = {
+            pod.name: error for pod in pods if pod.ready and (error := self._probe_new_pod(pod.name, pod.ip))
+        }
+        obstacles = [f"{NO_METRICS} ({metrics.error})"] if metrics.error else []
+        obstacles.extend(_replica_failures(workload))
         sample = ScalingSample(
             at=SYSTEM_CLOCK.now(),
             desired=int(workload["spec"]["replicas"]),
             living=[pod.name for pod in pods],
             ready=[pod.name for pod in pods if pod.ready],
-            use=figures.use,
-            need=needed(figures.use, self._request, system.profile.autoscaler) if figures.use else 0,
-            trouble=[*([f"{NO_METRICS} ({figures.error})"] if figures.error else []), *_replica_failures(workload)],
-            silent=list(silent),
-            absent=[name for name, trouble in silent.items() if _REFUSED in trouble],
+            use=metrics.use,
+            need=needed(metrics.use, self._request, system.profile.autoscaler) if metrics.use else 0,
+            trouble=obstacles,
+            silent=list(probe_errors),
+            absent=[name for name, error in probe_errors.items() if _REFUSED in error],
         )
         self.samples.append(sample)
         return sample
 
-    def _trouble(self, name: str, ip: str) -> str:
-        """Probes a pod until its first response: only its behaviour during start-up matters here."""
+    def _probe_new_pod(self, name: str, ip: str) -> str:
+        """Probe a pod, and return the error or "". A pod that has responded once is skipped: only start-up matters."""
         if name in self.answered:
             return ""
-        trouble = self._system.exchanges[growing(self._system.profile)](ip, _ANSWER_S)
-        if not trouble:
+        error = self._system.exchanges[growing(self._system.profile)](ip, _RESPONSE_TIMEOUT_S)
+        if not error:
             self.answered.add(name)
-        return trouble
+        return error
 
 
 def _replica_failures(workload: Json) -> list[str]:
+    """Return why the workload cannot create pods, from its ReplicaFailure condition, or an empty list."""
     failure = condition_of(workload, "ReplicaFailure")
     text = str(failure.get("message", ""))
-    why = f"quota forbids further pods: {text}" if _QUOTA in text else f"no further pods: {text}"
-    return [why] if failure.get("status") == "True" else []
+    problem = f"quota forbids further pods: {text}" if _QUOTA in text else f"no further pods: {text}"
+    return [problem] if failure.get("status") == "True" else []
 
 
 def is_calm(samples: Sequence[ScalingSample], seconds: float) -> bool:
-    """Whether the same pods have been ready for `seconds`, and no sample required more."""
+    """Return whether the same pods have been ready for `seconds`, and the usage never required more of them."""
     last = samples[-1]
-    restless = [
-        one.at
-        for one in samples
-        if (set(one.living), set(one.ready)) != (set(last.living), set(last.living)) or one.need > one.desired
+    unstable_times = [
+        sample.at
+        for sample in samples
+        if (set(sample.living), set(sample.ready)) != (set(last.living), set(last.living))
+        or sample.need > sample.desired
     ]
-    return last.at - max(restless, default=samples[0].at) >= seconds
+    return last.at - max(unstable_times, default=samples[0].at) >= seconds
 
 
 def longest_pause(samples: Sequence[ScalingSample]) -> float:
-    """The longest gap between samples in seconds; infinite with fewer than two."""
+    """Return the longest gap between samples in seconds, or infinity if there are fewer than two."""
     return max((later.at - earlier.at for earlier, later in pairwise(samples)), default=float("inf"))
 
 
 def troubles(samples: Sequence[ScalingSample]) -> list[str]:
-    """The distinct obstacles to scaling, and the ready pods that did not answer."""
-    found = list(dict.fromkeys(text for sample in samples for text in sample.trouble))
-    silent = list(dict.fromkeys(name for sample in samples for name in sample.silent))
-    if silent:
-        found.append(f"pods receive requests although they do not answer: {', '.join(silent)}")
-    return found
+    """Return messages about everything that blocked scaling, and about ready pods that did not respond."""
+    problems = list(dict.fromkeys(chain.from_iterable(sample.trouble for sample in samples)))
+    unresponsive = dict.fromkeys(chain.from_iterable(sample.silent for sample in samples))
+    if unresponsive:
+        problems.append(f"pods receive requests although they do not answer: {', '.join(unresponsive)}")
+    return problems
 
 
 def rises_after_a_fall(samples: Sequence[ScalingSample]) -> list[str]:
-    """Each time the desired size rose again after it had fallen."""
-    found, fallen = [], False
+    """Return a message for each time that the desired replica count rose again after a scale-down."""
+    messages, scaled_down = [], False
     for earlier, later in pairwise(samples):
-        if later.desired > earlier.desired and fallen:
-            found.append(f"the replicas rose again from {earlier.desired} to {later.desired} after a scale-down")
-        fallen = fallen or later.desired < earlier.desired
-    return found
+        if later.desired > earlier.desired and scaled_down:
+            messages.append(f"the replicas rose again from {earlier.desired} to {later.desired} after a scale-down")
+        scaled_down = scaled_down or later.desired < earlier.desired
+    return messages

@@ -12,8 +12,8 @@ from holdfast.verdicts import recovery_budget
 from holdfast.verdicts.recovery_budget import RecoveryBudget
 
 _DEFAULT_WINDOW_S = 300.0  # default scale-down stabilization window
-_DEFAULT_POLICY = {"type": "Percent", "value": 100, "periodSeconds": 15}  # likewise
-_MOST_STEPS = 100  # more than any agreed size has
+_DEFAULT_POLICY = {"type": "Percent", "value": 100, "periodSeconds": 15}  # Kubernetes' default for scale-down
+_MAX_STEPS = 100  # more than any realistic scale-down takes
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,40 +35,41 @@ class ScalingSettings:
         return recovery_budget.KUBELET_S + self.metrics
 
     def growth(self) -> RecoveryBudget:
-        """The time budget for a scale-up."""
+        """Return how long a scale-up may take with these settings."""
         return recovery_budget.growth(self.metrics, self.period, self.pod_ready, start_delay=self.start_delay)
 
     def shrinking(self, size: int, smallest: int) -> RecoveryBudget:
-        """The time budget for a scale-down from `size` to `smallest`."""
+        """Return how long a scale-down from `size` to `smallest` replicas may take with these settings."""
         step = max(float(policy["periodSeconds"]) for policy in self.down)
         return recovery_budget.shrinking(
             self.window, self.steps(size, smallest), self.metrics, self.period, period=step
         )
 
     def steps(self, size: int, smallest: int) -> int:
-        """Scale-down steps from `size` to `smallest` under the most permissive policy, which the HPA selects."""
+        """Count the HPA's steps from `size` down to `smallest` replicas. It uses the most permissive policy."""
         taken = 0
-        while size > smallest and taken < _MOST_STEPS:
-            size -= max(1, *(_most(policy, size) for policy in self.down))
+        while size > smallest and taken < _MAX_STEPS:
+            size -= max(1, *(_max_pods_removed(policy, size) for policy in self.down))
             taken += 1
         return taken
 
     def blame(self) -> list[str]:
-        """The setting that forbids shrinking, if there is one."""
+        """Return a message if the HPA is missing or has scale-down disabled, and otherwise an empty list."""
         if not self.exists:
             return ["there is no HPA"]
         return ["scale-down is switched off in the HPA (selectPolicy Disabled)"] if self.disabled else []
 
 
-def _most(policy: Json, size: int) -> int:
+def _max_pods_removed(policy: Json, size: int) -> int:
+    """Return how many of `size` pods an HPA's scale-down policy may remove in one period."""
     value = int(policy["value"])
     return value if policy["type"] == "Pods" else size * value // 100  # percent
 
 
 def read_settings(system: Installation) -> ScalingSettings:
-    """The live settings; Kubernetes' defaults when there is no HPA."""
-    agreed, platform = system.profile.autoscaler, system.profile.cluster.times
-    spec = find(system.cluster, "horizontalpodautoscalers", agreed.name, system.namespace).get("spec", {})
+    """Read the scaling settings from the cluster. Use Kubernetes' defaults if there is no HPA."""
+    autoscaler, platform = system.profile.autoscaler, system.profile.cluster.times
+    spec = find(system.cluster, "horizontalpodautoscalers", autoscaler.name, system.namespace).get("spec", {})
     down = spec.get("behavior", {}).get("scaleDown", {})
     return ScalingSettings(
         metrics=control_plane.metrics_resolution(system.cluster, platform.metrics_s),

@@ -29,7 +29,7 @@ class ManualScale:
     """A replica count that was set by hand."""
 
     size: int
-    at: float  # on the suite's clock
+    at: float  # on holdfast's clock
     sampler: Sampler
 
 
@@ -50,28 +50,40 @@ def set_by_hand(world: World, side: WrongSize) -> ManualScale:
 
 
 def demand_correction(world: World, limit: float) -> None:
-    """Raises Broken unless the ready replicas are within the bounds again in time."""
-    by_hand = world.things.get(ManualScale)
+    """Raise Broken unless the HPA brings the replica count back within its bounds in `limit` seconds."""
+    manual_scale = world.things.get(ManualScale)
     matcher = is_within(world.installation.profile.autoscaler)
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - by_hand.at))
-    reason = f"A size of {by_hand.size} set by hand was not corrected within {limit:g} s"
-    seen = world.eventually(lambda _: by_hand.sampler.look(), matcher, left, reason)
-    took = SYSTEM_CLOCK.now() - by_hand.at
+    left = max(0.0, limit - (SYSTEM_CLOCK.now() - manual_scale.at))
+    reason = f"A replica count of {manual_scale.size} set by hand was not corrected within {limit:g} s"
+    sample = world.eventually(lambda _: manual_scale.sampler.look(), matcher, left, reason)
+    took = SYSTEM_CLOCK.now() - manual_scale.at
     attach_figures(
-        [("corrected after", f"{took:.1f} s", f"set to {by_hand.size}, now {seen.desired}; {limit:g} s promised")]
+        [
+            (
+                "corrected after",
+                f"{took:.1f} s",
+                f"set to {manual_scale.size}, now {sample.desired}; {limit:g} s promised",
+            )
+        ]
     )
 
 
-def is_within(agreed: Autoscaler) -> ComplaintMatcher[ScalingSample]:
-    def complaints(seen: ScalingSample) -> list[str]:
-        found = list(seen.trouble)
-        if not agreed.min <= seen.desired <= agreed.max:
-            found.append(f"{seen.desired} replicas are desired, {agreed.min} to {agreed.max} are agreed")
-        elif not len(seen.ready) == len(seen.living) == seen.desired:
-            found.append(f"{len(seen.ready)} of {len(seen.living)} replicas are ready, {seen.desired} are desired")
-        return found
+def is_within(bounds: Autoscaler) -> ComplaintMatcher[ScalingSample]:
+    """Match if the desired replica count is within the HPA's bounds, and all replicas are ready."""
 
-    return without_complaints(f"{agreed.min} to {agreed.max} replicas, all ready", complaints)
+    def complaints(sample: ScalingSample) -> list[str]:
+        problems = list(sample.trouble)
+        if not bounds.min <= sample.desired <= bounds.max:
+            problems.append(
+                f"{sample.desired} replicas are desired, but the profile allows {bounds.min} to {bounds.max}"
+            )
+        elif not len(sample.ready) == len(sample.living) == sample.desired:
+            problems.append(
+                f"{len(sample.ready)} of {len(sample.living)} replicas are ready, {sample.desired} are desired"
+            )
+        return problems
+
+    return without_complaints(f"{bounds.min} to {bounds.max} replicas, all ready", complaints)
 
 
 # Compatibility: the name of earlier releases.

@@ -11,10 +11,10 @@ from holdfast.checks.calls.proxy import proxy_of
 from holdfast.faults.calls import ProxyFault
 from holdfast.scenario.world import World
 
-_LATE_S = 2.0  # seconds by which the next try may come later than promised
-_PAUSES = 2  # the first try fails, too: that one must begin the pause anew
-_IN_USE = 20  # calls after the last pause by which a service is used again as before
-_LOOK_S = 20.0  # seconds beyond both pauses in which it must be used again
+_TOLERANCE_S = 2.0  # how much later than promised a retry may come
+_MIN_PAUSES = 2  # the first retry fails too, and must start a second pause
+_CALLS_TO_PROVE_RECOVERY = 20  # after the last pause
+_RECOVERY_WAIT_S = 20.0  # after both pauses
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,33 +25,42 @@ class Tries:
     since: int
 
     def __str__(self) -> str:
-        told = ", ".join(f"{pause:.1f} s" for pause in self.pauses) or "never"
-        return f"left alone for {told}; {self.since} calls since"
+        pauses = ", ".join(f"{pause:.1f} s" for pause in self.pauses) or "none"
+        return f"pauses between calls: {pauses}; {self.since} calls since"
 
 
 def look(world: World, service: str, pause: float) -> Tries:
-    """Calls since the fault began. Only a gap over half of `pause` counts as one, since traffic is irregular."""
+    """Return the pauses between the calls to a service since the fault began.
+
+    Traffic is irregular, so only a gap longer than half of the expected `pause` counts.
+    """
     calls, fault = proxy_of(world.installation).calls(service), world.incident.injection.fault
-    met = [call["start_ms"] for call in calls if isinstance(fault, ProxyFault) and call["fault"] == fault.id]
-    starts = sorted(call["start_ms"] / 1000 for call in calls if met and call["start_ms"] >= min(met))
+    affected_starts = [
+        call["start_ms"] for call in calls if isinstance(fault, ProxyFault) and call["fault"] == fault.id
+    ]
+    starts = sorted(
+        call["start_ms"] / 1000 for call in calls if affected_starts and call["start_ms"] >= min(affected_starts)
+    )
     gaps = [(later - earlier, later) for earlier, later in pairwise(starts) if later - earlier > pause / 2]
-    return Tries([gap for gap, _ in gaps], sum(one >= gaps[-1][1] for one in starts) if gaps else len(starts))
+    return Tries([gap for gap, _ in gaps], sum(start >= gaps[-1][1] for start in starts) if gaps else len(starts))
 
 
 def are_kept(pause: float) -> ComplaintMatcher[Tries]:
-    def complaints(tries: Tries) -> list[str]:
-        wrong = [one for one in tries.pauses if not pause <= one <= pause + _LATE_S]
-        if not tries.pauses:
-            return [f"a service that fails is called all the time: {tries.since} times"]
-        if wrong or len(tries.pauses) < _PAUSES or tries.since < _IN_USE:
-            return [str(tries)]
+    """Match if a failing service was retried every `pause` seconds, and then called normally once it worked."""
+
+    def complaints(calls: Tries) -> list[str]:
+        wrong = [seconds for seconds in calls.pauses if not pause <= seconds <= pause + _TOLERANCE_S]
+        if not calls.pauses:
+            return [f"the failing service was called {calls.since} times without any backoff"]
+        if wrong or len(calls.pauses) < _MIN_PAUSES or calls.since < _CALLS_TO_PROVE_RECOVERY:
+            return [str(calls)]
         return []
 
     return without_complaints(f"a try every {pause:g} s until it works, and then all calls as before", complaints)
 
 
 def demand_pauses(world: World, service: str, pause: float) -> None:
-    """Raises Broken unless a service that fails longer than for one pause is tried again after each, and then used."""
+    """Raise Broken unless a failing service is retried every `pause` seconds, and used again once it recovers."""
     reason = f"The {service} was not tried again every {pause:g} s"
-    within = world.incident.left(_PAUSES * (pause + _LATE_S) + _LOOK_S)
+    within = world.incident.left(_MIN_PAUSES * (pause + _TOLERANCE_S) + _RECOVERY_WAIT_S)
     world.eventually(lambda _: look(world, service, pause), are_kept(pause), within, reason, must_take_it=True)

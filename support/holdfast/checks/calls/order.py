@@ -9,6 +9,7 @@ from math import ceil
 from holdfast.base.expect import expect
 from holdfast.checks.calls.proxy import CallProxy, proxy_of
 from holdfast.faults.calls import ProxyFault
+from holdfast.kube import Json
 from holdfast.scenario.incident import Incident
 from holdfast.scenario.inspections.results import TimedResponses, come_within
 from holdfast.scenario.world import World
@@ -17,41 +18,46 @@ _NOTICEABLE_MS = 100  # a call this long adds noticeable latency
 
 
 def demand_answers(world: World, limit: float) -> None:
-    """Raises Broken unless the latest requests succeeded within `limit` seconds."""
-    answers = world.things.latest(TimedResponses)
-    trouble = answers.late_or_failed(limit)
-    if trouble and world.installation.profile.fault_proxy:
+    """Raise Broken unless the latest requests succeeded within `limit` seconds."""
+    responses = world.things.latest(TimedResponses)
+    problems = responses.late_or_failed(limit)
+    if problems and world.installation.profile.fault_proxy:
         proxy, incident = proxy_of(world.installation), world.find_incident(Incident)
-        trouble = [
-            *(held_up(proxy, incident, limit) if incident else ()),
-            *called_sequentially(proxy, answers.ids),
-            *trouble,
-        ]
-    expect(trouble, come_within(limit), answers.late_headline)
+        blocked = held_up(proxy, incident, limit) if incident else ()
+        problems = [*blocked, *called_sequentially(proxy, responses.ids), *problems]
+    expect(problems, come_within(limit), responses.late_headline)
 
 
 def held_up(proxy: CallProxy, incident: Incident, limit: float) -> Sequence[str]:
-    """Whether requests that never call the disturbed service also waited `limit` seconds for it."""
+    """Return a message if requests that never call the faulty service were also delayed by `limit` seconds or more."""
     fault, attempts = incident.injection.fault, incident.traffic.attempts(incident.traffic.leading)
     if not isinstance(fault, ProxyFault) or not attempts:
         return []
     now = attempts[-1].start
-    before = [one for one in attempts if one.end < incident.fault]
+    before = [attempt for attempt in attempts if attempt.end < incident.fault]
     calls = [call for call in proxy.calls(fault.service, ceil(now - attempts[0].start)) if call["fault"] != fault.id]
-    slow = [one for one in attempts if one.start >= incident.fault and min(one.end, now) - one.start >= limit]
-    needed = 2 * len(calls) >= len(before)  # by most of them: a few calls are made for others
+    slow = [
+        attempt
+        for attempt in attempts
+        if attempt.start >= incident.fault and min(attempt.end, now) - attempt.start >= limit
+    ]
+    needed = 2 * len(calls) >= len(before)  # half is required, because other clients make a few calls too
     return [f"{len(slow)} requests that do not need the {fault.service} waited for it"] if slow and not needed else []
 
 
 def called_sequentially(proxy: CallProxy, requests: Collection[str]) -> Sequence[str]:
-    """GET calls to different services that ran sequentially, though they could have run in parallel."""
-    found: dict[str, None] = {}  # a set that keeps its order
-    calls = [(call, service) for service in proxy.routes for call in proxy.calls(service) if call["method"] == "GET"]
+    """Return a message for each pair of GET calls to different services that could have run in parallel,
+    but did not.
+    """
+    messages: dict[str, None] = {}  # a set that keeps its order
+    calls: list[tuple[Json, str]] = []
+    for service in proxy.routes:
+        calls.extend((call, service) for call in proxy.calls(service) if call["method"] == "GET")
     for request in requests:
-        own = sorted(
+        request_calls = sorted(
             (call["start_ms"], call["duration_ms"], name) for call, name in calls if call["request_id"] == request
         )
-        for (start, lasted, first), (later, _, second) in pairwise(own):
+        for (start, lasted, first), (later, _, second) in pairwise(request_calls):
             if first != second and lasted >= _NOTICEABLE_MS and later >= start + lasted:
-                found[f"the {second} was only called when the {first} had answered"] = None
-    return list(found)
+                messages[f"the {second} was only called when the {first} had answered"] = None
+    return list(messages)

@@ -16,14 +16,16 @@ from holdfast.scenario.platform.installation import Installation
 
 _RECENT_S = 600  # seconds of log that are read: the longest scenario is shorter
 # HTTP statuses of a plan as gRPC codes: INTERNAL, UNAVAILABLE, UNAVAILABLE.
-_CODES = {"arg=500": "arg=13", "arg=502": "arg=14", "arg=503": "arg=14"}
-_NO_CALL = '"method":"<BADREQ>"'  # in the line of a connection that ended before its request; such a line is no JSON
+_GRPC_CODES = {"arg=500": "arg=13", "arg=502": "arg=14", "arg=503": "arg=14"}
+_BAD_REQUEST_MARKER = (
+    '"method":"<BADREQ>"'  # in the line of a connection that ended before its request; such a line is no JSON
+)
 _HTTP_ONLY = ("kind=cut", "kind=malformed")
 
 
 @dataclass(frozen=True, slots=True)
 class CallProxy:
-    """The running proxy of a system."""
+    """The running proxy through which services call each other, and which can inject faults into those calls."""
 
     system: Installation
     place: Place
@@ -32,33 +34,37 @@ class CallProxy:
     grpc: Collection[str] = ()  # those of these routes that speak gRPC
 
     def route(self, service: str) -> str:
-        """The route of a service. Raises Unknown when the proxy has none."""
+        """Return the name of the proxy's route to a service. Raise Unknown if it has none."""
         if service not in self.routes:
             raise Unknown(f"the proxy has no route to the {service}, only to the {' and the '.join(self.routes)}")
         return self.routes[service]
 
     def disturbance(self, service: str, plan: str, seconds: float) -> ProxyFault:
-        """The fault that does with calls to a service what `plan` says, in the words of HTTP.
+        """Return a fault that applies `plan`, such as "kind=status,arg=500", to the calls to a service.
 
-        Raises Unknown when callers over gRPC would see something else.
+        HTTP statuses are translated for a gRPC route. Raise Unknown if the plan has no gRPC equivalent.
         """
-        route, (kind, *more) = self.route(service), plan.split(",")
+        route, (kind, *options) = self.route(service), plan.split(",")
         if route in self.grpc:
             if kind in _HTTP_ONLY:
                 raise Unknown(f"the {service} is called over gRPC, where the proxy cannot do this: {plan}")
-            plan = ",".join([kind, *(_CODES.get(one, one) for one in more)])
+            plan = ",".join([kind, *(_GRPC_CODES.get(option, option) for option in options)])
         return ProxyFault(self.place, self.control, route, service, plan, seconds)
 
     def calls(self, service: str, since_s: int = _RECENT_S) -> list[Json]:
-        """Its log lines of the calls to a service that have ended in the last seconds."""
+        """Return the proxy's log entries for the calls to a service that ended in the last `since_s` seconds."""
         route, place = self.route(service), self.place
         text = self.system.cluster.logs(place.namespace, place.pod, place.container, since_s=since_s)
-        lines = [json.loads(line) for line in text.splitlines() if line.startswith("{") and _NO_CALL not in line]
+        lines = [
+            json.loads(line) for line in text.splitlines() if line.startswith("{") and _BAD_REQUEST_MARKER not in line
+        ]
         return [line for line in lines if line["route"] == route]
 
 
 def proxy_of(system: Installation) -> CallProxy:
-    """The system's proxy. Raises Unknown when the profile names none, or when not exactly one pod is ready."""
+    """Find the system's fault proxy. Raise Unknown unless the profile names one and exactly one of its pods
+    is ready.
+    """
     section = system.profile.fault_proxy
     if section is None:
         raise Unknown("the profile names no fault proxy")
@@ -68,8 +74,12 @@ def proxy_of(system: Installation) -> CallProxy:
     if len(ready) != 1:
         raise Unknown(f"{len(ready)} pods of {section.service} are ready, and exactly one is needed")
     place = Place(system.namespace, ready[0]["metadata"]["name"], own_containers(ready[0]["spec"])[0]["name"])
-    told = system.cluster.exec(place.namespace, place.pod, ["printenv", "ROUTES"], container=place.container).stdout
-    lines = [line.split() for line in told.splitlines() if line.strip()]  # name, protocol, port, target
+    route_table = system.cluster.exec(
+        place.namespace, place.pod, ["printenv", "ROUTES"], container=place.container
+    ).stdout
+    lines = [line.split() for line in route_table.splitlines() if line.strip()]  # name, protocol, port, target
     ports = {int(port): name for name, _, port, _ in lines}
-    known = {entry: ports[port] for entry, port in section.routes.items() if port in ports}
-    return CallProxy(system, place, section.control, known, [name for name, spoken, *_ in lines if spoken == "grpc"])
+    routes = {entry: ports[port] for entry, port in section.routes.items() if port in ports}
+    return CallProxy(
+        system, place, section.control, routes, [name for name, protocol, *_ in lines if protocol == "grpc"]
+    )

@@ -16,11 +16,11 @@ from holdfast.scenario.injection.victim import Loss, Trouble, Victim, run
 from holdfast.scenario.world import World
 
 NEXT_S = 60.0  # to wait for the next call
-_WRITTEN_S = 15.0  # seconds until a call that was held is in the log, too
+_LOG_DELAY_S = 15.0  # seconds until a call that was held is in the log, too
 _HELD_MS = 10_000  # for which a hanging call is held: longer than any promised response time
 
 # Values are plans in the proxy's syntax.
-_TROUBLES = {
+_TIMED_FAULTS = {
     "fails": "kind=status,arg=500",
     "fails every other call": "kind=status,arg=503,every=2",
     "cannot be reached": "kind=status,arg=503",
@@ -29,7 +29,7 @@ _TROUBLES = {
     "breaks off its answer": "kind=malformed",
 }
 # What happens to the next calls, and to how many of them.
-_NEXT: Mapping[str, tuple[int, Mapping[str, str]]] = {
+_NEXT_CALL_FAULTS: Mapping[str, tuple[int, Mapping[str, str]]] = {
     "answer of": (1, {"is lost": "kind=lost"}),
     "call to": (
         1,
@@ -42,53 +42,57 @@ _NEXT: Mapping[str, tuple[int, Mapping[str, str]]] = {
 
 
 def victims(services: Iterable[str]) -> list[Victim]:
-    """A victim for each service, and for its next calls and next response."""
-    return [
-        victim
-        for service in services
-        for victim in (
-            Victim(f"the {service}", troubles={word: lasting(service, plan) for word, plan in _TROUBLES.items()}),
-            *(
-                Victim(f"the next {what} the {service}", {word: _next(service, n, plan) for word, plan in ways.items()})
-                for what, (n, ways) in _NEXT.items()
-            ),
-        )
-    ]
+    """Return the fault targets for each service: the service itself, its next calls, and its next response."""
+    targets = []
+    for service in services:
+        timed_faults = {phrase: lasting(service, plan) for phrase, plan in _TIMED_FAULTS.items()}
+        targets.append(Victim(f"the {service}", troubles=timed_faults))
+        for calls, (count, plans) in _NEXT_CALL_FAULTS.items():
+            actions = {phrase: _next_calls_action(service, count, plan) for phrase, plan in plans.items()}
+            targets.append(Victim(f"the next {calls} the {service}", actions))
+    return targets
 
 
 def lasting(service: str, plan: str) -> Trouble:
-    """The proxy does this with every call to a service for some time."""
+    """Return a step action that applies the proxy's fault `plan` to every call to a service, for the step's
+    duration.
+    """
     return run(disturb, service, plan).hitting(calls_to(service))
 
 
-def _next(service: str, number: int, plan: str) -> Loss:
+def _next_calls_action(service: str, number: int, plan: str) -> Loss:
+    """Return a step action that applies the proxy's fault `plan` to the next `number` calls to a service."""
     return run(disturb, service, f"{plan},count={number}", NEXT_S).hitting(calls_to(service, NEXT_S))
 
 
 def delay(world: World, service: str, late: float, seconds: float) -> None:
-    """Every call to a service is passed on so many seconds late, for some time."""
+    """Delay every call to a service by `late` seconds, for a period of `seconds`."""
     disturb(world, service, f"kind=latency,arg={late * 1000:.0f}", seconds)
 
 
 def disturb(world: World, service: str, plan: str, seconds: float) -> None:
-    """Applies the plan to the calls to a service. The scenario is not judged if no call was affected."""
+    """Apply the proxy's fault `plan` to the calls to a service. The result is inconclusive if no call is affected."""
     proxy = proxy_of(world.installation)
     fault = proxy.disturbance(service, plan, seconds)
 
-    def look(_: Deadline) -> None:
+    def require_affected_call(_: Deadline) -> None:
         if all(call["fault"] != fault.id for call in proxy.calls(service)):
-            raise Unknown(f"the {service} was not called while its calls were disturbed")
+            raise Unknown(f"the {service} was not called while the fault was active")
 
-    def demand_met() -> None:
-        world.eventually(look, anything(), _WRITTEN_S, "Calls must be disturbed", must_take_it=True)
+    def await_affected_call() -> None:
+        world.eventually(
+            require_affected_call, anything(), _LOG_DELAY_S, "The fault affected no call", must_take_it=True
+        )
 
-    def still_left_alone(limit: float) -> list[str]:
+    def report_if_not_called_again(limit: float) -> list[str]:
         calls = proxy.calls(service)
-        alone = calls and calls[-1]["fault"] == fault.id
-        return [f"the repaired {service} was still not called after {limit:g} s"] if alone else []
+        not_called_since = calls and calls[-1]["fault"] == fault.id
+        return [f"the repaired {service} was still not called after {limit:g} s"] if not_called_since else []
 
-    ready = injector(world)
-    for earlier in [one for one in ready.open if one.fault.target == fault.target]:  # one plan per route
-        ready.end(earlier)
-    incident.let_happen(world, fault, aftermath=still_left_alone)
-    world.register(f"see that calls to the {service} were disturbed", demand_met, keepable=False)
+    fault_injector = injector(world)
+    for earlier in [
+        injection for injection in fault_injector.open if injection.fault.target == fault.target
+    ]:  # one plan per route
+        fault_injector.end(earlier)
+    incident.let_happen(world, fault, aftermath=report_if_not_called_again)
+    world.register(f"check that the fault affected a call to the {service}", await_affected_call, keepable=False)

@@ -20,13 +20,13 @@ from holdfast.scenario.world import World
 
 # Seconds by which a span may exceed its parent: node clocks differ, and a service may end its span just after it
 # has responded.
-_APART_S = 0.05
-_ANSWER_S = 5.0  # seconds for one answer about a trace
+_SPAN_TOLERANCE_S = 0.05
+_QUERY_TIMEOUT_S = 5.0
 
 
 @dataclass(frozen=True, slots=True)
 class TraceSpan:
-    """What one service did for a request, or a call that it made; times in seconds."""
+    """One span of a distributed trace. Times are in seconds."""
 
     id: str
     parent: str  # ID of the parent span
@@ -41,15 +41,17 @@ class TraceSpan:
 
 
 def read_spans(trace: Mapping[str, Any]) -> list[TraceSpan]:
-    """The spans of a trace in the form of Jaeger's API, which counts in microseconds."""
+    """Parse the spans of a trace from Jaeger's API, which counts in microseconds."""
     services = {name: str(process["serviceName"]) for name, process in trace["processes"].items()}
     return [
         TraceSpan(
             id=span["spanID"],
-            parent=next((one["spanID"] for one in span["references"] if one["refType"] == "CHILD_OF"), ""),
+            parent=next(
+                (reference["spanID"] for reference in span["references"] if reference["refType"] == "CHILD_OF"), ""
+            ),
             service=services[span["processID"]],
             name=span["operationName"],
-            is_call=_is_call({tag["key"]: tag["value"] for tag in span["tags"]}),
+            is_call=_is_service_call({tag["key"]: tag["value"] for tag in span["tags"]}),
             start=span["startTime"] / 1e6,
             seconds=span["duration"] / 1e6,
         )
@@ -57,51 +59,58 @@ def read_spans(trace: Mapping[str, Any]) -> list[TraceSpan]:
     ]
 
 
-def _is_call(tags: Mapping[str, Any]) -> bool:
-    """Whether it is a client span of a call to a service; databases write no spans of their own."""
+def _is_service_call(tags: Mapping[str, Any]) -> bool:
+    """Return whether the tags are those of a client span for a call to a service. Databases emit no spans."""
     return tags.get("span.kind") == "client" and not any(key.startswith("db.") for key in tags)
 
 
 def find_spans(system: Installation, request: str, deadline: Deadline) -> list[TraceSpan]:
-    """The spans of one of holdfast's requests. Raises Unknown without a trace or a tracing backend."""
+    """Fetch the spans for a request ID. Raise Unknown if there is no trace or no tracing backend."""
     if system.profile.traces is None:
         raise Unknown("the profile names no tracing backend (key `traces`)")
-    kept_at = httpx.URL(system.profile.traces.url)
-    if "." not in kept_at.host:  # a short Service name, which does not resolve from the observer's namespace
-        kept_at = kept_at.copy_with(host=f"{kept_at.host}.{system.namespace}")
-    came = system.observer.ask_http(f"{kept_at}/api/traces/{trace_id(request)}", within=deadline.left(_ANSWER_S))
-    found = (came.json() or {}).get("data")
-    if not found:
-        raise Unknown(f"there is no trace of the request {request}: {came.error or came.status}")
-    return read_spans(found[0])
+    url = httpx.URL(system.profile.traces.url)
+    if "." not in url.host:  # a short Service name, which does not resolve from the observer's namespace
+        url = url.copy_with(host=f"{url.host}.{system.namespace}")
+    response = system.observer.ask_http(f"{url}/api/traces/{trace_id(request)}", within=deadline.left(_QUERY_TIMEOUT_S))
+    traces = (response.json() or {}).get("data")
+    if not traces:
+        raise Unknown(f"there is no trace of the request {request}: {response.error or response.status}")
+    return read_spans(traces[0])
 
 
 def show_each_service() -> ComplaintMatcher[Sequence[TraceSpan]]:
-    return without_complaints("one trace with every service that was called", lambda spans: list(_missing(spans)))
+    """Match if the spans form one trace that includes every service that was called."""
+    return without_complaints(
+        "one trace with every service that was called", lambda spans: list(_trace_problems(spans))
+    )
 
 
-def _missing(spans: Sequence[TraceSpan]) -> Iterator[str]:
-    known = {span.id: span for span in spans}
+def _trace_problems(spans: Sequence[TraceSpan]) -> Iterator[str]:
+    """Yield a message for each defect of a trace: a missing service, no single root, or a span outside its parent."""
+    spans_by_id = {span.id: span for span in spans}
     if len({span.service for span in spans}) == 1:
         yield f"only {spans[0].service} is in the trace"
-    if len(first := [span for span in spans if span.parent not in known]) != 1:
-        yield f"the trace has no single root: these spans have no parent: {', '.join(map(str, first))}"
+    if len(roots := [span for span in spans if span.parent not in spans_by_id]) != 1:
+        yield f"the trace has no single root: these spans have no parent: {', '.join(map(str, roots))}"
     for span in spans:
-        if span.is_call and all(one.parent != span.id or one.service == span.service for one in spans):
+        if span.is_call and all(other.parent != span.id or other.service == span.service for other in spans):
             yield f"there is no span of the service that was called by {span}"
-        whole = known.get(span.parent, span)
-        if span.start < whole.start - _APART_S or span.start + span.seconds > whole.start + whole.seconds + _APART_S:
-            yield f"{span} lies outside its parent span {whole}"
+        parent = spans_by_id.get(span.parent, span)
+        if (
+            span.start < parent.start - _SPAN_TOLERANCE_S
+            or span.start + span.seconds > parent.start + parent.seconds + _SPAN_TOLERANCE_S
+        ):
+            yield f"{span} lies outside its parent span {parent}"
 
 
 def demand_traced(world: World, limit: float) -> None:
-    """Raises Broken unless the traces of the latest requests show within `limit` s how long each service took."""
+    """Raise Broken unless the traces of the latest requests show within `limit` s how long each service took."""
     requests = world.things.latest(TimedResponses).ids
     if not requests:
         raise Unknown("no request with an ID was answered")
     for request in sorted(requests):
-        look = partial(find_spans, world.installation, request)
+        fetch_spans = partial(find_spans, world.installation, request)
         reason = f"The trace of a request does not show how long each service took ({request})"
-        spans = world.eventually(look, show_each_service(), limit, reason)
+        spans = world.eventually(fetch_spans, show_each_service(), limit, reason)
         rows = [(span.service, span.name, f"{span.seconds * 1000:.1f} ms") for span in spans]
         attach_table("Spans of the trace", ["service", "span", "time"], rows)

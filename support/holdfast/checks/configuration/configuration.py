@@ -19,14 +19,14 @@ from holdfast.scenario.inspections.results import Inspection
 from holdfast.scenario.platform.installation import Installation
 
 # Placeholder words. "xxx" counts only as a whole word, because random text can contain it.
-_DUMMY = re.compile(
+_PLACEHOLDER = re.compile(
     r"change.?me|secret|example|placeholder|dummy|replace.?(me|this)|your.?(password|key)"
     r"|(?:^|[^a-z0-9])(x{3,}|todo|tbd|fixme|password|none|null)(?:[^a-z0-9]|$)",
     re.IGNORECASE,
 )
-_LONG = 200  # characters from which a setting is a whole file, in which any word may occur
-_VARIED = 5  # different characters of a secret at least: "aaaaaaaa" is none
-_RECOGNISABLE = 8  # characters from which a value that occurs elsewhere is no accident
+_MIN_FILE_LENGTH = 200  # a value this long is a whole file, in which any word may occur
+_MIN_DISTINCT_CHARACTERS = 5  # "aaaaaaaa" is not a real secret
+_MIN_SEARCHABLE_LENGTH = 8  # a shorter value could occur elsewhere by accident
 
 Kept = Mapping[str, Mapping[str, str]]  # object -> key -> value
 
@@ -35,7 +35,7 @@ Kept = Mapping[str, Mapping[str, str]]  # object -> key -> value
 class StoredConfiguration(Inspection):
     """The stored ConfigMaps and Secrets, compared with the profile. Never print it whole: it holds secrets."""
 
-    mismatch_headline: ClassVar[str] = "A setting or password that the system needs is missing or not real"
+    mismatch_headline: ClassVar[str] = "A setting or password that the system needs is missing or a placeholder"
     profile: Profile
     settings: Kept = field(repr=False)
     secrets: Kept = field(repr=False)
@@ -45,114 +45,118 @@ class StoredConfiguration(Inspection):
 
     def __str__(self) -> str:
         kinds = {"settings": self.settings, "passwords and keys": self.secrets}
-        return ", ".join(f"{sum(map(len, kept.values()))} {kind}" for kind, kept in kinds.items())
+        return ", ".join(f"{sum(map(len, data.values()))} {kind}" for kind, data in kinds.items())
 
     def differences(self) -> Sequence[str]:
-        """See Inspection: missing, empty, dummy and guessable values."""
-        return [*self._settings(), *self._secrets(), *self._short()]
+        """Return a message for each value that is missing, empty, a placeholder or too short."""
+        return [*self._config_map_problems(), *self._secret_problems(), *self._too_short_secrets()]
 
-    def _settings(self) -> Iterator[str]:
-        agreed = self.profile.configuration
-        for name, keys in agreed.settings.items():
-            kept = self.settings.get(name, {})
+    def _config_map_problems(self) -> Iterator[str]:
+        expected = self.profile.configuration
+        for name, keys in expected.settings.items():
+            data = self.settings.get(name, {})
             for key in keys:
-                if key not in kept:
+                if key not in data:
                     yield f"setting {key} missing in {name}"
-                elif not kept[key].strip() and key not in agreed.may_be_empty:
+                elif not data[key].strip() and key not in expected.may_be_empty:
                     yield f"setting {key} of {name} is empty"
-                elif len(kept[key]) < _LONG and _DUMMY.search(kept[key]):
+                elif len(data[key]) < _MIN_FILE_LENGTH and _PLACEHOLDER.search(data[key]):
                     yield f"setting {key} of {name} is a placeholder"
 
-    def _secrets(self) -> Iterator[str]:
+    def _secret_problems(self) -> Iterator[str]:
         for name, keys in self.profile.configuration.secrets.items():
-            kept = self.secrets.get(name, {})
+            data = self.secrets.get(name, {})
             for key in keys:
-                if key not in kept:
-                    yield self._missing(name, key)
-                elif not kept[key].strip():
+                if key not in data:
+                    yield self._describe_missing_secret(name, key)
+                elif not data[key].strip():
                     yield f"secret {key} of {name} is empty"
-                elif is_dummy(kept[key]):
+                elif is_dummy(data[key]):
                     yield f"secret {key} of {name} is a placeholder"
 
-    def _short(self) -> Iterator[str]:
-        for place, length in self.lengths.items():
-            name, _, key = place.partition("/")
-            found = self.secrets.get(name, {}).get(key, "")
-            if len(found) < length:
-                yield f"{key} can be guessed: it has {len(found)} characters instead of {length}"
+    def _too_short_secrets(self) -> Iterator[str]:
+        for path, length in self.lengths.items():
+            name, _, key = path.partition("/")
+            value = self.secrets.get(name, {}).get(key, "")
+            if len(value) < length:
+                yield f"{key} can be guessed: it has {len(value)} characters instead of {length}"
 
-    def _missing(self, name: str, key: str) -> str:
+    def _describe_missing_secret(self, name: str, key: str) -> str:
         if effect := self.effects.get(f"{name}/{key}"):
             return f"{key} missing: {effect} (Secret {name})"
         effect = "replacement pod cannot start: " if (name, key) in self.required else ""
         return f"{effect}key {key} missing in Secret {name}"
 
     def in_the_open(self) -> list[str]:
-        """Settings that hold the value of a secret, as it is or encoded."""
-        return [
-            f"setting {key} of {name} holds the secret {secret}"
-            for name, kept in self.settings.items()
-            for key, value in kept.items()
-            for secret, hidden in values(self.secrets)
-            if holds(value, hidden)
-        ]
+        """Return a message for each ConfigMap value that contains a secret, in plain text or base64."""
+        secrets = values(self.secrets)
+        leaks = []
+        for name, data in self.settings.items():
+            for key, value in data.items():
+                for path, secret in secrets:
+                    if holds(value, secret):
+                        leaks.append(f"setting {key} of {name} holds the secret {path}")
+        return leaks
 
 
 def is_dummy(value: str) -> bool:
-    return bool(_DUMMY.search(value)) or len(set(value)) < _VARIED
+    """Return whether a secret looks like a placeholder, such as "changeme" or "aaaaaaaa"."""
+    return bool(_PLACEHOLDER.search(value)) or len(set(value)) < _MIN_DISTINCT_CHARACTERS
 
 
 def values(secrets: Kept) -> list[tuple[str, str]]:
-    """Every secret as (object/key, value) that is long enough to be recognised elsewhere."""
-    return [
-        (f"{name}/{key}", value)
-        for name, kept in secrets.items()
-        for key, value in kept.items()
-        if len(value) >= _RECOGNISABLE
-    ]
+    """Return ("<Secret>/<key>", value) for each secret that is long enough to search for in other text."""
+    pairs = []
+    for name, data in secrets.items():
+        for key, value in data.items():
+            if len(value) >= _MIN_SEARCHABLE_LENGTH:
+                pairs.append((f"{name}/{key}", value))
+    return pairs
 
 
-def holds(text: str, hidden: str) -> bool:
-    """Whether a text has a secret in it, as it is or encoded."""
-    return hidden in text or encoded(hidden) in text
+def holds(text: str, secret: str) -> bool:
+    """Return whether the text contains the secret, in plain text or base64."""
+    return secret in text or encoded(secret) in text
 
 
 def encoded(text: str) -> str:
-    """Base64, as a Secret stores its values."""
+    """Encode text as base64, as a Secret stores its values."""
     return base64.b64encode(text.encode()).decode()
 
 
 def read_configuration(system: Installation) -> StoredConfiguration:
-    """All ConfigMaps of the namespace and the profile's Secrets. Raises Unknown when the profile names none."""
-    agreed = system.profile.configuration
-    if not agreed.settings or not agreed.secrets:
+    """Read all ConfigMaps of the namespace and the profile's Secrets. Raise Unknown if the profile lists none."""
+    expected = system.profile.configuration
+    if not expected.settings or not expected.secrets:
         raise Unknown("the profile names no settings and secrets that must be there (key `configuration`)")
-    required = frozenset(_required(system))
+    required = frozenset(_required_secret_keys(system))
     settings, secrets = read_settings(system), read_secrets(system)
     return StoredConfiguration(system.profile, settings, secrets, required, system.effects, system.secret_lengths)
 
 
 def read_settings(system: Installation) -> Kept:
-    found = system.cluster.list("configmaps", system.namespace)
-    return {body["metadata"]["name"]: {**body.get("data", {}), **body.get("binaryData", {})} for body in found}
+    """Return the data of every ConfigMap in the namespace, by name."""
+    config_maps = system.cluster.list("configmaps", system.namespace)
+    return {body["metadata"]["name"]: {**body.get("data", {}), **body.get("binaryData", {})} for body in config_maps}
 
 
 def read_secrets(system: Installation) -> Kept:
-    """The profile's Secrets; their values are registered for redaction."""
-    found: dict[str, dict[str, str]] = {}
+    """Return the decoded data of the profile's Secrets, and register their values for redaction."""
+    secrets: dict[str, dict[str, str]] = {}
     for name in system.profile.configuration.secrets:
         data = find(system.cluster, "secrets", name, system.namespace).get("data") or {}
-        found[name] = {key: base64.b64decode(value).decode(errors="replace") for key, value in data.items()}
-        for value in found[name].values():
-            if len(value) >= _RECOGNISABLE:
+        secrets[name] = {key: base64.b64decode(value).decode(errors="replace") for key, value in data.items()}
+        for value in secrets[name].values():
+            if len(value) >= _MIN_SEARCHABLE_LENGTH:
                 REDACTOR.register(value)
-    return found
+    return secrets
 
 
-def _required(system: Installation) -> Iterator[tuple[str, str]]:
-    for part in system.profile.entries.values():
+def _required_secret_keys(system: Installation) -> Iterator[tuple[str, str]]:
+    """Yield (Secret, key) for each non-optional secretKeyRef, without which a new pod cannot start."""
+    for entry in system.profile.entries.values():
         try:
-            body = objects_of(system.cluster, system.namespace, part)[0]
+            body = objects_of(system.cluster, system.namespace, entry)[0]
         except NotFound:
             continue
         for reference in references(body["spec"]["template"]["spec"]).values():
@@ -161,21 +165,21 @@ def _required(system: Installation) -> Iterator[tuple[str, str]]:
 
 
 def references(spec: Json) -> Mapping[str, Json]:
-    """The secretKeyRef of each environment variable that has one."""
-    entries: Sequence[Json] = [entry for one in spec.get("containers", []) for entry in one.get("env", [])]
-    return {
-        entry["name"]: entry["valueFrom"]["secretKeyRef"]
-        for entry in entries
-        if "secretKeyRef" in entry.get("valueFrom", {})
-    }
+    """Return the secretKeyRef of each environment variable in a pod spec that has one, by variable name."""
+    by_variable = {}
+    for container in spec.get("containers", []):
+        for variable in container.get("env", []):
+            if "secretKeyRef" in variable.get("valueFrom", {}):
+                by_variable[variable["name"]] = variable["valueFrom"]["secretKeyRef"]
+    return by_variable
 
 
 def keeps_secrets_apart() -> ComplaintMatcher[StoredConfiguration]:
-    """Matches when no ConfigMap holds a secret. Raises Unknown when there is no secret to look for."""
+    """Match if no ConfigMap holds a secret. Raise Unknown if there is no secret to look for."""
 
-    def complaints(seen: StoredConfiguration) -> list[str]:
-        if not values(seen.secrets):
-            raise Unknown("there is no secret that could be looked for")
-        return seen.in_the_open()
+    def complaints(configuration: StoredConfiguration) -> list[str]:
+        if not values(configuration.secrets):
+            raise Unknown("there is no secret that is long enough to search the ConfigMaps for")
+        return configuration.in_the_open()
 
     return without_complaints("no secret in any ConfigMap", complaints)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 
 from holdfast.base.errors import Unknown
 from holdfast.base.matchers import ComplaintMatcher, without_complaints
@@ -29,47 +30,58 @@ class PodEnvironment:
     environment: Mapping[str, str] = field(repr=False)
 
     def entries(self) -> Sequence[Json]:
-        """The variables of its manifest."""
-        return [entry for one in self.spec.get("containers", []) for entry in one.get("env", [])]
+        """Return the `env` entries of all containers in the pod's spec."""
+        return list(chain.from_iterable(container.get("env", []) for container in self.spec.get("containers", [])))
 
     def secrets_used(self) -> set[tuple[str, str]]:
-        return {(one["name"], one["key"]) for one in references(self.spec).values()} | self._mounted()
+        """Return (Secret, key) for each secret that the pod references in a variable or mounts."""
+        return {
+            (reference["name"], reference["key"]) for reference in references(self.spec).values()
+        } | self._mounted_secret_keys()
 
-    def _mounted(self) -> set[tuple[str, str]]:
-        sources = [volume["secret"] for volume in self.spec.get("volumes", []) if "secret" in volume]
-        return {(one["secretName"], item["key"]) for one in sources for item in one.get("items", [])}
+    def _mounted_secret_keys(self) -> set[tuple[str, str]]:
+        keys = set()
+        for volume in self.spec.get("volumes", []):
+            if "secret" in volume:
+                for item in volume["secret"].get("items", []):
+                    keys.add((volume["secret"]["secretName"], item["key"]))
+        return keys
 
     def settings_used(self) -> set[str]:
-        """The ConfigMaps that it references or mounts."""
+        """Return the names of the ConfigMaps that the pod references or mounts."""
         containers, volumes = self.spec.get("containers", []), self.spec.get("volumes", [])
-        whole = [source["configMapRef"]["name"] for source in self._sources() if "configMapRef" in source]
-        single = [one["valueFrom"]["configMapKeyRef"]["name"] for one in self.entries() if _from_settings(one)]
+        from_env_from = [
+            source["configMapRef"]["name"] for source in self._env_from_sources() if "configMapRef" in source
+        ]
+        from_env = [
+            entry["valueFrom"]["configMapKeyRef"]["name"] for entry in self.entries() if _is_from_config_map(entry)
+        ]
         mounted = [volume["configMap"]["name"] for volume in volumes if "configMap" in volume] if containers else []
-        return {*whole, *single, *mounted}
+        return {*from_env_from, *from_env, *mounted}
 
-    def _sources(self) -> Sequence[Json]:
-        return [source for one in self.spec.get("containers", []) for source in one.get("envFrom", [])]
+    def _env_from_sources(self) -> Sequence[Json]:
+        return list(chain.from_iterable(container.get("envFrom", []) for container in self.spec.get("containers", [])))
 
     def configured(self, settings: Kept) -> dict[str, str]:
-        """The variables that a new pod would get from the current ConfigMaps."""
-        found: dict[str, str] = {}
-        for source in self._sources():
+        """Return the environment variables that a new pod would get from the current ConfigMaps."""
+        variables: dict[str, str] = {}
+        for source in self._env_from_sources():
             if "configMapRef" in source:
-                found |= settings.get(source["configMapRef"]["name"], {})
+                variables |= settings.get(source["configMapRef"]["name"], {})
         for entry in self.entries():
-            if _from_settings(entry):
+            if _is_from_config_map(entry):
                 reference = entry["valueFrom"]["configMapKeyRef"]
-                found[entry["name"]] = settings.get(reference["name"], {}).get(reference["key"], "")
-        return found
+                variables[entry["name"]] = settings.get(reference["name"], {}).get(reference["key"], "")
+        return variables
 
 
-def _from_settings(entry: Json) -> bool:
+def _is_from_config_map(entry: Json) -> bool:
     return "configMapKeyRef" in entry.get("valueFrom", {})
 
 
 @dataclass(frozen=True, slots=True)
 class InUse:
-    """All running pods, with what is configured now."""
+    """The environments of all running pods, with the current ConfigMaps and Secrets to compare them with."""
 
     profile: Profile
     instances: Sequence[PodEnvironment]
@@ -82,74 +94,90 @@ class InUse:
 
 
 def ask_instances(system: Installation) -> InUse:
-    """Every ready pod of every workload. Raises Unknown when a workload has none, or one cannot be asked."""
+    """Read the environment of every ready pod. Raise Unknown if a workload has none, or if one cannot be read."""
     settings, secrets = read_settings(system), read_secrets(system)
-    instances = [one for word, part in system.profile.entries.items() for one in _instances(system, word, part)]
-    return InUse(system.profile, instances, settings, secrets, system.versions())
+    pods: list[PodEnvironment] = []
+    for name, entry in system.profile.entries.items():
+        pods.extend(_read_pod_environments(system, name, entry))
+    return InUse(system.profile, pods, settings, secrets, system.versions())
 
 
-def _instances(system: Installation, word: str, part: WorkloadSection) -> Iterator[PodEnvironment]:
-    ready = [body for body in system.parts.bodies(word) if is_ready(body)]
+def _read_pod_environments(
+    system: Installation, entry_name: str, workload: WorkloadSection
+) -> Iterator[PodEnvironment]:
+    """Yield the environment of PID 1 in each ready pod of a workload."""
+    ready = [body for body in system.parts.bodies(entry_name) if is_ready(body)]
     if not ready:
-        raise Unknown(f"{part.name} has no ready pod")
+        raise Unknown(f"{workload.name} has no ready pod")
     for body in ready:
         name = body["metadata"]["name"]
-        told = system.cluster.exec(system.namespace, name, _ENVIRONMENT, container=part.container, within=10.0)
-        if told.code or not told.stdout:
-            raise Unknown(f"the environment of {name} cannot be read: {told.stderr[-200:]}")
-        variables = [entry.partition("=") for entry in told.stdout.split("\0") if entry]
-        yield PodEnvironment(word, name, body["spec"], {key: value for key, _, value in variables})
+        result = system.cluster.exec(system.namespace, name, _ENVIRONMENT, container=workload.container, within=10.0)
+        if result.code or not result.stdout:
+            raise Unknown(f"the environment of {name} cannot be read: {result.stderr[-200:]}")
+        variables = [entry.partition("=") for entry in result.stdout.split("\0") if entry]
+        yield PodEnvironment(entry_name, name, body["spec"], {key: value for key, _, value in variables})
 
 
 def take_secrets_from_where_they_are_kept() -> ComplaintMatcher[InUse]:
-    def complaints(seen: InUse) -> list[str]:
-        return [*_unused(seen), *(text for one in seen.instances for text in _secrets_of(one, seen.secrets))]
+    """Match if every pod takes its secrets from the expected Secrets, and has their current values."""
+
+    def complaints(running: InUse) -> list[str]:
+        problems = list(_unused_secrets(running))
+        for pod in running.instances:
+            problems.extend(_secret_problems(pod, running.secrets))
+        return problems
 
     return without_complaints("every pod with the current values of its Secrets", complaints)
 
 
-def _unused(seen: InUse) -> Iterator[str]:
-    for name, keys in seen.profile.configuration.secrets.items():
-        for key, parts in keys.items():
-            for one in seen.instances:
-                if one.part in parts and (name, key) not in one.secrets_used():
-                    yield f"{one.name} does not take {key} from Secret {name}"
+def _unused_secrets(running: InUse) -> Iterator[str]:
+    """Yield a message for each pod that does not use a Secret's key although the profile says that it should."""
+    for name, keys in running.profile.configuration.secrets.items():
+        for key, workloads in keys.items():
+            for pod in running.instances:
+                if pod.part in workloads and (name, key) not in pod.secrets_used():
+                    yield f"{pod.name} does not take {key} from Secret {name}"
 
 
-def _secrets_of(one: PodEnvironment, secrets: Kept) -> Iterator[str]:
-    for variable, reference in references(one.spec).items():
-        kept = secrets.get(reference["name"], {}).get(reference["key"])
-        if kept is not None and one.environment.get(variable) != kept:
-            yield f"{one.name} works with another {variable} than Secret {reference['name']} holds"
-    for entry in one.entries():
-        written = str(entry.get("value") or "")
-        if written and _SECRET_NAME.search(entry["name"]):
-            yield f"{entry['name']} of {one.name} is written into its manifest"
-        for secret, hidden in values(secrets):
-            if holds(written, hidden):
-                yield f"the manifest of {one.name} holds the secret {secret}"
+def _secret_problems(pod: PodEnvironment, secrets: Kept) -> Iterator[str]:
+    """Yield a message for each of the pod's secrets that is out of date, or hard-coded in its manifest."""
+    for variable, reference in references(pod.spec).items():
+        stored = secrets.get(reference["name"], {}).get(reference["key"])
+        if stored is not None and pod.environment.get(variable) != stored:
+            yield f"{variable} in {pod.name} differs from the current value in Secret {reference['name']}"
+    for entry in pod.entries():
+        literal = str(entry.get("value") or "")
+        if literal and _SECRET_NAME.search(entry["name"]):
+            yield f"{entry['name']} of {pod.name} is written into its manifest"
+        for secret, secret_value in values(secrets):
+            if holds(literal, secret_value):
+                yield f"the manifest of {pod.name} holds the secret {secret}"
 
 
 def work_with_present_settings() -> ComplaintMatcher[InUse]:
-    def complaints(seen: InUse) -> list[str]:
-        used = {name for one in seen.instances for name in one.settings_used()}
-        found = [f"no pod uses {name}" for name in seen.profile.configuration.settings if name not in used]
-        for one in seen.instances:
-            for variable, value in one.configured(seen.settings).items():
-                given = one.environment.get(variable)
-                if given != value:
-                    found.append(f"{one.name} works with {variable}={given}, configured is {value}")
-        return found
+    """Match if all of the profile's ConfigMaps are in use, and every pod has their current values."""
+
+    def complaints(running: InUse) -> list[str]:
+        used = set(chain.from_iterable(pod.settings_used() for pod in running.instances))
+        problems = [f"no pod uses {name}" for name in running.profile.configuration.settings if name not in used]
+        for pod in running.instances:
+            for variable, value in pod.configured(running.settings).items():
+                actual = pod.environment.get(variable)
+                if actual != value:
+                    problems.append(f"{pod.name} runs with {variable}={actual}, but its ConfigMap has {value}")
+        return problems
 
     return without_complaints("every pod with the current values of its ConfigMaps", complaints)
 
 
 def tell_the_configured_version() -> ComplaintMatcher[InUse]:
-    def complaints(seen: InUse) -> list[str]:
-        if not (seen.versions and seen.versions.told):
+    """Match if every pod of the application reports the version that was deployed."""
+
+    def complaints(running: InUse) -> list[str]:
+        if not (running.versions and running.versions.told):
             return ["no pod of the application reports a version"]
-        delivered = seen.versions.delivered
-        wrong = {name: told for name, told in seen.versions.told.items() if told != delivered}
-        return [f"{name} reports version {told}, configured is {delivered}" for name, told in wrong.items()]
+        deployed = running.versions.delivered
+        wrong = {name: version for name, version in running.versions.told.items() if version != deployed}
+        return [f"{name} reports version {version} instead of {deployed}" for name, version in wrong.items()]
 
     return without_complaints("the configured version reported by every pod", complaints)

@@ -1,4 +1,4 @@
-"""The places in which no password or key may be readable, keyed by the features' wording."""
+"""Checks that no password or key can be read in the logs or in ConfigMaps."""
 
 from __future__ import annotations
 
@@ -11,21 +11,24 @@ from holdfast.scenario.world import World
 
 
 def demand_secrecy(world: World, place: str) -> None:
-    """Raises Broken when a password or a key can be read there."""
-    _DEMANDS[place](world)
+    """Raise Broken if a password or key can be read in `place`, which is "logs" or "settings"."""
+    _CHECKS[place](world)
 
 
-def _logs(world: World) -> None:
+def _assert_no_secret_in_logs(world: World) -> None:
     system = world.installation
     activity = world.things.latest(logs.LoggedActivity)
     matcher = secrets_in_logs.keep_secrets(secrets_in_logs.all_secrets(system, activity.secrets))
     expect(activity.read_logs(system), matcher, "A password or key is in the logs")
 
 
-def _settings(world: World) -> None:
-    seen = world.things.get(configuration.StoredConfiguration)
-    expect(seen, configuration.keeps_secrets_apart(), "A password can be read in a setting")
+def _assert_no_secret_in_config_maps(world: World) -> None:
+    stored = world.things.get(configuration.StoredConfiguration)
+    expect(stored, configuration.keeps_secrets_apart(), "A password can be read in a setting")
 
 
-_DEMANDS: Mapping[str, Callable[[World], None]] = {"logs": _logs, "settings": _settings}
-PLACES = tuple(_DEMANDS)
+_CHECKS: Mapping[str, Callable[[World], None]] = {
+    "logs": _assert_no_secret_in_logs,
+    "settings": _assert_no_secret_in_config_maps,
+}
+PLACES = tuple(_CHECKS)

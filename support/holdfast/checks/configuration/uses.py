@@ -1,4 +1,4 @@
-"""What every pod must use (secrets, settings, version), keyed by the features' wording."""
+"""Checks that every pod uses the secrets, settings or version that a step names."""
 
 from __future__ import annotations
 
@@ -11,29 +11,32 @@ from holdfast.checks.workloads import rollout
 from holdfast.scenario.world import World
 
 
-def demand_use(world: World, what: str) -> None:
-    """Raises Broken unless every pod uses this, and nothing older."""
-    _DEMANDS[what](world)
+def demand_use(world: World, phrase: str) -> None:
+    """Raise Broken unless every pod uses what the step's phrase names, such as "the current passwords"."""
+    _CHECKS[phrase](world)
 
 
-def _pods(matcher: ComplaintMatcher[in_use.InUse], reason: str) -> Callable[[World], None]:
+def _make_check(matcher: ComplaintMatcher[in_use.InUse], reason: str) -> Callable[[World], None]:
+    """Return a check that applies the matcher to the pods' environments, and fails with `reason`."""
     return lambda world: expect(world.things.get(in_use.InUse), matcher, reason)
 
 
-def _new_version(world: World) -> None:
+def _assert_new_version(world: World) -> None:
     matcher = rollout.all_report(world.things.get(rollout.Release).version)
     expect(rollout.versions(world), matcher, "Not every instance runs the new version")
 
 
-_DEMANDS: Mapping[str, Callable[[World], None]] = {
-    "the current passwords": _pods(
-        in_use.take_secrets_from_where_they_are_kept(), "An instance does not use the passwords as they are kept"
+_CHECKS: Mapping[str, Callable[[World], None]] = {
+    "the current passwords": _make_check(
+        in_use.take_secrets_from_where_they_are_kept(), "An instance does not use the current passwords"
     ),
-    "the current settings": _pods(
-        in_use.work_with_present_settings(), "An instance does not use the settings as they are now"
+    "the current settings": _make_check(
+        in_use.work_with_present_settings(), "An instance does not use the current settings"
     ),
-    "the installed version": _pods(in_use.tell_the_configured_version(), "Another version runs than the installed one"),
-    "the new version": _new_version,
+    "the installed version": _make_check(
+        in_use.tell_the_configured_version(), "The running version is not the installed one"
+    ),
+    "the new version": _assert_new_version,
     "the old version": rollout.demand_no_remains,
 }
-USES = tuple(_DEMANDS)
+USES = tuple(_CHECKS)

@@ -41,7 +41,7 @@ class Line:
 
     @property
     def left(self) -> Decimal:
-        """What is left, in percent of the quota; below zero when it does not fit."""
+        """The unused share of the quota in percent. It is negative if the need exceeds the quota."""
         return (self.hard - self.need) * _PERCENT / self.hard if self.hard else Decimal(-_PERCENT)
 
     def __str__(self) -> str:
@@ -59,112 +59,126 @@ class ResourceNeed:
 
 
 def add_up(system: Installation) -> ResourceNeed:
-    """The need of every workload from its live manifest. Raises Unknown when a part of the profile is missing."""
-    quota, scalers = read_quota(system), _max_replicas(system)
-    demands = [
-        *(_deployment(body, scalers, quota) for body in system.cluster.list("deployments", system.namespace)),
-        *(_workload(body, "replicas", quota) for body in system.cluster.list("statefulsets", system.namespace)),
-        *(
-            _workload(body, "parallelism", quota)
-            for body in _one_run_each(system.cluster.list("jobs", system.namespace))
-        ),
-        *(_bare_pod(body, quota) for body in system.cluster.list("pods", system.namespace) if _is_bare(body)),
-    ]
-    missing = {part.name for part in system.profile.entries.values()} - {demand.name for demand in demands}
+    """Sum up the peak resource needs of all workloads. Raise Unknown if one of the profile's does not exist."""
+    quota, max_replicas = read_quota(system), _max_replicas(system)
+    demands = []
+    for body in system.cluster.list("deployments", system.namespace):
+        demands.append(_deployment_demand(body, max_replicas, quota))
+    for body in system.cluster.list("statefulsets", system.namespace):
+        demands.append(_fixed_size_demand(body, "replicas", quota))
+    for body in _one_job_per_cron_job(system.cluster.list("jobs", system.namespace)):
+        demands.append(_fixed_size_demand(body, "parallelism", quota))
+    for body in system.cluster.list("pods", system.namespace):
+        if _is_standalone_pod(body):
+            demands.append(_standalone_pod_demand(body, quota))
+    missing = {entry.name for entry in system.profile.entries.values()} - {demand.name for demand in demands}
     if missing:
         raise Unknown(f"the need of {', '.join(sorted(missing))} is not known: there is no such workload")
     return ResourceNeed(lines_of(demands, quota))
 
 
 def lines_of(demands: Sequence[Demand], quota: ResourceQuota) -> list[Line]:
-    """One line per quota resource; those not computed from pod specs take their current usage."""
+    """Return the need and the hard limit for each resource of the quota.
+
+    For a resource that does not follow from pod specs, such as storage, the need is its current usage.
+    """
     need: Counter[str] = Counter()
     for demand in demands:
         need["pods"] += demand.instances
-        for name, figure in demand.each.items():
-            need[name] += figure * demand.instances  # type: ignore[assignment]  # a Counter counts Decimals as well
+        for name, amount in demand.each.items():
+            need[name] += amount * demand.instances  # type: ignore[assignment]  # a Counter counts Decimals as well
     used = quota.used
     return [
-        Line(name, Decimal(need[_plain_name(name)]) if name in _COMPUTED else used.get(name, Decimal(0)), hard)
+        Line(name, Decimal(need[_canonical_resource(name)]) if name in _COMPUTED else used.get(name, Decimal(0)), hard)
         for name, hard in quota.hard.items()
     ]
 
 
-def _plain_name(line: str) -> str:
-    return {"count/pods": "pods", "cpu": "requests.cpu", "memory": "requests.memory"}.get(line, line)
+def _canonical_resource(resource: str) -> str:
+    """Resolve an alias of a quota resource: "cpu" becomes "requests.cpu"."""
+    return {"count/pods": "pods", "cpu": "requests.cpu", "memory": "requests.memory"}.get(resource, resource)
 
 
 def _max_replicas(system: Installation) -> Mapping[str, int]:
-    """The largest replica count of each autoscaled workload: maxReplicas, or the profile's maximum if higher."""
-    found = system.cluster.list("horizontalpodautoscalers", system.namespace)
-    sizes = {body["spec"]["scaleTargetRef"]["name"]: int(body["spec"]["maxReplicas"]) for body in found}
-    agreed = system.profile.autoscaler
-    for body in found:
-        if body["metadata"]["name"] == agreed.name:
+    """Return each autoscaled workload's maxReplicas, or the profile's maximum if that is higher."""
+    autoscalers = system.cluster.list("horizontalpodautoscalers", system.namespace)
+    sizes = {body["spec"]["scaleTargetRef"]["name"]: int(body["spec"]["maxReplicas"]) for body in autoscalers}
+    expected = system.profile.autoscaler
+    for body in autoscalers:
+        if body["metadata"]["name"] == expected.name:
             name = body["spec"]["scaleTargetRef"]["name"]
-            sizes[name] = max(sizes[name], agreed.max)
+            sizes[name] = max(sizes[name], expected.max)
     return sizes
 
 
-def _deployment(body: Json, scalers: Mapping[str, int], quota: ResourceQuota) -> Demand:
+def _deployment_demand(body: Json, max_replicas: Mapping[str, int], quota: ResourceQuota) -> Demand:
+    """Return what a Deployment needs at its maximum size in the middle of a rolling update."""
     name, spec = body["metadata"]["name"], body["spec"]
-    size = scalers.get(name, int(spec.get("replicas", 1)))
+    size = max_replicas.get(name, int(spec.get("replicas", 1)))
     return Demand(name, size + surge(spec.get("strategy", {}), size), each_of(spec["template"]["spec"], quota))
 
 
 def surge(strategy: Json, size: int) -> int:
-    """Extra pods during a rollout of `size` replicas."""
+    """Return how many extra pods a Deployment with this strategy and `size` replicas runs during a rollout."""
     if strategy.get("type") == "Recreate":
         return 0
-    told = str(strategy.get("rollingUpdate", {}).get("maxSurge", _DEFAULT_SURGE))
-    return math.ceil(size * int(told.removesuffix("%")) / _PERCENT) if told.endswith("%") else int(told)
+    max_surge = str(strategy.get("rollingUpdate", {}).get("maxSurge", _DEFAULT_SURGE))
+    return math.ceil(size * int(max_surge.removesuffix("%")) / _PERCENT) if max_surge.endswith("%") else int(max_surge)
 
 
-def _workload(body: Json, count: str, quota: ResourceQuota) -> Demand:
+def _fixed_size_demand(body: Json, count_field: str, quota: ResourceQuota) -> Demand:
+    """Return what a StatefulSet or Job needs. `count_field` is the field of its spec with the number of pods."""
     spec = body["spec"]
-    return Demand(body["metadata"]["name"], int(spec.get(count, 1)), each_of(spec["template"]["spec"], quota))
+    return Demand(body["metadata"]["name"], int(spec.get(count_field, 1)), each_of(spec["template"]["spec"], quota))
 
 
-def _one_run_each(jobs: Sequence[Json]) -> Collection[Json]:
-    """Jobs that may run again; one per CronJob, whose finished runs are kept but use no quota."""
-    return {min(names_of_owners(one, "CronJob"), default=one["metadata"]["name"]): one for one in jobs}.values()
+def _one_job_per_cron_job(jobs: Sequence[Json]) -> Collection[Json]:
+    """Return the Jobs, with only one for each CronJob, whose finished runs are kept but use no quota."""
+    return {min(names_of_owners(job, "CronJob"), default=job["metadata"]["name"]): job for job in jobs}.values()
 
 
-def _is_bare(body: Json) -> bool:
+def _is_standalone_pod(body: Json) -> bool:
+    """Return whether the pod has no owner and has not finished."""
     return not is_finished(body) and not body["metadata"].get("ownerReferences")
 
 
-def _bare_pod(body: Json, quota: ResourceQuota) -> Demand:
+def _standalone_pod_demand(body: Json, quota: ResourceQuota) -> Demand:
     return Demand(body["metadata"]["name"], 1, each_of(body["spec"], quota))
 
 
 def each_of(spec: Json, quota: ResourceQuota) -> Amounts:
-    """A pod's requests and limits: the sum of its containers or its largest init container, with defaults applied."""
-    found: dict[str, Decimal] = {}
-    usual = {"requests": quota.sizes("defaultRequest"), "limits": quota.sizes("default")}
+    """Return a pod's effective requests and limits, with the LimitRange's defaults applied.
+
+    Each is the sum over its containers, or the value of its largest init container if that is higher.
+    """
+    resources: dict[str, Decimal] = {}
+    defaults = {"requests": quota.sizes("defaultRequest"), "limits": quota.sizes("default")}
     for kind in ("requests", "limits"):
-        running = [_sizes(container, kind, usual) for container in spec.get("containers", [])]
-        first = [_sizes(container, kind, usual) for container in spec.get("initContainers", [])]
-        for measure in ("cpu", "memory"):
-            together = sum((sizes.get(measure, Decimal(0)) for sizes in running), Decimal(0))
-            found[f"{kind}.{measure}"] = max([together, *(sizes.get(measure, Decimal(0)) for sizes in first)])
-    return found
+        running = [_container_resources(container, kind, defaults) for container in spec.get("containers", [])]
+        init = [_container_resources(container, kind, defaults) for container in spec.get("initContainers", [])]
+        for resource in ("cpu", "memory"):
+            total = sum((sizes.get(resource, Decimal(0)) for sizes in running), Decimal(0))
+            resources[f"{kind}.{resource}"] = max([total, *(sizes.get(resource, Decimal(0)) for sizes in init)])
+    return resources
 
 
-def _sizes(container: Json, kind: str, usual: Mapping[str, Amounts]) -> Amounts:
-    given = container.get("resources", {})
-    own = amounts(given.get(kind))
+def _container_resources(container: Json, kind: str, defaults: Mapping[str, Amounts]) -> Amounts:
+    """Return a container's "requests" or "limits" (`kind`), with the defaults filled in."""
+    resources = container.get("resources", {})
+    explicit = amounts(resources.get(kind))
     # A container with a limit and no request gets the limit as its request.
-    implied = amounts(given.get("limits")) if kind == "requests" else {}
-    return {**usual[kind], **implied, **own}
+    implied = amounts(resources.get("limits")) if kind == "requests" else {}
+    return {**defaults[kind], **implied, **explicit}
 
 
 def leaves(percent: Decimal) -> ComplaintMatcher[ResourceNeed]:
+    """Match if at least `percent` of every quota resource is still free at peak need."""
+
     def complaints(need: ResourceNeed) -> list[str]:
         if not need.lines:
             return ["there is no ResourceQuota"]
-        found = [str(line) for line in need.lines if line.left < percent]
+        problems = [str(line) for line in need.lines if line.left < percent]
         pods = [line for line in need.lines if line.name in ("pods", "count/pods") and line.left < 0]
-        return [f"quota forbids further pods: {line}" for line in pods] + found
+        return [f"quota forbids further pods: {line}" for line in pods] + problems
 
     return without_complaints(f"at least {percent:g} % of every quota resource left", complaints)

@@ -7,6 +7,7 @@ import secrets
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from decimal import Decimal
+from itertools import chain
 from typing import ClassVar
 
 from holdfast.base.errors import Unknown
@@ -26,10 +27,10 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 _PODS = ("pods", "count/pods")  # quota resources that count pods
-_TOO_MUCH = Decimal("1.1")  # times the LimitRange maximum: clearly above it
+_EXCESS_FACTOR = Decimal("1.1")  # times the LimitRange maximum: clearly above it
 _RUN, _NEWCOMER = "holdfast.dev/run", "holdfast.dev/newcomer"
 # No node has this label: an admitted pod passes admission control but is never scheduled.
-_NOWHERE = {"holdfast.dev/nowhere": "true"}
+_UNSCHEDULABLE_SELECTOR = {"holdfast.dev/nowhere": "true"}
 
 Amounts = Mapping[str, Decimal]
 
@@ -38,7 +39,7 @@ Amounts = Mapping[str, Decimal]
 class ResourceQuota(Inspection):
     """The namespace's ResourceQuotas and LimitRanges, compared with the profile."""
 
-    mismatch_headline: ClassVar[str] = "The system's share of the machines is not the agreed one"
+    mismatch_headline: ClassVar[str] = "The system's resource limits differ from the profile"
     quotas: Sequence[Json]
     ranges: Sequence[Json]
     profile: Profile
@@ -51,100 +52,121 @@ class ResourceQuota(Inspection):
     @property
     def hard(self) -> dict[str, Decimal]:
         """The hard limit of each resource; the tightest where several quotas set it."""
-        found: dict[str, Decimal] = {}
+        limits: dict[str, Decimal] = {}
         for quota in self._unscoped:
-            for line, figure in amounts(quota["spec"].get("hard")).items():
-                found[line] = min(figure, found.get(line, figure))
-        return found
+            for resource, value in amounts(quota["spec"].get("hard")).items():
+                limits[resource] = min(value, limits.get(resource, value))
+        return limits
 
     @property
     def used(self) -> dict[str, Decimal]:
         """The current usage of each resource, from the quotas' status."""
-        return {line: figure for quota in self._unscoped for line, figure in _status(quota, "used").items()}
+        usage: dict[str, Decimal] = {}
+        for quota in self._unscoped:
+            usage.update(_status_amounts(quota, "used"))
+        return usage
 
     def sizes(self, name: str) -> dict[str, Decimal]:
-        """One field of the LimitRanges for containers: max, default or defaultRequest."""
-        return {measure: figure for row in self._rows() for measure, figure in amounts(row.get(name)).items()}
+        """Return the LimitRanges' "max", "default" or "defaultRequest" for containers, by resource."""
+        values: dict[str, Decimal] = {}
+        for item in self._container_items():
+            values.update(amounts(item.get(name)))
+        return values
 
-    def _rows(self) -> list[Json]:
-        return [row for body in self.ranges for row in body["spec"]["limits"] if row["type"] == "Container"]
+    def _limit_range_items(self) -> list[Json]:
+        """Return the entries of `spec.limits` of all LimitRanges."""
+        return list(chain.from_iterable(body["spec"]["limits"] for body in self.ranges))
+
+    def _container_items(self) -> list[Json]:
+        """Return the LimitRange entries that apply to containers."""
+        return [item for item in self._limit_range_items() if item["type"] == "Container"]
 
     def contradictions(self) -> list[str]:
-        """Container limits that two LimitRanges set differently: the cluster enforces both."""
-        found = []
+        """Return a message for each container limit that two LimitRanges set differently. Both are enforced."""
+        problems = []
         for name in ("max", "default", "defaultRequest"):
-            told = [pair for row in self._rows() for pair in amounts(row.get(name)).items()]
-            for measure in sorted({measure for measure, _ in told}):
-                figures = sorted({figure for other, figure in told if other == measure})
-                if len(figures) > 1:
-                    both = " and ".join(map(_shown, figures))
-                    found.append(f"the {name} of a container has {measure} {both} in different LimitRanges")
-        return found
+            values_by_resource: dict[str, set[Decimal]] = {}
+            for item in self._container_items():
+                for resource, value in amounts(item.get(name)).items():
+                    values_by_resource.setdefault(resource, set()).add(value)
+            for resource, values in sorted(values_by_resource.items()):
+                if len(values) > 1:
+                    both = " and ".join(map(_format_amount, sorted(values)))
+                    problems.append(f"the {name} of a container has {resource} {both} in different LimitRanges")
+        return problems
 
     def further_rules(self) -> list[str]:
-        """LimitRange items and scoped quotas that the profile does not list."""
-        rows = [row for body in self.ranges for row in body["spec"]["limits"]]
-        agreed = {"type", "max", "default", "defaultRequest"}
-        kinds = [f"a rule for every {row['type']}" for row in rows if row["type"] != "Container"]
-        kinds += [
-            f"a scoped ResourceQuota for {' and '.join(_scopes(quota))}" for quota in self.quotas if _scopes(quota)
-        ]
-        return kinds + [f"a rule about {name}" for row in rows for name in sorted(set(row) - agreed) if row[name]]
+        """Describe the LimitRange entries and scoped quotas that the profile does not list."""
+        items = self._limit_range_items()
+        expected_fields = {"type", "max", "default", "defaultRequest"}
+        rules = [f"a rule for every {item['type']}" for item in items if item["type"] != "Container"]
+        for quota in self.quotas:
+            if scopes := _scopes(quota):
+                rules.append(f"a scoped ResourceQuota for {' and '.join(scopes)}")
+        for item in items:
+            rules.extend(f"a rule about {name}" for name in sorted(set(item) - expected_fields) if item[name])
+        return rules
 
     def differences(self) -> Sequence[str]:
-        """See Inspection: values that differ from the profile either way, or are not enforced."""
+        """Return a message for each limit that is higher or lower than in the profile, or is not enforced."""
         if not self._unscoped:
             return ["there is no ResourceQuota"]
-        found = _differences("the quota", self.hard, amounts(self.profile.quota))
+        problems = _differences("the quota", self.hard, amounts(self.profile.quota))
         names = " and ".join(quota["metadata"]["name"] for quota in self._unscoped)
-        found += [f"the quota is set by the ResourceQuota {names}"] if found else []
-        agreed = agreed_sizes(self.profile)
-        rows = {"max": agreed.max, "default": agreed.default, "defaultRequest": agreed.default_request}
-        for name, figures in rows.items():
-            found += _differences(f"the {name} of a container", self.sizes(name), amounts(figures))
-        found += self.contradictions()
-        found += [f"{rule} was not agreed" for rule in self.further_rules()]
+        if problems:
+            problems.append(f"the quota is set by the ResourceQuota {names}")
+        expected = agreed_sizes(self.profile)
+        rows = {"max": expected.max, "default": expected.default, "defaultRequest": expected.default_request}
+        for name, values in rows.items():
+            problems += _differences(f"the {name} of a container", self.sizes(name), amounts(values))
+        problems += self.contradictions()
+        problems += [f"{rule} is not in the profile" for rule in self.further_rules()]
         for quota in self.quotas:
-            if _status(quota, "hard") != amounts(quota["spec"].get("hard")):
-                found.append(f"{quota['metadata']['name']} is not in force: its status differs from its spec")
-        return found
+            if _status_amounts(quota, "hard") != amounts(quota["spec"].get("hard")):
+                problems.append(f"{quota['metadata']['name']} is not in force: its status differs from its spec")
+        return problems
 
     def __str__(self) -> str:
-        return ", ".join(f"{line} {figure:f}" for line, figure in self.hard.items())
+        return ", ".join(f"{resource} {value:f}" for resource, value in self.hard.items())
 
 
 def _scopes(quota: Json) -> list[str]:
-    """A quota's scopes; empty when it counts all pods."""
+    """Return a ResourceQuota's scopes. The list is empty if the quota counts all pods."""
     terms = quota["spec"].get("scopeSelector", {}).get("matchExpressions", [])
     return [*quota["spec"].get("scopes", []), *(str(term["scopeName"]) for term in terms)]
 
 
-def _status(quota: Json, name: str) -> dict[str, Decimal]:
+def _status_amounts(quota: Json, name: str) -> dict[str, Decimal]:
+    """Return the "hard" or "used" amounts in a ResourceQuota's status."""
     return amounts(quota.get("status", {}).get(name))
 
 
-def _differences(title: str, seen: Amounts, agreed: Amounts) -> list[str]:
+def _differences(title: str, actual: Amounts, expected: Amounts) -> list[str]:
+    """Return a message, starting with `title`, for each resource whose amount is not the expected one."""
     return [
-        f"{title} has {line} {_shown(seen.get(line))} instead of {_shown(agreed.get(line))}"
-        for line in sorted({*seen, *agreed})
-        if seen.get(line) != agreed.get(line)
+        f"{title} has {resource} {_format_amount(actual.get(resource))} "
+        f"instead of {_format_amount(expected.get(resource))}"
+        for resource in sorted({*actual, *expected})
+        if actual.get(resource) != expected.get(resource)
     ]
 
 
-def _shown(figure: Decimal | None) -> str:
-    return "nothing" if figure is None else f"{figure.normalize():f}"
+def _format_amount(value: Decimal | None) -> str:
+    return "nothing" if value is None else f"{value.normalize():f}"
 
 
 def agreed_sizes(profile: Profile) -> ContainerSizes:
-    """The profile's container sizes. Raises Unknown when it has none."""
+    """Return the container requests and limits that the profile expects. Raise Unknown if it has none."""
     if profile.container_sizes is None:
         raise Unknown("the profile has no container sizes (key `sizes`)")
     return profile.container_sizes
 
 
 def forbids_pods(quota: ResourceQuota, more: int) -> list[str]:
-    """Why the quota's pod count would not admit `more` pods; their resources are not considered."""
-    lines = [(quota.hard[line], quota.used.get(line, Decimal(0))) for line in _PODS if line in quota.hard]
+    """Return a message for each pod count quota that has no room for `more` pods. CPU and memory are not checked."""
+    lines = [
+        (quota.hard[resource], quota.used.get(resource, Decimal(0))) for resource in _PODS if resource in quota.hard
+    ]
     short = [(hard, used) for hard, used in lines if hard - used < more]
     return [
         f"quota forbids further pods: {used:f} of {hard:f} are there, {more} more are needed for maxReplicas"
@@ -153,7 +175,7 @@ def forbids_pods(quota: ResourceQuota, more: int) -> list[str]:
 
 
 def read_quota(system: Installation) -> ResourceQuota:
-    """The namespace's current ResourceQuotas and LimitRanges."""
+    """Read the namespace's ResourceQuotas and LimitRanges."""
     quotas = system.cluster.list("resourcequotas", system.namespace)
     return ResourceQuota(quotas, system.cluster.list("limitranges", system.namespace), system.profile)
 
@@ -168,71 +190,81 @@ class AdmissionAttempt(Forbidden):
     left_behind: Sequence[str]
 
     def title(self) -> str:
+        """Return how messages refer to the pod that holdfast tried to create."""
         return f"A program that {self.demand}"
 
     def complaints(self, reason: RejectionReason) -> Sequence[str]:
-        """The refusal must name the limit that stands against it."""
-        rule = _DEMANDS[self.demand].rule
+        """Return a message unless the pod was rejected with an error that names the limit that it exceeds."""
+        rule = _POD_REQUESTS[self.demand].rule
         if self.created or reason is not TOO_MUCH or not rule:
-            return [f"a program that {self.demand} was {'let in' if self.created else 'refused'}: {self.refusal}"]
+            outcome = "admitted" if self.created else "refused"
+            return [f"a program that {self.demand} was {outcome}: {self.refusal}"]
         named = rule.lower() in self.refusal.lower()
         return [] if named else [f'the refusal does not name the rule "{rule}": {self.refusal}']
 
 
-def _of(system: Installation, measure: str) -> Decimal:
-    return amount(agreed_sizes(system.profile).max[measure])
+def _container_maximum(system: Installation, resource: str) -> Decimal:
+    """Return the most "cpu" or "memory" that the profile allows for one container."""
+    return amount(agreed_sizes(system.profile).max[resource])
 
 
-def _above_limit_range(measure: str) -> Callable[[Installation], list[Json]]:
+def _above_limit_range(resource: str) -> Callable[[Installation], list[Json]]:
+    """Return a function that builds the `resources` of one container that exceeds the LimitRange's maximum."""
+
     def sizes(system: Installation) -> list[Json]:
-        figure = _of(system, measure) * _TOO_MUCH
+        value = _container_maximum(system, resource) * _EXCESS_FACTOR
         # CPU in millicores, memory in bytes.
-        text = f"{math.ceil(figure * 1000)}m" if measure == "cpu" else str(math.ceil(figure))
-        return [{"limits": {measure: text}, "requests": {measure: text}}]
+        text = f"{math.ceil(value * 1000)}m" if resource == "cpu" else str(math.ceil(value))
+        return [{"limits": {resource: text}, "requests": {resource: text}}]
 
     return sizes
 
 
 def _above_quota(system: Installation) -> list[Json]:
+    """Return the `resources` of enough maximum-size containers to exceed the namespace's memory quota."""
     largest = agreed_sizes(system.profile).max
-    number = math.floor(amount(system.profile.quota["limits.memory"]) / _of(system, "memory")) + 1
+    number = math.floor(amount(system.profile.quota["limits.memory"]) / _container_maximum(system, "memory")) + 1
     return [{"limits": largest, "requests": largest}] * number
 
 
 @dataclass(frozen=True, slots=True)
-class _Demand:
+class _PodRequest:
+    """The resources that a test pod requests, and the rejection that is expected for them."""
+
     sizes: Callable[[Installation], list[Json]]  # of each container
-    rule: str  # what the refusal must name, in the cluster's own words; empty when it must be let in
+    rule: str  # what the API server's error must contain; empty if the pod must be admitted
 
 
-_DEMANDS: Mapping[str, _Demand] = {
-    "needs more memory than one instance may have": _Demand(
+_POD_REQUESTS: Mapping[str, _PodRequest] = {
+    "needs more memory than one instance may have": _PodRequest(
         _above_limit_range("memory"), "maximum memory usage per Container"
     ),
-    "needs more processor time than one instance may have": _Demand(
+    "needs more processor time than one instance may have": _PodRequest(
         _above_limit_range("cpu"), "maximum cpu usage per Container"
     ),
-    "needs more than the whole system may have": _Demand(_above_quota, "exceeded quota"),
-    "does not say what it needs": _Demand(lambda _: [{}], ""),
+    "needs more than the whole system may have": _PodRequest(_above_quota, "exceeded quota"),
+    "does not say what it needs": _PodRequest(lambda _: [{}], ""),
 }
 
 
 def demands() -> dict[str, str]:
-    return {name: name for name in _DEMANDS}
+    """Return the phrases with which a step can describe a test pod's resources, each mapped to itself."""
+    return {name: name for name in _POD_REQUESTS}
 
 
 def start_newcomer(world: World, demand: str) -> AdmissionAttempt:
-    """Tries to create a pod with these resources; it is never scheduled, and is deleted after the scenario.
+    """Try to create a pod with the resources that the phrase `demand` describes.
 
-    Raises Unknown when RBAC forbids creating pods: a refusal would then say nothing about the quota.
+    The pod is never scheduled, and is deleted after the scenario. Raise Unknown if RBAC forbids creating pods, because
+    a rejection would then say nothing about the quota.
     """
     system = world.installation
     if not system.cluster.allowed("create", "pods", system.namespace):
         raise Unknown("RBAC forbids creating pods here, so the ResourceQuota cannot be tested")
     name = f"newcomer-{secrets.token_hex(4)}"
-    body = _pod(name, world.suite.run, _DEMANDS[demand].sizes(system), _image(system), system.profile.observer)
+    body = _pod(name, world.suite.run, _POD_REQUESTS[demand].sizes(system), _any_image(system), system.profile.observer)
     world.clean_ups.add(
-        f"remove the newcomer {name}", lambda: system.cluster.delete("pods", name, system.namespace, grace=0)
+        f"delete the quota test pod {name}", lambda: system.cluster.delete("pods", name, system.namespace, grace=0)
     )
     created, refusal = None, ""
     try:
@@ -240,29 +272,37 @@ def start_newcomer(world: World, demand: str) -> AdmissionAttempt:
     except ApiError as error:
         if is_own_trouble(error):
             raise Unknown(f"the ResourceQuota could not be tested: {error}") from error
-        if words := denial(error, sizes=False):  # that says nothing about the quota
-            raise not_admitted("a pod that tries the quota", words) from error
+        if policy_denial := denial(error, sizes=False):  # that says nothing about the quota
+            raise not_admitted("a pod that tries the quota", policy_denial) from error
         refusal = error.message
     left = system.cluster.list("pods", system.namespace, f"{_NEWCOMER}={name}")
     return AdmissionAttempt(demand, created, refusal, [pod["metadata"]["name"] for pod in left])
 
 
-def _image(system: Installation) -> str:
+def _any_image(system: Installation) -> str:
+    """Return an image that the system already uses, for a test pod that never runs."""
     pods = system.parts.bodies(next(iter(system.profile.entries)))  # whichever: any image will do
     return str(pods[0]["spec"]["containers"][0]["image"]) if pods else "none"  # never pulled: it is never run
 
 
 def _pod(name: str, run: str, sizes: Sequence[Json], image: str, source: Source) -> Json:
+    """Return the manifest of a pod that no node accepts, with one container for each entry of `sizes`."""
     containers = [
-        {"name": f"idle-{number}", "image": image, "resources": dict(one), "securityContext": RESTRICTED, **PROBES}
-        for number, one in enumerate(sizes)
+        {
+            "name": f"idle-{number}",
+            "image": image,
+            "resources": dict(resources),
+            "securityContext": RESTRICTED,
+            **PROBES,
+        }
+        for number, resources in enumerate(sizes)
     ]
     return {
         "apiVersion": "v1",
         "kind": "Pod",
         "metadata": outside_mesh({"name": name, "labels": {_RUN: run, _NEWCOMER: name, "app": "idle"}}),
         "spec": {
-            "nodeSelector": _NOWHERE,
+            "nodeSelector": _UNSCHEDULABLE_SELECTOR,
             "automountServiceAccountToken": False,
             "terminationGracePeriodSeconds": 0,
             "securityContext": source.security(),
@@ -272,17 +312,22 @@ def _pod(name: str, run: str, sizes: Sequence[Json], image: str, source: Source)
 
 
 def has_left_nothing() -> ComplaintMatcher[AdmissionAttempt]:
+    """Match if the attempt to create a pod left no pod behind."""
     return without_complaints(
-        "nothing left behind", lambda seen: [f"{name} is left behind" for name in seen.left_behind]
+        "nothing left behind", lambda attempt: [f"{name} is left behind" for name in attempt.left_behind]
     )
 
 
 def has_the_agreed_sizes(profile: Profile) -> ComplaintMatcher[AdmissionAttempt]:
-    def complaints(seen: AdmissionAttempt) -> list[str]:
-        if seen.created is None:
-            return [f"it was refused: {seen.refusal}"]
-        given, agreed = seen.created["spec"]["containers"][0].get("resources", {}), agreed_sizes(profile)
-        found = _differences("its limit", amounts(given.get("limits")), amounts(agreed.default))
-        return found + _differences("its request", amounts(given.get("requests")), amounts(agreed.default_request))
+    """Match if a pod without resources was admitted, and got the profile's default requests and limits."""
 
-    return without_complaints("the agreed default resources for a pod that sets none", complaints)
+    def complaints(attempt: AdmissionAttempt) -> list[str]:
+        if attempt.created is None:
+            return [f"the pod was refused: {attempt.refusal}"]
+        actual, expected = attempt.created["spec"]["containers"][0].get("resources", {}), agreed_sizes(profile)
+        problems = _differences("its limit", amounts(actual.get("limits")), amounts(expected.default))
+        return problems + _differences(
+            "its request", amounts(actual.get("requests")), amounts(expected.default_request)
+        )
+
+    return without_complaints("the profile's default resources for a pod that sets none", complaints)

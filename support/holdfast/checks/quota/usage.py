@@ -20,7 +20,7 @@ quantity = amount
 
 @dataclass(frozen=True, slots=True)
 class PodUsage:
-    """The use of one pod."""
+    """The CPU and memory usage of one pod's containers."""
 
     pod: str
     age: float  # seconds
@@ -37,29 +37,38 @@ class Usage:
     error: str = ""  # why there are none
 
     def __str__(self) -> str:
-        ages = [figure.age for figure in self.figures]
-        return f"{len(self.figures)} of {len(self.running)} known, oldest {max(ages, default=0):.0f} s, {self.error}"
+        ages = [pod_usage.age for pod_usage in self.figures]
+        oldest = max(ages, default=0)
+        return f"metrics for {len(self.figures)} of {len(self.running)} pods, oldest {oldest:.0f} s, {self.error}"
 
 
 def read(system: Installation) -> Usage:
-    """Reads metrics before pods, so that a pod that has just started counts as missing instead of being overlooked."""
-    announced, figures, error = _api_service_error(system), [], ""
+    """Read the metrics of the system's pods, and which pods are running.
+
+    The metrics are read first, so that a pod that has just started counts as missing instead of being overlooked.
+    """
+    service_error, metrics, error = _api_service_error(system), [], ""
     try:
         now = system.cluster.now()
-        figures = [pod_usage_of(body, now) for body in system.cluster.list("podmetrics", system.namespace)]
+        metrics = [pod_usage_of(body, now) for body in system.cluster.list("podmetrics", system.namespace)]
     except ApiError as failed:
         error = f"{failed}"
     pods = system.cluster.list("pods", system.namespace)
-    own = {pod.name for word in system.profile.entries for pod in system.parts.pods(word)}
+    system_pods: set[str] = set()
+    for name in system.profile.entries:
+        system_pods.update(pod.name for pod in system.parts.pods(name))
     # Foreign pods may be idle, new or on a dead node. Metrics of a pod that does not exist stay in, as an error.
-    foreign = {pod["metadata"]["name"] for pod in pods} - own
+    foreign = {pod["metadata"]["name"] for pod in pods} - system_pods
     running = {
-        pod["metadata"]["name"]: _containers(pod) for pod in pods if _is_running(pod) and pod["metadata"]["name"] in own
+        pod["metadata"]["name"]: _container_names(pod)
+        for pod in pods
+        if _is_running(pod) and pod["metadata"]["name"] in system_pods
     }
-    return Usage(running, [one for one in figures if one.pod not in foreign], announced, error)
+    return Usage(running, [pod_usage for pod_usage in metrics if pod_usage.pod not in foreign], service_error, error)
 
 
 def _api_service_error(system: Installation) -> str:
+    """Return why the metrics APIService is unavailable, or "" if it is available."""
     if not (service := find(system.cluster, "apiservices", _SERVICE)):
         return "its APIService is not registered"
     if not (available := condition_of(service, "Available")):
@@ -71,37 +80,38 @@ def _is_running(pod: Json) -> bool:
     return pod.get("status", {}).get("phase") == "Running" and "deletionTimestamp" not in pod["metadata"]
 
 
-def _containers(pod: Json) -> frozenset[str]:
-    return frozenset(one["name"] for one in pod["spec"]["containers"])
+def _container_names(pod: Json) -> frozenset[str]:
+    return frozenset(container["name"] for container in pod["spec"]["containers"])
 
 
 def pod_usage_of(body: Json, now: datetime) -> PodUsage:
-    """Parses one PodMetrics object."""
+    """Parse one PodMetrics object."""
     age = (now - datetime.fromisoformat(body["timestamp"])).total_seconds()
-    containers = {
-        one["name"]: (quantity(used.get("cpu", "0")), quantity(used.get("memory", "0")))
-        for one in body.get("containers", [])
-        for used in [one.get("usage", {})]
-    }
+    containers = {}
+    for container in body.get("containers", []):
+        used = container.get("usage", {})
+        containers[container["name"]] = (quantity(used.get("cpu", "0")), quantity(used.get("memory", "0")))
     return PodUsage(body["metadata"]["name"], age, containers)
 
 
 def is_known(seconds: float) -> ComplaintMatcher[Usage]:
+    """Match if exactly the running pods have metrics, all above zero and at most `seconds` old."""
+
     def complaints(usage: Usage) -> list[str]:
         if usage.announced or usage.error:
             return [f"autoscaler has no metrics: metrics API not available ({usage.announced or usage.error})"]
-        found = [] if usage.running else ["nothing runs"]
-        known = {figure.pod for figure in usage.figures}
-        found += [f"there are no metrics of {name}" for name in sorted(set(usage.running) - known)]
-        found += [f"{name} has metrics and does not run" for name in sorted(known - set(usage.running))]
-        for figure in usage.figures:
-            if figure.age > seconds or figure.age < -_SKEW_S:
-                found.append(f"the metrics of {figure.pod} are {figure.age:.0f} s old")
-            lacking = usage.running.get(figure.pod, frozenset()) ^ set(figure.containers)
-            found += [f"{figure.pod}: {name} is missing or unexpected" for name in sorted(lacking)]
-            for name, (processors, memory) in figure.containers.items():
-                if memory <= 0 or processors <= 0:
-                    found.append(f"{figure.pod} ({name}) uses {processors} cores and {memory} bytes")
-        return found
+        problems = [] if usage.running else ["no pod is running"]
+        known = {pod_usage.pod for pod_usage in usage.figures}
+        problems += [f"there are no metrics of {name}" for name in sorted(set(usage.running) - known)]
+        problems += [f"{name} has metrics and does not run" for name in sorted(known - set(usage.running))]
+        for pod_usage in usage.figures:
+            if pod_usage.age > seconds or pod_usage.age < -_SKEW_S:
+                problems.append(f"the metrics of {pod_usage.pod} are {pod_usage.age:.0f} s old")
+            mismatched = usage.running.get(pod_usage.pod, frozenset()) ^ set(pod_usage.containers)
+            problems += [f"{pod_usage.pod}: {name} is missing or unexpected" for name in sorted(mismatched)]
+            for name, (cores, memory) in pod_usage.containers.items():
+                if memory <= 0 or cores <= 0:
+                    problems.append(f"{pod_usage.pod} ({name}) uses {cores} cores and {memory} bytes")
+        return problems
 
     return without_complaints(f"metrics of exactly the running pods, at most {seconds:g} s old", complaints)

@@ -1,4 +1,4 @@
-"""Why requests failed while a website's pods were replaced: settings, and the terminations that they met."""
+"""Finds out why requests failed while a website's pods were replaced, from its settings and pod terminations."""
 
 from __future__ import annotations
 
@@ -26,94 +26,126 @@ _BACKEND_GONE = re.compile(
     r"not connected|line was cut|reset|broken pipe|upstream|bad gateway|unavailable|^status 50[234]", re.IGNORECASE
 )
 _UNREADY = "publishNotReadyAddresses"
-# Seconds around the stamp of a Killing event in which a failure has met that termination; stamps are cut to seconds.
-_EARLIER_S, _LATER_S = 1.0, 5.0
+# A failure this close to a Killing event is attributed to that termination. Event times are truncated to seconds.
+_BEFORE_KILLING_S, _AFTER_KILLING_S = 1.0, 5.0
 
 
 def causes_of_errors(world: World, errors: Collection[str], failed_at: Sequence[float] = ()) -> list[str]:
-    """Causes of these errors; most need a rollout or a website as the scenario's subject.
+    """Return the likely causes of these request errors. Most are only detected in a rollout or a website's scenario.
 
-    `failed_at`: when each failed request ended, on the suite's clock.
+    `failed_at` holds the end time of each failed request, on holdfast's clock.
     """
     incident = world.find_incident(Incident)
     known = incident.causes if incident and errors else ()  # what was checked before the fault, as for a drain
     causes = list(known)
-    for cause in _found_now(world, errors, failed_at):
+    for cause in _inspect_for_causes(world, errors, failed_at):
         if not any(complaint_text(cause) in complaint_text(earlier) for earlier in known):
             causes.append(cause)
     return blamed(world, causes)
 
 
-def _found_now(world: World, errors: Collection[str], failed_at: Sequence[float]) -> list[str]:
+def _inspect_for_causes(world: World, errors: Collection[str], failed_at: Sequence[float]) -> list[str]:
+    """Inspect the rollout strategy, the Services and the pods, and return what would explain these errors."""
     system = world.installation
-    if errors and (gaps := [(text, part) for part in released_parts(world) for text in look_at(system, part).gap]):
-        return [rules.ROLLOUT_GAP.found(text).of(part) for text, part in gaps]
+    if errors:
+        rollout_gaps: list[str] = []
+        for workload in released_parts(world):
+            rollout_gaps.extend(rules.ROLLOUT_GAP.found(text).of(workload) for text in look_at(system, workload).gap)
+        if rollout_gaps:
+            return rollout_gaps
     if not any(map(_BACKEND_GONE.search, errors)):
         return []
-    found = _of_pods(system, failed_at if _ended_gently(world) else ()) if world.subject in system.profile.web else []
-    services = _publishing_unready(system)
-    return [*(f"the Service {name} leads to pods that are not ready ({_UNREADY})" for name in services), *found]
+    causes: list[str] = []
+    if world.subject in system.profile.web:
+        causes = _pod_level_causes(system, failed_at if _was_graceful_shutdown(world) else ())
+    services = _services_with_unready_endpoints(system)
+    return [*(f"the Service {name} leads to pods that are not ready ({_UNREADY})" for name in services), *causes]
 
 
-def _ended_gently(world: World) -> bool:
-    """Whether pods were given their grace period: no hook helps one that is killed."""
+def _was_graceful_shutdown(world: World) -> bool:
+    """Return whether the pods were given their grace period. A preStop hook cannot help a pod that is killed."""
     deletion = world.things.find(Deletion)
     return deletion is None or deletion.gently
 
 
-def _of_pods(system: Installation, failed_at: Sequence[float]) -> list[str]:
-    parts = system.profile.site.workloads
-    if alone := [part for part in parts if system.parts.state(part).desired == 1]:
-        return [rules.SINGLE_REPLICA.found(f"there is only one replica of {the(part)}").of(part) for part in alone]
-    lacking = (part for part in parts if _lacks_readiness_probe(system, part))
-    blind = [rules.NO_READINESS_PROBE.found(f"{the(part)} has no readiness probe").of(part) for part in lacking]
-    return [*blind, *(_met_terminations(system, failed_at) if failed_at else ())]
+def _pod_level_causes(system: Installation, failed_at: Sequence[float]) -> list[str]:
+    """Return the causes in the website's pods: a single replica, no readiness probe, or an abrupt shutdown."""
+    workloads = system.profile.site.workloads
+    if singles := [name for name in workloads if system.parts.state(name).desired == 1]:
+        return [rules.SINGLE_REPLICA.found(f"there is only one replica of {the(name)}").of(name) for name in singles]
+    causes: list[str] = []
+    for name in workloads:
+        if _lacks_readiness_probe(system, name):
+            causes.append(rules.NO_READINESS_PROBE.found(f"{the(name)} has no readiness probe").of(name))
+    if failed_at:
+        causes.extend(_correlate_with_terminations(system, failed_at))
+    return causes
 
 
-def _met_terminations(system: Installation, failed_at: Sequence[float]) -> list[str]:
-    """The workloads right after whose pods were told to stop most failures came, each with how it shuts down."""
+def _correlate_with_terminations(system: Installation, failed_at: Sequence[float]) -> list[str]:
+    """Return a cause for each workload whose pod terminations coincide with more than half of the failed requests."""
     try:
         events = system.cluster.list("events", system.namespace, fields="reason=Killing")
     except ApiError:
         return []
-    shift, found = refined(system.cluster.now()) - SYSTEM_CLOCK.now(), []
-    for part in system.profile.site.workloads:
-        stamps = [last_timestamp(one) for one in events if _part_of(system, one["involvedObject"]["name"]) == part]
-        stops = [datetime.fromisoformat(one).timestamp() - shift for one in stamps if one]
-        met = sum(any(-_EARLIER_S <= end - stop <= _LATER_S for stop in stops) for end in failed_at)
-        if met * 2 > len(failed_at):
-            when = f"{met} of {len(failed_at)} within {_LATER_S:g} s after a pod of {the(part)} was told to stop"
-            found += [f"requests were cut off while a pod terminated: {when}", *_early_exit(system, part)]
-    return found
+    clock_offset = refined(system.cluster.now()) - SYSTEM_CLOCK.now()
+    causes = []
+    for workload in system.profile.site.workloads:
+        stop_times = []
+        for event in events:
+            if _workload_of_pod(system, event["involvedObject"]["name"]) == workload and (
+                timestamp := last_timestamp(event)
+            ):
+                stop_times.append(datetime.fromisoformat(timestamp).timestamp() - clock_offset)
+        coinciding = 0
+        for end in failed_at:
+            if any(-_BEFORE_KILLING_S <= end - stop <= _AFTER_KILLING_S for stop in stop_times):
+                coinciding += 1
+        if coinciding * 2 > len(failed_at):
+            causes.append(
+                f"requests were cut off while a pod terminated: {coinciding} of {len(failed_at)} "
+                f"within {_AFTER_KILLING_S:g} s after a pod of {the(workload)} was told to stop"
+            )
+            causes.extend(_early_exit(system, workload))
+    return causes
 
 
-def _part_of(system: Installation, pod: str) -> str:
-    """The workload of a pod that may be gone, by the longest name with which its own begins."""
-    names = {name: part for part, entry in system.profile.entries.items() for name in entry.names}
-    return names.get(max((name for name in names if pod.startswith(f"{name}-")), key=len, default=""), "")
+def _workload_of_pod(system: Installation, pod: str) -> str:
+    """Return the workload whose name is the longest prefix of the pod's name, or "". The pod may already be gone."""
+    matches = {}
+    for workload, entry in system.profile.entries.items():
+        for name in entry.names:
+            if pod.startswith(f"{name}-"):
+                matches[name] = workload
+    return matches[max(matches, key=len)] if matches else ""
 
 
-def _early_exit(system: Installation, part: str) -> list[str]:
-    """The setting that lets pods exit before every proxy has dropped their endpoints."""
-    pod, name = _pod_spec(system, part), system.profile.entry(part).container
-    own = [one for one in pod["containers"] if one["name"] == name] or own_containers(pod)[:1]
-    seen = rules.early_exit({**pod, "containers": own})  # a sidecar's hook delays only the sidecar
-    return [rules.NO_PRE_STOP.found(f"{the(part)} has {seen}").of(part)] if seen else []
+def _early_exit(system: Installation, workload: str) -> list[str]:
+    """Return a finding if the workload's pods can exit before every proxy has dropped their endpoints."""
+    pod, name = _pod_spec(system, workload), system.profile.entry(workload).container
+    main = [container for container in pod["containers"] if container["name"] == name] or own_containers(pod)[:1]
+    setting = rules.early_exit({**pod, "containers": main})  # a sidecar's hook delays only the sidecar
+    return [rules.NO_PRE_STOP.found(f"{the(workload)} has {setting}").of(workload)] if setting else []
 
 
-def _publishing_unready(system: Installation) -> list[str]:
-    """Services that publish unready addresses, except headless ones, which pods use for peer discovery."""
-    parts = [part for site in system.profile.web.values() for part in site.workloads]
-    in_front = {name for part in parts for name in system.addresses.in_front_of(part)}
-    specs = {one["metadata"]["name"]: one["spec"] for one in system.cluster.list("services", system.namespace)}
-    eager = {name for name, spec in specs.items() if spec.get(_UNREADY)}
-    return sorted(name for name in in_front & eager if specs[name].get("clusterIP") != "None")
+def _services_with_unready_endpoints(system: Installation) -> list[str]:
+    """Return the websites' Services that set publishNotReadyAddresses.
+
+    Headless Services are left out, because pods use them for peer discovery.
+    """
+    in_front: set[str] = set()
+    for site in system.profile.web.values():
+        for workload in site.workloads:
+            in_front.update(system.addresses.in_front_of(workload))
+    specs = {body["metadata"]["name"]: body["spec"] for body in system.cluster.list("services", system.namespace)}
+    publishing = {name for name, spec in specs.items() if spec.get(_UNREADY)}
+    return sorted(name for name in in_front & publishing if specs[name].get("clusterIP") != "None")
 
 
-def _lacks_readiness_probe(system: Installation, part: str) -> bool:
-    return not any("readinessProbe" in one for one in _pod_spec(system, part)["containers"])
+def _lacks_readiness_probe(system: Installation, workload: str) -> bool:
+    return not any("readinessProbe" in container for container in _pod_spec(system, workload)["containers"])
 
 
-def _pod_spec(system: Installation, part: str) -> Json:
-    spec: Json = system.parts.objects(part)[0]["spec"]["template"]["spec"]
+def _pod_spec(system: Installation, workload: str) -> Json:
+    spec: Json = system.parts.objects(workload)[0]["spec"]["template"]["spec"]
     return spec

@@ -29,26 +29,30 @@ from holdfast.scenario.platform.installation import Installation
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----[\w\s+/=]+-----END CERTIFICATE-----", re.ASCII)
 _HTTPS = 443
 _HANDSHAKES = 20  # per address: one of two pods with a different certificate is missed once in a million
-_HANDSHAKE_S = 5.0  # seconds, as for any short answer
+_HANDSHAKE_S = 5.0
 _NO_ISSUER = (2, 18, 19, 20, 21)  # OpenSSL verify codes for a chain that ends at no known CA
-_HOSTNAME_MISMATCH = 62  # hostname mismatch
-_NAMES_SHOWN = 3  # names of a certificate
+_HOSTNAME_MISMATCH = 62
+_NAMES_SHOWN = 3  # of a certificate's subjectAltNames
 
 
 @dataclass(frozen=True, slots=True)
 class Shown:
-    """The outcome of one handshake."""
+    """The certificate chain that one TLS handshake returned, and whether it is trusted."""
 
     entrance: str
     chain: Sequence[x509.Certificate] = ()  # leaf first
     distrust: str = ""  # why a browser would refuse it; empty: it would not
 
     def complaints(self, now: datetime, days: int) -> list[str]:
-        """Why it is not trusted now, or will not be within so many days."""
-        found = [text for place, one in enumerate(self.chain) for text in _dates(one, place, now, days)]
+        """Return the reasons why the certificate is not trusted now, or will not be in `days` days."""
+        problems: list[str] = []
+        for depth, certificate in enumerate(self.chain):
+            problems.extend(_validity_problems(certificate, depth, now, days))
         if self.distrust:
-            found.append(f"{self.distrust} ({_described(self.chain[0])})" if self.chain else self.distrust)
-        return found
+            problems.append(
+                f"{self.distrust} ({_describe_certificate(self.chain[0])})" if self.chain else self.distrust
+            )
+        return problems
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,104 +66,139 @@ class Certificates:
 
 
 def are_trusted(days: int = 0) -> ComplaintMatcher[Certificates]:
-    """Matches when every address is trusted now and in `days` days. Raises Unknown when one was not reached."""
+    """Match if every address has a certificate that is trusted now and in `days` days.
 
-    def complaints(seen: Certificates) -> list[str]:
-        where: dict[str, list[str]] = {}
-        for one in seen.shown:
-            for text in one.complaints(seen.now, days):
-                where.setdefault(text, []).append(one.entrance)
-        if not where and (seen.unreached or not seen.shown):
-            raise Unknown(f"no certificate was seen: {'; '.join([*seen.unreached, *seen.causes()])}")
-        found = [f"through {', '.join(dict.fromkeys(names))}: {text}" for text, names in where.items()]
-        return [*seen.causes(), *found] if found else []
+    If nothing is wrong but an address was unreachable, raise Unknown.
+    """
 
-    lasting = f" for {days} more days" if days else ""
-    return without_complaints(f"a certificate that browsers trust{lasting}, at every ingress address", complaints)
+    def complaints(results: Certificates) -> list[str]:
+        addresses_by_problem: dict[str, list[str]] = {}
+        for handshake in results.shown:
+            for text in handshake.complaints(results.now, days):
+                addresses_by_problem.setdefault(text, []).append(handshake.entrance)
+        if not addresses_by_problem and (results.unreached or not results.shown):
+            raise Unknown(f"no certificate was seen: {'; '.join([*results.unreached, *results.causes()])}")
+        problems = [
+            f"through {', '.join(dict.fromkeys(names))}: {text}" for text, names in addresses_by_problem.items()
+        ]
+        return [*results.causes(), *problems] if problems else []
+
+    period = f" for {days} more days" if days else ""
+    return without_complaints(f"a certificate that browsers trust{period}, at every ingress address", complaints)
 
 
 def look(system: Installation) -> Certificates:
-    """Makes TLS handshakes at every ingress address, verified against Mozilla's CAs and the profile's.
+    """Make TLS handshakes at every ingress address, verified against Mozilla's CAs and the profile's.
 
-    Raises Unknown when the website has no https address, its CA cannot be read, or the observer is blocked.
+    Raise Unknown if the website has no https address, its CA cannot be read, or the observer is blocked.
     """
     site = system.profile.site
     if not isinstance(system, GenericSystem) or not site.https_address:
-        raise Unknown(f"{site.url} is no https address of a website, so it has no certificate")
+        raise Unknown(f"{site.url} is not an https address of a website, so it has no certificate")
     authorities = "\n".join([*_PEM.findall(certifi.contents()), *private_ca(system)])
-    told = [(name, one) for name, way in system.ways.items() for one in _handshakes(system, way.base, authorities)]
-    silent = [(name, one) for name, one in told if one.get("connected") is False and "distrust" not in one]
-    if len(silent) == len(told):
-        pages = [HttpResponse("GET", "/", 0, error=one["error"], failure=one["failure"]) for _, one in silent]
-        refuse_if_blocked(system, pages)
-    shown = [_shown(system, name, one) for name, one in told if (name, one) not in silent]
-    rows = [
-        (one.entrance, _described(link), f"{link.not_valid_after_utc:%Y-%m-%d}") for one in shown for link in one.chain
+    results: list[tuple[str, Mapping[str, Any]]] = []
+    for name, client in system.ways.items():
+        results.extend((name, result) for result in _run_handshakes(system, client.base, authorities))
+    failed = [
+        (name, result) for name, result in results if result.get("connected") is False and "distrust" not in result
     ]
+    if len(failed) == len(results):
+        pages = [HttpResponse("GET", "/", 0, error=result["error"], failure=result["failure"]) for _, result in failed]
+        refuse_if_blocked(system, pages)
+    handshakes = [_parse_handshake(system, name, result) for name, result in results if (name, result) not in failed]
+    rows = []
+    for handshake in handshakes:
+        for certificate in handshake.chain:
+            rows.append(
+                (handshake.entrance, _describe_certificate(certificate), f"{certificate.not_valid_after_utc:%Y-%m-%d}")
+            )
     attach_table("Certificates", ["ingress address", "certificate", "valid until"], rows)
-    unreached = [f"through {name}: not connected: {one['error']}" for name, one in silent]
-    return Certificates(shown, system.cluster.now(), lambda: _causes(system, shown), unreached)
+    unreached = [f"through {name}: not connected: {result['error']}" for name, result in failed]
+    return Certificates(handshakes, system.cluster.now(), lambda: _ingress_tls_problems(system, handshakes), unreached)
 
 
-def _handshakes(system: Installation, base: str, authorities: str) -> list[Mapping[str, Any]]:
-    place = urlsplit(base)
-    asked = {"kind": "certificates", "host": place.hostname, "port": place.port or _HTTPS, "times": _HANDSHAKES}
+def _run_handshakes(system: Installation, base: str, authorities: str) -> list[Mapping[str, Any]]:
+    """Have the observer make TLS handshakes with a base URL, trusting the CAs in the PEM text `authorities`.
+
+    Try each of the website's host names until one matches the certificate, and return the results for that name.
+    """
+    url = urlsplit(base)
+    common = {"kind": "certificates", "host": url.hostname, "port": url.port or _HTTPS, "times": _HANDSHAKES}
     for name in names_of(system):
-        question = {**asked, "name": name, "authorities": authorities}
-        seen: list[Mapping[str, Any]] = system.observer.ask_several([question], 1, _HANDSHAKE_S)[0]["seen"]
-        if not any(one.get("code") == _HOSTNAME_MISMATCH for one in seen):
+        request = {**common, "name": name, "authorities": authorities}
+        results: list[Mapping[str, Any]] = system.observer.ask_several([request], 1, _HANDSHAKE_S)[0]["seen"]
+        if not any(result.get("code") == _HOSTNAME_MISMATCH for result in results):
             break
-    return seen
+    return results
 
 
-def _shown(system: Installation, entrance: str, told: Mapping[str, Any]) -> Shown:
-    chain = [x509.load_pem_x509_certificate(one.encode()) for one in told.get("chain", ())]
-    distrust = told.get("distrust") or (f"the TLS handshake fails: {told['error']}" if "error" in told else "")
-    if told.get("code") in _NO_ISSUER:
-        named = "the profile's `authority` has not signed it" if system.profile.site.authority else ""
-        distrust += f": an intermediate is not sent, or {named or 'the profile must name its private `authority`'}"
-    return Shown(entrance, chain, distrust)
+def _parse_handshake(system: Installation, address: str, result: Mapping[str, Any]) -> Shown:
+    """Parse the observer's result for one handshake, and add a hint if the certificate's issuer is unknown."""
+    chain = [x509.load_pem_x509_certificate(pem.encode()) for pem in result.get("chain", ())]
+    error = result.get("distrust") or ""
+    if not error and "error" in result:
+        error = f"the TLS handshake fails: {result['error']}"
+    if result.get("code") in _NO_ISSUER:
+        if system.profile.site.authority:
+            error += ": an intermediate is not sent, or the profile's `authority` has not signed it"
+        else:
+            error += ": an intermediate is not sent, or the profile must name its private `authority`"
+    return Shown(address, chain, error)
 
 
-def _causes(system: Installation, shown: Sequence[Shown]) -> list[str]:
-    """Checks the Ingress's TLS Secret: a controller that cannot use it silently serves its default certificate."""
-    site, found = system.profile.site, []
+def _ingress_tls_problems(system: Installation, handshakes: Sequence[Shown]) -> list[str]:
+    """Return the problems with the website's Ingresses and their TLS Secrets.
+
+    A controller that cannot use a Secret silently serves its default certificate.
+    """
+    site, problems = system.profile.site, []
     with contextlib.suppress(ApiError):
-        found += unserved_ingresses(system, site)
+        problems += unserved_ingresses(system, site)
         for ingress in ingresses_of(system, site):
             for entry in ingress["spec"].get("tls") or []:
                 name, hosts = entry.get("secretName"), entry.get("hosts") or ["*"]
                 if name and any(fnmatchcase(site.hostname, host) for host in hosts):
-                    whose = f"the Secret {name} of the Ingress {ingress['metadata']['name']}"
-                    found += [f"{whose}: {text}" for text in _of_secret(system, name, shown)]
-    return found
+                    source = f"the Secret {name} of the Ingress {ingress['metadata']['name']}"
+                    problems += [f"{source}: {text}" for text in _tls_secret_problems(system, name, handshakes)]
+    return problems
 
 
-def _of_secret(system: Installation, name: str, shown: Sequence[Shown]) -> list[str]:
+def _tls_secret_problems(system: Installation, name: str, handshakes: Sequence[Shown]) -> list[str]:
+    """Return messages if the named TLS Secret has no certificate, or if no handshake presented its certificate."""
     try:
         pem = stored_text(system.cluster, "secrets", f"{name}/tls.crt", system.namespace)
-        own = x509.load_pem_x509_certificates(pem.encode())[0]
+        stored = x509.load_pem_x509_certificates(pem.encode())[0]
     except ValueError:
         return ["it is missing, or has no certificate in tls.crt"]
-    if any(one.chain[:1] == [own] for one in shown):
+    if any(handshake.chain[:1] == [stored] for handshake in handshakes):
         return []
-    return [*_dates(own, 0, system.cluster.now(), 0), f"its certificate ({_described(own)}) is not the one shown"]
+    return [
+        *_validity_problems(stored, 0, system.cluster.now(), 0),
+        f"its certificate ({_describe_certificate(stored)}) is not the one served",
+    ]
 
 
-def _dates(certificate: x509.Certificate, place: int, now: datetime, days: int) -> Iterator[str]:
-    which = f"the certificate of its issuer {certificate.subject.rfc4514_string()}" if place else "the certificate"
+def _validity_problems(certificate: x509.Certificate, depth: int, now: datetime, days: int) -> Iterator[str]:
+    """Yield a message if the certificate has expired, is not valid yet, or expires within `days` days.
+
+    `depth` is its position in the chain, where the leaf is 0.
+    """
+    label = f"the certificate of its issuer {certificate.subject.rfc4514_string()}" if depth else "the certificate"
     start, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
     if end <= now:
-        yield f"{which} has expired on {end:%Y-%m-%d}"
+        yield f"{label} has expired on {end:%Y-%m-%d}"
     elif now < start:
-        yield f"{which} is not valid before {start:%Y-%m-%d %H:%M} UTC"
+        yield f"{label} is not valid before {start:%Y-%m-%d %H:%M} UTC"
     elif (end - now) / timedelta(days=1) < days:
-        yield f"{which} expires on {end:%Y-%m-%d %H:%M} UTC"
+        yield f"{label} expires on {end:%Y-%m-%d %H:%M} UTC"
 
 
-def _described(certificate: x509.Certificate) -> str:
-    listed = [one.value for one in certificate.extensions if isinstance(one.value, x509.SubjectAlternativeName)]
-    names = [str(name.value) for one in listed for name in one]
+def _describe_certificate(certificate: x509.Certificate) -> str:
+    """Return the certificate's first few host names and its issuer, for a message."""
+    names: list[str] = []
+    for extension in certificate.extensions:
+        if isinstance(extension.value, x509.SubjectAlternativeName):
+            names.extend(str(name.value) for name in extension.value)
     named = ", ".join(names[:_NAMES_SHOWN]) + (", ..." if names[_NAMES_SHOWN:] else "")
     subject = named or f"{certificate.subject.rfc4514_string()} without subjectAltName"
     return f"for {subject}, issued by {certificate.issuer.rfc4514_string()}"

@@ -31,9 +31,9 @@ class Customers:
 
 
 def demand_done(world: World, who: str, text: str, table: Any = None, within: float = 0.0) -> None:
-    """Perform the actions once for each row of the table. Raises Broken for an answer that an action does not expect.
+    """Have the customer `who` perform the actions that a step's `text` names, once for each row of the table.
 
-    The last request is repeated for up to `within` seconds, until its answer is right.
+    Raise Broken for an unexpected response. The last request is retried for up to `within` seconds.
     """
     customer, actions = _customer(world, who, text)
     for row in rows_of(table, customer.actions, actions):
@@ -45,7 +45,10 @@ def demand_done(world: World, who: str, text: str, table: Any = None, within: fl
 
 
 def repeat(world: World, who: str, text: str, table: Any = None) -> None:
-    """Make the actions the scenario's traffic. With a table, each attempt goes through all its rows."""
+    """Repeat the actions that a step's `text` names as the scenario's continuous traffic.
+
+    With a table, each attempt goes through all its rows.
+    """
     if world.find_traffic():
         raise Unknown('the scenario has its traffic already: name all actions in one step, joined by "and"')
     customer, actions = _customer(world, who, text)

@@ -29,8 +29,8 @@ _RESOURCES = {
     "process_threads": ("threads", 1, "", 8),
 }
 _START_TIME = "process_start_time_seconds"
-_SETTLED = 0.1  # share of the duration after which the pods count as warmed up
-_LOOK_S = 5.0  # between two checks that the traffic still runs
+_WARM_UP_SHARE = 0.1  # share of the duration after which the pods count as warmed up
+_POLL_INTERVAL_S = 5.0  # between two checks that the traffic still runs
 _LONGEST_S = 780.0  # probes stop by themselves after 900 s, which includes their start and end
 
 MetricsByPod = Mapping[str, Mapping[str, float]]  # pod -> metric name -> value
@@ -45,9 +45,10 @@ class Endurance:
 
 
 def watch(world: World, doing: str, seconds: float) -> Endurance:
-    """Run this traffic for `seconds`, counted from the end of its warm-up. Raises Unknown if that is too long.
+    """Run the kind of traffic that the phrase `doing` names for `seconds`, and return the pods' resource usage.
 
-    If most requests fail, the traffic ends early: with a Refusal in the first tenth of the time, later with Broken.
+    The time counts from the end of the warm-up. Raise Unknown if it is too long. If most requests fail, the traffic
+    ends early: with a Refusal in the first tenth of the time, and later with Broken.
     """
     if seconds > _LONGEST_S:
         raise Unknown(
@@ -63,59 +64,72 @@ def watch(world: World, doing: str, seconds: float) -> Endurance:
     needed = int(seconds * sum(rates[name] for name in traffic.specification.groups or rates))
     world.things.put(Taken(traffic.run.mark("watched"), needed))
     guard_of(world).arm()  # that mark is not the start of a fault
-    _go_on(world, started_at + _SETTLED * seconds)
+    _keep_traffic_until(world, started_at + _WARM_UP_SHARE * seconds)
     guard_of(world).demand_going()
-    early_usage = _read(system)
-    if braked := _go_on(world, started_at + seconds):
+    early_usage = _scrape_all_pods(system)
+    if braked := _keep_traffic_until(world, started_at + seconds):
         guard_of(world).let_fail()  # this is no overload, because the system has handled the same rate until now
         elapsed = SYSTEM_CLOCK.now() - started_at
-        headline = f"The system stopped serving after {elapsed:.0f} s of a load that it had borne at first."
+        headline = f"The system stopped serving after {elapsed:.0f} s of a load that it had handled at first."
         observation = f"{braked.failed} of the last {braked.of} attempts failed or hung: {braked.error}"
         raise Broken(Explanation(headline, observations=[observation]))
-    endurance = Endurance(early_usage, _read(system))
+    endurance = Endurance(early_usage, _scrape_all_pods(system))
     rows = []
-    for pod, resource, unit, first, last, _ in _resources(endurance):
+    for pod, resource, unit, first, last, _ in _resource_changes(endurance):
         rows.append((pod, resource, f"{first:.0f}{unit}", f"{last:.0f}{unit}"))
     attach_table(f"Resources of each pod over {seconds:g} s", ["pod", "resource", "first", "last"], rows)
     return endurance
 
 
-def _go_on(world: World, until: float) -> Braked | None:
-    """Waits for that moment, or until the observer has ended the traffic."""
+def _keep_traffic_until(world: World, until: float) -> Braked | None:
+    """Wait until the given time. If the observer aborts the traffic because most requests fail, return its report."""
     while not (braked := guard_of(world).braked()) and (now := SYSTEM_CLOCK.now()) < until:
-        wait_until(world, min(until, now + _LOOK_S), "The customers do not go on")
+        wait_until(world, min(until, now + _POLL_INTERVAL_S), "The wait during the soak test timed out")
     return braked
 
 
-def _read(system: Installation) -> MetricsByPod:
-    pods = [(part, pod) for part in system.profile.workloads for pod in system.parts.ready_pods(part)]
-    told = {pod.name: figures_of(system, part, pod) for part, pod in pods}
-    return {name: figures for name, figures in told.items() if MEMORY in figures}
+def _scrape_all_pods(system: Installation) -> MetricsByPod:
+    """Return the Prometheus metrics of each ready pod that exports its memory usage."""
+    pods = {workload: system.parts.ready_pods(workload) for workload in system.profile.workloads}
+    metrics_by_pod = {}
+    for workload, ready_pods in pods.items():
+        for pod in ready_pods:
+            metrics_by_pod[pod.name] = figures_of(system, workload, pod)
+    return {name: metrics for name, metrics in metrics_by_pod.items() if MEMORY in metrics}
 
 
-def _resources(seen: Endurance) -> Iterator[tuple[str, str, str, float, float, int]]:
-    """Yields pod, resource, unit, first value, last value and slack for each metric that is in both readings."""
-    for name in sorted(seen.early.keys() & seen.late.keys()):
-        for figure, (what, size, unit, slack) in _RESOURCES.items():
-            if figure in seen.early[name] and figure in seen.late[name]:
-                yield name, what, unit, seen.early[name][figure] / size, seen.late[name][figure] / size, slack
+def _resource_changes(metrics: Endurance) -> Iterator[tuple[str, str, str, float, float, int]]:
+    """Yield pod, resource, unit, first value, last value and slack for each metric that is in both readings."""
+    for name in sorted(metrics.early.keys() & metrics.late.keys()):
+        for metric, (resource, divisor, unit, slack) in _RESOURCES.items():
+            if metric in metrics.early[name] and metric in metrics.late[name]:
+                yield (
+                    name,
+                    resource,
+                    unit,
+                    metrics.early[name][metric] / divisor,
+                    metrics.late[name][metric] / divisor,
+                    slack,
+                )
 
 
 def needs_no_more() -> ComplaintMatcher[Endurance]:
-    """Matches when no pod restarted or leaked. Raises Unknown when no pod exports its memory use."""
+    """Match if no pod restarted or leaked. Raise Unknown if no pod exports its memory use."""
 
-    def complaints(seen: Endurance) -> list[str]:
-        if not seen.early:
+    def complaints(metrics: Endurance) -> list[str]:
+        if not metrics.early:
             raise Unknown(f"no pod exports its memory use ({MEMORY})")
-        same = {
+        same_process = {
             name
-            for name, late in seen.late.items()
-            if late.get(_START_TIME) == seen.early.get(name, {}).get(_START_TIME)
+            for name, late in metrics.late.items()
+            if late.get(_START_TIME) == metrics.early.get(name, {}).get(_START_TIME)
         }
-        return [f"{name} was restarted or replaced" for name in sorted(seen.early.keys() - same)] + [
-            f"{name} needs more {what} with every request: {first:.0f}{unit}, then {last:.0f}{unit}"
-            for name, what, unit, first, last, slack in _resources(seen)
-            if last - first > max(slack, _GROWTH * first)
-        ]
+        problems = [f"{name} was restarted or replaced" for name in sorted(metrics.early.keys() - same_process)]
+        for name, resource, unit, first, last, slack in _resource_changes(metrics):
+            if last - first > max(slack, _GROWTH * first):
+                problems.append(
+                    f"{name} needs more {resource} with every request: {first:.0f}{unit}, then {last:.0f}{unit}"
+                )
+        return problems
 
     return without_complaints("no growth of memory, file descriptors or threads after warm-up", complaints)

@@ -1,4 +1,4 @@
-"""A system without a binding: a website that is described by its profile alone."""
+"""A website that is described only by its profile, with no Python code of its own."""
 
 from __future__ import annotations
 
@@ -17,17 +17,20 @@ class GenericSystem(SiteInstallation):
 
     @property
     def is_website(self) -> bool:
-        """Also in a team's own scenarios, which speak of the whole profile."""
+        """Whether a website is under test. This includes a team's own scenarios, which name no particular website."""
         return bool(self.profile.web and self.profile.site.workloads) or super().is_website
 
     def customers(self, doing: str) -> Traffic:
+        """Start the kind of traffic that a step's phrase names, such as "looking at pages"."""
         if doing not in visitors.DOING:
             return super().customers(doing)
         return visitors.come(self, doing)
 
     def unserved(self) -> list[str]:
-        """See Installation: requests the profile's page, if the profile promises `web`."""
+        """Request the profile's page, and return a message if that fails. Only applies if the profile
+        promises `web`.
+        """
         if not (self.profile.web and "web" in self.profile.promises):
             return []
-        wrong = wrong_with(open_page(self.website, self.profile.site), self.profile.site)
-        return [f"the website does not serve: {wrong}"] if wrong else []
+        problem = wrong_with(open_page(self.website, self.profile.site), self.profile.site)
+        return [f"the website does not serve: {problem}"] if problem else []

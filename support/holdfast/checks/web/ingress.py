@@ -13,44 +13,49 @@ from holdfast.kube.routes import of_host, routes_in, serving
 from holdfast.profiles.website import Web
 from holdfast.scenario.platform.installation import Installation
 
-_ROUTES = ("ingresses", "httproutes", "ingressroutes", "routes")
+_ROUTE_KINDS = ("ingresses", "httproutes", "ingressroutes", "routes")
 
 
 def ingresses_of(system: Installation, site: Web) -> list[Json]:
-    """Ingresses with a rule that matches the site's host; none for a Service URL."""
-    found = [] if site.service else system.cluster.list("ingresses", system.namespace)
-    hosts = [[rule.get("host") or "*" for rule in one["spec"].get("rules") or [{}]] for one in found]
-    return [one for one, its in zip(found, hosts, strict=True) if any(fnmatchcase(site.hostname, host) for host in its)]
+    """Return the Ingresses with a rule that matches the site's host. A site with a Service URL has none."""
+    if site.service:
+        return []
+    matching = []
+    for ingress in system.cluster.list("ingresses", system.namespace):
+        hosts = [rule.get("host") or "*" for rule in ingress["spec"].get("rules") or [{}]]
+        if any(fnmatchcase(site.hostname, host) for host in hosts):
+            matching.append(ingress)
+    return matching
 
 
 def unserved_ingresses(system: Installation, site: Web, *, guessing: bool = False) -> list[str]:
-    """The site's Ingresses that no controller serves.
+    """Return a message for each of the site's Ingresses that no ingress controller serves.
 
-    `guessing`: also those without a class, and where the IngressClasses may not be listed.
+    With `guessing`, include the uncertain cases: an Ingress has no class, or the IngressClasses cannot be listed.
     """
-    ingresses = [one for one in ingresses_of(system, site) if guessing or class_of(one)]
+    ingresses = [ingress for ingress in ingresses_of(system, site) if guessing or class_of(ingress)]
     classes = try_list(system.cluster, "ingressclasses") if ingresses else None
     if not ingresses or (classes is None and not guessing):
         return []
     pods = try_list(system.cluster, "pods", site.entrance) or []
-    return [told for one in ingresses if (told := without_controller(one, classes, pods))]
+    return [problem for ingress in ingresses if (problem := without_controller(ingress, classes, pods))]
 
 
 def unserved_host(system: Installation, pages: Iterable[HttpResponse]) -> list[str]:
-    """The unserved Ingresses, if a response is what a controller gives for an unknown host (404 or none)."""
+    """If a request got a 404 or no response, return a message for each Ingress that may have no controller."""
     unknown = any(page.status in (0, 404) for page in pages)
     return unserved_ingresses(system, system.profile.site, guessing=True) if unknown else []
 
 
 def unasked_paths(system: Installation, site: Web) -> dict[str, str]:
-    """Workload -> its own path, for those of the site's workloads to which the site's page is not routed."""
+    """Map each of the site's workloads that its main page does not reach to a path that is routed to that workload."""
     if site.service or len(site.workloads) < 2:
         return {}
-    routes = routes_in({kind: try_list(system.cluster, kind, system.namespace) or [] for kind in _ROUTES})
-    asked, found = {one.service for one in serving(routes, site.hostname, site.page)}, {}
-    for part in site.workloads:
-        services = set(system.addresses.in_front_of(part))
-        paths = [one.path for one in of_host(routes, site.hostname) if one.service in services]
-        if paths and asked.isdisjoint(services):
-            found[part] = paths[0]
-    return found
+    routes = routes_in({kind: try_list(system.cluster, kind, system.namespace) or [] for kind in _ROUTE_KINDS})
+    page_services, path_by_workload = {route.service for route in serving(routes, site.hostname, site.page)}, {}
+    for workload in site.workloads:
+        services = set(system.addresses.in_front_of(workload))
+        paths = [route.path for route in of_host(routes, site.hostname) if route.service in services]
+        if paths and page_services.isdisjoint(services):
+            path_by_workload[workload] = paths[0]
+    return path_by_workload

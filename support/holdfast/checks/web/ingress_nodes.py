@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import chain
 from typing import ClassVar
 
 from holdfast.base.english import the
@@ -13,6 +14,7 @@ from holdfast.checks.web.ingress import unserved_host
 from holdfast.checks.web.observer_blocked import refuse_if_blocked
 from holdfast.checks.web.pages import open_page, wrong_with
 from holdfast.clients.http import HttpResponse, HttpRoute
+from holdfast.kube import Json
 from holdfast.kube.policies import isolating
 from holdfast.profiles.website import Web
 from holdfast.scenario.inspections.results import TimedResponses
@@ -35,94 +37,109 @@ class Visits(TimedResponses):
     causes: Callable[[], Sequence[str]]  # asked only when something was wrong
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
-        """See Answers: the right page at each ingress address, in time."""
-        found = [] if self.pages else ["no request was sent"]
-        for entrance, page in self.pages.items():
-            if wrong := wrong_with(page, self.site):
-                found.append(f"through {entrance}: {wrong}")
+        """Return messages, causes first, if an address served the wrong page or took more than `limit` seconds."""
+        problems = [] if self.pages else ["no request was sent"]
+        for address, page in self.pages.items():
+            if problem := wrong_with(page, self.site):
+                problems.append(f"through {address}: {problem}")
             elif page.seconds > limit:
-                found.append(f"through {entrance}: {page.path} took {page.seconds:.2f} s")
-        return [*self.causes(), *found] if found else []
+                problems.append(f"through {address}: {page.path} took {page.seconds:.2f} s")
+        return [*self.causes(), *problems] if problems else []
 
 
 def visit(system: Installation) -> Visits:
-    """Requests the page at each ingress address often enough to hit every pod with high probability.
+    """Request the page at each ingress address often enough to hit every pod with high probability.
 
-    Raises Unknown for a system with its own binding, or when the observer is blocked.
+    Raise Unknown if the observer is blocked, or if the system is not described by its profile alone.
     """
     if not isinstance(system, GenericSystem):
         raise Unknown(f"{system.profile.title} has its own binding, which cannot request its page per address")
     site = system.profile.site
-    behind = [len({one.ip for one in system.addresses.arrivals(service)}) for service in _services(system)]
-    times = min(_MAX_REQUESTS, _REQUESTS_PER_POD * max([1, *behind]))
-    pages = {name: _worst(way, site, times) for name, way in system.ways.items()}
+    pod_counts = [
+        len({endpoint.ip for endpoint in system.addresses.arrivals(service)}) for service in _website_services(system)
+    ]
+    times = min(_MAX_REQUESTS, _REQUESTS_PER_POD * max([1, *pod_counts]))
+    pages = {name: _worst_response(client, site, times) for name, client in system.ways.items()}
     refuse_if_blocked(system, pages.values())
-    return Visits(site, pages, lambda: _causes(system, pages.values()))
+    return Visits(site, pages, lambda: _diagnose_failed_pages(system, pages.values()))
 
 
-def _worst(way: HttpRoute, site: Web, times: int) -> HttpResponse:
+def _worst_response(client: HttpRoute, site: Web, times: int) -> HttpResponse:
+    """Request the site's page up to `times` times. Return the first wrong response, or else the slowest."""
     pages = []
     for _ in range(times):
-        pages.append(open_page(way, site))
+        pages.append(open_page(client, site))
         if wrong_with(pages[-1], site):
             return pages[-1]
     return max(pages, key=lambda page: page.seconds)
 
 
-def _services(system: Installation) -> list[str]:
-    """The existing Services of the website's workloads; the diagnosis reports a missing one."""
-    there = {body["metadata"]["name"] for body in system.cluster.list("services", system.namespace)}
-    named = (name for part in system.profile.site.workloads for name in system.addresses.in_front_of(part))
-    asked = system.profile.site.host.partition(":")[0]  # included even if its selector matches none of the workloads
-    return [name for name in dict.fromkeys([*named, asked]) if name in there]
+def _website_services(system: Installation) -> list[str]:
+    """Return the names of the website's Services that exist. The diagnosis reports any that are missing."""
+    existing = {body["metadata"]["name"] for body in system.cluster.list("services", system.namespace)}
+    names: list[str] = []
+    for workload in system.profile.site.workloads:
+        names.extend(system.addresses.in_front_of(workload))
+    names.append(system.profile.site.host.partition(":")[0])  # even if its selector matches none of the workloads
+    return [name for name in dict.fromkeys(names) if name in existing]
 
 
-def _causes(system: Installation, pages: Collection[HttpResponse]) -> list[str]:
-    found = [*unserved_host(system, pages), *_dead_services(system), *_foreign_pods(system)]
-    return found or (_policies(system) if any(not page.status for page in pages) else [])
+def _diagnose_failed_pages(system: Installation, pages: Collection[HttpResponse]) -> list[str]:
+    """Return what is wrong with the website's Ingresses and Services, or else with its NetworkPolicies."""
+    problems = [*unserved_host(system, pages), *_describe_dead_services(system), *_describe_foreign_endpoints(system)]
+    if not problems and any(not page.status for page in pages):
+        return _describe_blocking_policies(system)
+    return problems
 
 
-def _foreign_pods(system: Installation) -> list[str]:
-    own = {pod.name for pod in all_pods(system)}
-    return [
-        f"the Service {service} also leads to pod {pod}, which the profile does not know"
-        for service in _services(system)
-        for pod in sorted(system.addresses.pods_behind(service) - own)
-    ]
+def _describe_foreign_endpoints(system: Installation) -> list[str]:
+    """Return a message for each pod behind the website's Services that belongs to no workload of the profile."""
+    known_pods = {pod.name for pod in all_pods(system)}
+    problems = []
+    for service in _website_services(system):
+        for name in sorted(system.addresses.pods_behind(service) - known_pods):
+            problems.append(f"the Service {service} also leads to pod {name}, which the profile does not know")
+    return problems
 
 
-def _policies(system: Installation) -> list[str]:
-    """NetworkPolicies none of whose rules can admit the ingress controller, or anybody, to the first workload."""
-    site, found = system.profile.site, []
-    listed = system.cluster.list("networkpolicies", system.namespace)
-    for part in site.workloads[:1]:
-        for pod in system.parts.pods(part)[:1]:
-            chosen = isolating(listed, pod.labels)
-            senders = [rule.get("from") or [{}] for one in chosen for rule in one["spec"].get("ingress") or []]
-            within = all(set(peer) == {"podSelector"} for peers in senders for peer in peers)
-            if chosen and within and not (senders and site.entrance == system.namespace):
-                names = ", ".join(one["metadata"]["name"] for one in chosen)
-                found.append(f"the NetworkPolicy {names} admits nothing from other namespaces to {the(part)}")
-    return found
+def _describe_blocking_policies(system: Installation) -> list[str]:
+    """Return a message if NetworkPolicies keep the ingress controller from reaching the website's front workload."""
+    site = system.profile.site
+    all_policies = system.cluster.list("networkpolicies", system.namespace)
+    pods = system.parts.pods(site.workloads[0]) if site.workloads else []
+    if not pods:
+        return []
+    policies = isolating(all_policies, pods[0].labels)
+    peers: list[Json] = []
+    for policy in policies:
+        for rule in policy["spec"].get("ingress") or []:
+            peers.extend(rule.get("from") or [{}])
+    same_namespace_only = all(set(peer) == {"podSelector"} for peer in peers)
+    may_admit_controller = peers and site.entrance == system.namespace
+    if policies and same_namespace_only and not may_admit_controller:
+        names = ", ".join(policy["metadata"]["name"] for policy in policies)
+        return [f"the NetworkPolicy {names} admits nothing from other namespaces to {the(site.workloads[0])}"]
+    return []
 
 
-def _dead_services(system: Installation) -> list[str]:
-    """Services of the website that have no endpoints, or whose target port refuses connections."""
-    called = {service: system.addresses.arrivals(service) for service in _services(system)}
-    nowhere = [
-        f"{service} has no endpoints{_unselected(system, service)}"
-        for service, arrivals in called.items()
-        if not arrivals
-    ]
-    return [
-        *nowhere,
-        *endpoints_without_listener(system.observer, [one for arrivals in called.values() for one in arrivals]),
-    ]
+def _describe_dead_services(system: Installation) -> list[str]:
+    """Return a message for each of the website's Services that has no endpoints, or whose target port is closed."""
+    endpoints_by_service = {service: system.addresses.arrivals(service) for service in _website_services(system)}
+    problems = []
+    for service, endpoints in endpoints_by_service.items():
+        if not endpoints:
+            problems.append(f"{service} has no endpoints{_selector_mismatch_note(system, service)}")
+    all_endpoints = list(chain.from_iterable(endpoints_by_service.values()))
+    return [*problems, *endpoints_without_listener(system.observer, all_endpoints)]
 
 
-def _unselected(system: Installation, service: str) -> str:
-    """The Service's selector, where no pod has such labels; else empty."""
-    found = [one for one in system.cluster.list("services", system.namespace) if one["metadata"]["name"] == service]
-    labels = ",".join(f"{key}={value}" for one in found for key, value in (one["spec"].get("selector") or {}).items())
-    nobody = labels and not system.cluster.list("pods", system.namespace, labels)
-    return f": no pod has the labels of its selector, {labels}" if nobody else ""
+def _selector_mismatch_note(system: Installation, service: str) -> str:
+    """Return a suffix for a message if the Service's selector matches no pod, and otherwise an empty string."""
+    selector: dict[str, str] = {}
+    for body in system.cluster.list("services", system.namespace):
+        if body["metadata"]["name"] == service:
+            selector = body["spec"].get("selector") or {}
+    labels = ",".join(f"{key}={value}" for key, value in selector.items())
+    if labels and not system.cluster.list("pods", system.namespace, labels):
+        return f": no pod has the labels of its selector, {labels}"
+    return ""

@@ -14,7 +14,7 @@ WRITTEN_S = 10.0  # until a line is readable through the pod log API
 
 @dataclass(frozen=True, slots=True)
 class ContainerLog:
-    """What one container has written."""
+    """The log of one container."""
 
     part: str  # the entry of the profile, or the pod's name when it belongs to none
     title: str  # display name
@@ -23,7 +23,7 @@ class ContainerLog:
     text: str = field(repr=False)
 
     def lines(self) -> Iterator[str]:
-        """Its lines, without empty ones."""
+        """Yield the log's non-empty lines."""
         return (line for line in self.text.splitlines() if line.strip())
 
 
@@ -38,7 +38,7 @@ class LoggedActivity:
 
 
 def parsed(line: str) -> Mapping[str, Any]:
-    """The fields of a line; empty when it is no JSON object."""
+    """Return the fields of a JSON log line, or an empty mapping if the line is not a JSON object."""
     try:
         record = json.loads(line)
     except ValueError:

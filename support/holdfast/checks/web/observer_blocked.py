@@ -1,10 +1,11 @@
-"""Tells a blocked observer (NetworkPolicy, service mesh, DNS, firewall) from a website that is down."""
+"""Distinguishes a website that is down from an observer that a NetworkPolicy, mesh, DNS or firewall blocks."""
 
 from __future__ import annotations
 
 import contextlib
 from collections.abc import Collection
 from ipaddress import ip_address, ip_network
+from itertools import product
 
 from holdfast.base.errors import Unknown
 from holdfast.base.explanation import Detail, Explanation
@@ -19,8 +20,8 @@ from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.install import NAMESPACE
 from holdfast.scenario.platform.installation import Installation
 
-_ROLE = {"holdfast.dev/role": "observer"}
-_NAME = "kubernetes.io/metadata.name"  # the label that every namespace has
+_OBSERVER_LABELS = {"holdfast.dev/role": "observer"}
+_NAMESPACE_NAME_LABEL = "kubernetes.io/metadata.name"  # the label that every namespace has
 _RETRIES = 10  # retries per ingress address: a single response shows that the observer gets in
 
 
@@ -30,101 +31,133 @@ def refuse_if_blocked(system: SiteInstallation, pages: Collection[HttpResponse])
     A Service without endpoints or an Ingress without a controller fails real clients too, and is left to the caller.
     """
     site = system.profile.site
-    if not pages or any(map(_got_in, pages)) or _has_no_endpoints(system):
+    if not pages or any(map(_reached_website, pages)) or _has_no_endpoints(system):
         return
     unanswered = not any(page.status for page in pages)
-    obstacle = _by_policy(system) if unanswered else ""
+    obstacle = _explain_policy_block(system) if unanswered else ""
     if not obstacle:
-        obstacle = _by_mesh(system, pages)
+        obstacle = _explain_mesh_block(system, pages)
     if not obstacle and unanswered and not unserved_ingresses(system, site):
-        obstacle = _by_network(system, pages)
+        obstacle = _explain_network_block(system, pages)
     if not obstacle:
         return
     retries = [HttpRequest("GET", site.page)] * _RETRIES
     for client in system.ways.values():
-        if any(_got_in(page) for page in client.send_all(retries)):
+        if any(_reached_website(page) for page in client.send_all(retries)):
             return
-    headline = f"The observer cannot get to {site.url}, so nothing is known of its customers."
+    headline = f"The observer cannot get to {site.url}, so the website was not tested."
     raise Unknown(Explanation(headline, details=[Detail("", obstacle)]))
 
 
-def _got_in(page: HttpResponse) -> bool:
-    """Whether there is an answer, other than the refusal of Istio's or Linkerd's sidecar."""
+def _reached_website(page: HttpResponse) -> bool:
+    """Return whether there was an HTTP response, other than a denial by Istio's or Linkerd's sidecar."""
     if page.status != 403 or page.error:  # a sidecar's refusal can be read
         return bool(page.status)
     return not (page.text.startswith("RBAC: access denied") or "l5d-proxy-error" in page.headers)
 
 
 def _has_no_endpoints(system: Installation) -> bool:
+    """Return whether the website's URL names a Service that does not exist or has no endpoints."""
     name = system.profile.site.service
     if not name:
         return False
-    there = {one["metadata"]["name"] for one in system.cluster.list("services", system.namespace)}
-    return name not in there or not system.addresses.arrivals(name)
+    existing = {body["metadata"]["name"] for body in system.cluster.list("services", system.namespace)}
+    return name not in existing or not system.addresses.arrivals(name)
 
 
-def _by_policy(system: Installation) -> str:
-    """A NetworkPolicy that blocks only the observer. One behind an ingress controller blocks real clients, too."""
+def _explain_policy_block(system: Installation) -> str:
+    """Return a message with the fix if a NetworkPolicy blocks only the observer, and otherwise an empty string.
+
+    Policies behind an ingress controller are ignored, because they block real clients too.
+    """
     for pod in _endpoint_pods(system):
-        chosen = _selecting(system.cluster.list("networkpolicies", system.namespace), "Ingress", _labels(pod))
-        rules = [rule for one in chosen for rule in one["spec"].get("ingress") or []]
-        if chosen and not any(_admits_observer(system, rule) for rule in rules):
-            ports = [one.target for one in system.addresses.arrivals(system.profile.site.service)]
-            command = letting_in(system.namespace, chosen[0], ports)
-            return f"The NetworkPolicy {_names(chosen)} in {system.namespace} does not let it in. Let it: {command}"
+        policies = _policies_selecting(
+            system.cluster.list("networkpolicies", system.namespace), "Ingress", _labels(pod)
+        )
+        if policies and not any(_admits_observer(system, rule) for rule in _policy_rules(policies, "ingress")):
+            ports = [endpoint.target for endpoint in system.addresses.arrivals(system.profile.site.service)]
+            command = letting_in(system.namespace, policies[0], ports)
+            names = _join_names(policies)
+            return f"The NetworkPolicy {names} in {system.namespace} does not let it in. To allow it, run: {command}"
     with contextlib.suppress(ApiError):  # this RBAC permission is optional
-        chosen = _selecting(system.cluster.list("networkpolicies", NAMESPACE), "Egress", _ROLE)
-        if chosen and not any(not rule for one in chosen for rule in one["spec"].get("egress") or []):
-            return (
-                f"The NetworkPolicy {_names(chosen)} in {NAMESPACE} limits its egress. Add one with `egress: [{{}}]`."
-            )
+        policies = _policies_selecting(system.cluster.list("networkpolicies", NAMESPACE), "Egress", _OBSERVER_LABELS)
+        if policies and all(_policy_rules(policies, "egress")):  # an empty rule allows everything
+            names = _join_names(policies)
+            return f"The NetworkPolicy {names} in {NAMESPACE} limits its egress. Add one with `egress: [{{}}]`."
     return ""
 
 
+def _policy_rules(policies: Collection[Json], direction: str) -> list[Json]:
+    """Return all "ingress" or "egress" rules of the NetworkPolicies."""
+    rules: list[Json] = []
+    for policy in policies:
+        rules.extend(policy["spec"].get(direction) or [])
+    return rules
+
+
 def _endpoint_pods(system: Installation) -> list[Json]:
-    """The pods that the observer connects to directly: the Service's endpoints, if the URL is a Service."""
+    """Return the pods that the observer connects to directly: the endpoints, if the website's URL is a Service."""
     name = system.profile.site.service
-    behind = {one.ip for one in system.addresses.arrivals(name)} if name else set()
-    pods = system.cluster.list("pods", system.namespace) if behind else []
-    return [pod for pod in pods if pod.get("status", {}).get("podIP") in behind]
+    addresses = {endpoint.ip for endpoint in system.addresses.arrivals(name)} if name else set()
+    pods = system.cluster.list("pods", system.namespace) if addresses else []
+    return [pod for pod in pods if pod.get("status", {}).get("podIP") in addresses]
 
 
-def _selecting(policies: Collection[Json], way: str, labels: Json) -> list[Json]:
-    chosen = [one for one in policies if selects(one["spec"].get("podSelector", {}), labels)]
-    return [one for one in chosen if way in one["spec"].get("policyTypes", ["Ingress"])]
+def _policies_selecting(policies: Collection[Json], policy_type: str, labels: Json) -> list[Json]:
+    """Return the NetworkPolicies of type "Ingress" or "Egress" that select a pod with these labels."""
+    selecting = [policy for policy in policies if selects(policy["spec"].get("podSelector", {}), labels)]
+    return [policy for policy in selecting if policy_type in policy["spec"].get("policyTypes", ["Ingress"])]
 
 
-def _names(policies: Collection[Json]) -> str:
-    return ", ".join(one["metadata"]["name"] for one in policies)
+def _join_names(policies: Collection[Json]) -> str:
+    return ", ".join(policy["metadata"]["name"] for policy in policies)
 
 
 def _admits_observer(system: Installation, rule: Json) -> bool:
-    """Ignores ports: a rule with the wrong port blocks real clients, too."""
+    """Return whether a NetworkPolicy's ingress rule admits the observer.
+
+    Ports are ignored, because a rule with the wrong port blocks real clients too.
+    """
     if not rule.get("from"):
         return True
-    home = system.cluster.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}
-    observers = [pod for pod in system.cluster.list("pods", NAMESPACE) if selects({"matchLabels": _ROLE}, _labels(pod))]
-    return any(_is_peer(peer, pod, {**home, _NAME: NAMESPACE}) for peer in rule["from"] for pod in observers)
+    namespace_labels = system.cluster.get("namespaces", NAMESPACE)["metadata"].get("labels") or {}
+    observers = [
+        pod
+        for pod in system.cluster.list("pods", NAMESPACE)
+        if selects({"matchLabels": _OBSERVER_LABELS}, _labels(pod))
+    ]
+    namespace_labels = {**namespace_labels, _NAMESPACE_NAME_LABEL: NAMESPACE}
+    return any(_peer_matches(peer, pod, namespace_labels) for peer, pod in product(rule["from"], observers))
 
 
 def _labels(pod: Json) -> Json:
     return pod["metadata"].get("labels") or {}
 
 
-def _is_peer(peer: Json, pod: Json, home: Json) -> bool:
+def _peer_matches(peer: Json, pod: Json, namespace_labels: Json) -> bool:
+    """Return whether a NetworkPolicy peer, which is an ipBlock or selectors, matches a pod in another namespace."""
     if block := peer.get("ipBlock"):
         address, ranges = pod.get("status", {}).get("podIP"), [block["cidr"], *(block.get("except") or [])]
-        inside = [ip_address(address) in ip_network(one, strict=False) for one in ranges] if address else []
+        inside = [ip_address(address) in ip_network(cidr, strict=False) for cidr in ranges] if address else []
         return inside[:1] == [True] and not any(inside[1:])
-    spaces = peer.get("namespaceSelector")  # without one, it means pods of the policy's own namespace
-    return spaces is not None and selects(spaces, home) and selects(peer.get("podSelector") or {}, _labels(pod))
+    namespace_selector = peer.get("namespaceSelector")  # without one, it means pods of the policy's own namespace
+    return (
+        namespace_selector is not None
+        and selects(namespace_selector, namespace_labels)
+        and selects(peer.get("podSelector") or {}, _labels(pod))
+    )
 
 
-def _by_mesh(system: Installation, pages: Collection[HttpResponse]) -> str:
-    """A mesh that demands mutual TLS cuts a plain connection."""
+def _explain_mesh_block(system: Installation, pages: Collection[HttpResponse]) -> str:
+    """Return a message with the fix if a service mesh seems to block the observer, and otherwise an empty string.
+
+    A mesh that requires mutual TLS closes plain connections.
+    """
     refused = all(page.status or page.failure == NetworkFailure.CUT for page in pages)
     specs = [pod["spec"] for pod in _endpoint_pods(system) if refused]
-    names = {one["name"] for spec in specs for one in [*spec["containers"], *spec.get("initContainers", [])]}
+    names: set[str] = set()
+    for spec in specs:
+        names.update(container["name"] for container in [*spec["containers"], *spec.get("initContainers", [])])
     if sidecar := next((name for name in SIDECARS if name in names), ""):
         return (
             f"The pods are in a service mesh ({sidecar}), and the observer is not. Let the mesh accept plain "
@@ -133,8 +166,11 @@ def _by_mesh(system: Installation, pages: Collection[HttpResponse]) -> str:
     return ""
 
 
-def _by_network(system: Installation, pages: Collection[HttpResponse]) -> str:
-    """DNS failures and dropped packets. A refused connection is a reply from the target, so it does not count."""
+def _explain_network_block(system: Installation, pages: Collection[HttpResponse]) -> str:
+    """Return a message with the fix if all requests failed in DNS or were dropped, and otherwise an empty string.
+
+    A refused connection is a reply from the target, so it does not count.
+    """
     site = system.profile.site
     if not site.service and all(page.failure == NetworkFailure.UNRESOLVED for page in pages):
         return (

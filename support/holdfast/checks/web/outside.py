@@ -1,4 +1,4 @@
-"""One more way in to a website: from the machine that runs holdfast, and so through a cloud's load balancer."""
+"""Also requests a website from the machine that runs holdfast, so that requests pass a cloud's load balancer."""
 
 from __future__ import annotations
 
@@ -25,39 +25,41 @@ from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.platform.installation import ANSWER_S, Installation
 from holdfast.scenario.traffic import OUTSIDE, Traffic
 
-_PROXIES = ("https_proxy", "http_proxy", "all_proxy")
+_PROXY_VARIABLES = ("https_proxy", "http_proxy", "all_proxy")
 
 
 @dataclass(slots=True)
 class _HostClient:
-    """Requests to the website by the agent on this machine."""
+    """An HTTP client that sends its requests through the observer process on this machine."""
 
     agent: HostAgent
     base: str
     host: str
 
     def send(self, method: str, path: str, *, headers: Any) -> HttpResponse:
-        question = {
+        request = {
             "kind": "http",
             "url": self.base + path,
             "method": method,
             "headers": {"Host": self.host, **headers},
         }
-        told = self.agent.ask(question, ANSWER_S)
+        result = self.agent.ask(request, ANSWER_S)
         return HttpResponse(
-            method, path, **{key: told[key] for key in ("status", "text", "headers", "seconds", "error", "failure")}
+            method, path, **{key: result[key] for key in ("status", "text", "headers", "seconds", "error", "failure")}
         )
 
     def secure(self, port: int | None) -> None:
-        self.base = f"https://{bracketed(urlsplit(self.base).hostname or '')}{f':{port}' if port else ''}"
+        """Switch to HTTPS for all further requests."""
+        host = bracketed(urlsplit(self.base).hostname or "")
+        self.base = f"https://{host}:{port}" if port else f"https://{host}"
 
 
 def beside(system: Installation, begin: Callable[[float], Traffic], rate: float) -> Traffic:
-    """Begin traffic at this rate. If the profile asks for it, request the page from this machine at the same rate.
+    """Start traffic by calling `begin(rate)`. If the profile sets `from_outside`, add requests from this machine.
 
-    Raises Unknown if this machine does not get the page.
+    Raise Unknown if this machine cannot get the page.
     """
-    if not _is_asked(system):
+    if not _should_request_from_outside(system):
         traffic = begin(rate)
         _attach_caveat(system)
         return traffic
@@ -102,51 +104,66 @@ def _add_outside_group(traffic: Traffic, *, shares_rate_limit: bool) -> None:
 
 
 def try_out(system: Installation) -> list[str]:
-    """That this machine gets the page, or what is not seen without it. Raises Unknown when it should and does not."""
-    if not _is_asked(system):
-        return [told] if (told := _unseen(system)) else []
+    """Return a note that this machine can reach the website, or about what is missed without requests from outside.
+
+    Raise Unknown if the profile sets `from_outside` and this machine cannot get the page.
+    """
+    if not _should_request_from_outside(system):
+        return [note] if (note := _describe_untested_path(system)) else []
     with contextlib.closing(HostAgent()) as agent:
         return [f"{_page_probe(system, agent, 1.0).urls[0]} answers this machine"]
 
 
 def demand_reached(system: Installation, inside: Iterable[HttpResponse]) -> None:
-    """For a check without traffic. Raises Unknown when the observer has got the page, and this machine does not."""
+    """Raise Unknown if the page works inside the cluster, but not from this machine although `from_outside` is set.
+
+    This is for checks without continuous traffic. `inside` holds the observer's responses.
+    """
     if any(wrong_with(page, system.profile.site) for page in inside):
         return
-    if _is_asked(system):
+    if _should_request_from_outside(system):
         try_out(system)
     else:
         _attach_caveat(system)
 
 
 def _attach_caveat(system: Installation) -> None:
-    if told := _unseen(system):
-        attach_caveat(f"{told[0].upper()}{told[1:]}.")
+    """Add a note to the report if the test requests bypass the path that outside clients take."""
+    if note := _describe_untested_path(system):
+        attach_caveat(f"{note[0].upper()}{note[1:]}.")
 
 
-def _unseen(system: Installation) -> str:
+def _describe_untested_path(system: Installation) -> str:
+    """Describe what requests from inside the cluster leave untested, such as a load balancer. Return "" if nothing."""
     if system.profile.site.from_outside:
         return (
-            f"holdfast runs inside the cluster, so {target_of(system)} is not asked from outside: "
+            f"holdfast runs inside the cluster, so {target_of(system)} is not tested from outside: "
             "`from_outside` needs a run from another machine, without --in-cluster"
         )
     skipped = skipped_balancer(system)
-    return skipped and (
+    if not skipped:
+        return ""
+    return (
         f"requests to {target_of(system)} come from inside the cluster and {skipped}, so errors that it causes are "
-        "not seen: set `from_outside` in the profile to ask from the machine that runs holdfast, too"
+        "not seen: set `from_outside` in the profile to also send requests from the machine that runs holdfast"
     )
 
 
-def _is_asked(system: Installation) -> bool:
-    """Not from a pod of the same cluster, such as that of --in-cluster: its requests skip the same balancers."""
+def _should_request_from_outside(system: Installation) -> bool:
+    """Return whether the profile sets `from_outside` and holdfast really runs outside the cluster.
+
+    Requests from a pod of the same cluster, as with --in-cluster, would bypass the same load balancers.
+    """
     if not system.profile.site.from_outside:
         return False
-    own = os.environ.get("KUBERNETES_SERVICE_HOST")
-    return not (own and urlsplit(system.cluster.server).hostname in (own, "kubernetes.default.svc"))
+    local_api_host = os.environ.get("KUBERNETES_SERVICE_HOST")
+    return not (
+        local_api_host and urlsplit(system.cluster.server).hostname in (local_api_host, "kubernetes.default.svc")
+    )
 
 
 def _page_probe(system: Installation, agent: HostAgent, rate: float) -> HttpProbe:
-    """Return the probe that requests the page from this machine. Raises Unknown if a first request fails."""
+    """Return the probe that requests the page from this machine. Raise Unknown if a first request fails."""
     base, site = system.profile.site.seen_from_outside()
     client = _HostClient(agent, base, site.host)
     page = open_page(client, site)
@@ -157,7 +174,7 @@ def _page_probe(system: Installation, agent: HostAgent, rate: float) -> HttpProb
         remedy = (
             "Run holdfast on a machine that reaches the website, or correct or remove `from_outside` in the profile."
         )
-        proxy_variables = [name for name, value in os.environ.items() if value and name.lower() in _PROXIES]
+        proxy_variables = [name for name, value in os.environ.items() if value and name.lower() in _PROXY_VARIABLES]
         if proxy_variables:
             remedy += f" It connects directly, not through the proxy in {proxy_variables[0]}."
         raise Unknown(Explanation(headline, remedies=[remedy]))

@@ -13,49 +13,54 @@ from holdfast.observer.agent.failure import NetworkFailure
 from holdfast.observer.agent.reading import shows
 from holdfast.profiles.website import Web
 
-_REDIRECTS = 5  # redirects that are followed
-_MOVED = (301, 302, 303, 307, 308)
+_MAX_REDIRECTS = 5
+_REDIRECT_STATUSES = (301, 302, 303, 307, 308)
 BROWSER = {"Accept": "text/html, */*"}  # some websites vary their response by the Accept header
 
 
 class Client(Protocol):
     def send(self, method: str, path: str, *, headers: Any) -> HttpResponse:
-        """One request."""
+        """Send one HTTP request, and return the response."""
 
 
 @runtime_checkable
-class _Securable(Protocol):
+class _UpgradesToHttps(Protocol):
     def secure(self, port: int | None) -> None:
-        """From now on it speaks HTTPS."""
+        """Switch to HTTPS for all further requests."""
 
 
-def open_page(way: Client, site: Web) -> HttpResponse:
-    """Requests the profile's page, following same-host redirects and adding up their time."""
-    answer = way.send("GET", site.page, headers=BROWSER)
-    for _ in range(_REDIRECTS):
-        there = urlsplit(urljoin(site.url + answer.path, answer.headers.get("location", "")))
-        secured = (site.scheme, there.scheme, there.hostname) == ("http", "https", site.hostname)
-        if answer.status not in _MOVED or answer.status == site.status or not (secured or there.netloc == site.host):
+def open_page(client: Client, site: Web) -> HttpResponse:
+    """Request the profile's page, following same-host redirects and adding up their time."""
+    response = client.send("GET", site.page, headers=BROWSER)
+    for _ in range(_MAX_REDIRECTS):
+        location = urlsplit(urljoin(site.url + response.path, response.headers.get("location", "")))
+        is_https_upgrade = (site.scheme, location.scheme, location.hostname) == ("http", "https", site.hostname)
+        if (
+            response.status not in _REDIRECT_STATUSES
+            or response.status == site.status
+            or not (is_https_upgrade or location.netloc == site.host)
+        ):
             break
-        if secured and isinstance(way, _Securable):
-            way.secure(there.port)
-        path, waited = f"{there.path}{'?' if there.query else ''}{there.query}", answer.seconds
-        answer = way.send("GET", path, headers=BROWSER)
-        answer = replace(answer, seconds=answer.seconds + waited)
-    return answer
+        if is_https_upgrade and isinstance(client, _UpgradesToHttps):
+            client.secure(location.port)
+        path = f"{location.path}?{location.query}" if location.query else location.path
+        waited = response.seconds
+        response = client.send("GET", path, headers=BROWSER)
+        response = replace(response, seconds=response.seconds + waited)
+    return response
 
 
-def wrong_with(answer: HttpResponse, site: Web) -> str:
-    """Why the response is not the expected page; empty when it is. Raises Unknown when it cannot be read."""
-    if answer.failure == NetworkFailure.UNREADABLE and (
-        not answer.status or (answer.status == site.status and site.contains)
+def wrong_with(response: HttpResponse, site: Web) -> str:
+    """Return why the response is not the expected page, or "" if it is. Raise Unknown if it cannot be decoded."""
+    if response.failure == NetworkFailure.UNREADABLE and (
+        not response.status or (response.status == site.status and site.contains)
     ):
-        raise Unknown(f"{answer.path}: {answer.error}")
-    if (
-        answer.status in _MOVED and answer.status != site.status
-    ):  # without the query string: a sign-in puts secrets there
-        there = answer.headers.get("location", "").partition("?")[0]
-        return f"{answer.path} redirects to {there}: away from the website, or more than {_REDIRECTS} times"
-    if answer.status != site.status:
-        return f"{answer.path} was answered {answer.status or 'not at all'}: {cause_of(answer)}"
-    return "" if shows(answer.text, site.contains) else f'{answer.path} is a page without "{site.contains}"'
+        raise Unknown(f"{response.path}: {response.error}")
+    if response.status in _REDIRECT_STATUSES and response.status != site.status:
+        # The query string is dropped, because a sign-in puts secrets there.
+        location = response.headers.get("location", "").partition("?")[0]
+        return f"{response.path} redirects to {location}: away from the website, or more than {_MAX_REDIRECTS} times"
+    if response.status != site.status:
+        outcome = f"was answered {response.status}" if response.status else "got no response"
+        return f"{response.path} {outcome}: {cause_of(response)}"
+    return "" if shows(response.text, site.contains) else f'{response.path} is a page without "{site.contains}"'

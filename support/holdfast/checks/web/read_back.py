@@ -28,28 +28,30 @@ from holdfast.verdicts.ledger import LedgerVerdict, compare, name_of
 from holdfast.verdicts.verdict import NEEDED
 
 _PROMISED = "every acknowledged write there once, and nothing else"
-_NAMED = 5  # wrong records whose {id} is told
-_LAGGING_S = 30.0  # without progress, where the newest write is among the missing: an index or a queue may lag
-_LONGEST_S = 300.0  # of looking again while fewer are missing each time
+_MAX_IDS_SHOWN = 5
+_LAGGING_S = 30.0  # the wait for progress if the newest write is missing, since an index or a queue may lag
+_MAX_POLLING_S = 300.0  # the longest wait while writes keep appearing
 
 
 @dataclass(frozen=True, slots=True)
-class _Change:
-    """A release, a hung pod or maintenance under traffic: a fault that is no incident."""
+class _FaultWithoutIncident:
+    """Stands in for an `Incident` after a fault that creates none, such as a release, a hung pod or an eviction."""
 
     world: World
     traffic: Traffic
 
     @property
     def fault(self) -> float:
+        """The time at which the fault began, on the observer's clock."""
         return min(self.traffic.run.marks.values(), default=inf)
 
     @property
     def felt_until(self) -> float:
-        """Where its end was marked; otherwise everything later counts as during it."""
+        """The time at which the fault's effect ended, or infinity if that was not recorded."""
         return self.traffic.run.marks.get("over", inf)
 
     def stop_all(self) -> None:
+        """Wait until the fault is over and requests succeed again, and then stop the traffic."""
         if not self.traffic.running_probes.stopped:
             self.traffic.settle(fault_window.await_end(self.world), self.world.suite.limits.settle, lambda: True)
         self.traffic.stop_all()
@@ -59,7 +61,7 @@ class _Change:
 class _Reader:
     """Reads the ledger again and again. A missing write counts as lost only when no more writes appear."""
 
-    incident: Incident | _Change
+    incident: Incident | _FaultWithoutIncident
     stall_after_s: float
     latest: LedgerVerdict = field(init=False)
     waited: float = 0.0  # seconds from the end of the first read to the start of the last
@@ -70,6 +72,7 @@ class _Reader:
     _progress_at: float = inf
 
     def poll(self, _: Deadline) -> LedgerVerdict:
+        """Read the writes back once, and record whether missing writes are still appearing."""
         started_at = SYSTEM_CLOCK.now()
         self.latest = read(self.incident, proved=False)
         self._first_read_at = min(self._first_read_at, SYSTEM_CLOCK.now())
@@ -88,27 +91,29 @@ class _Reader:
         return self.latest
 
 
-def read(incident: Incident | _Change, *, proved: bool = True) -> LedgerVerdict:
-    """Compares acknowledged writes with what the website shows.
+def read(incident: Incident | _FaultWithoutIncident, *, proved: bool = True) -> LedgerVerdict:
+    """Compare the acknowledged writes with what the website shows.
 
-    Raises Unknown when there was no write traffic, or when a loss is to be `proved` and the reading action cannot.
+    Raise Unknown if there was no write traffic. With `proved`, also raise it if the only problem is a loss that the
+    reading action cannot prove, for example because its list is paginated.
     """
-    seen = _compare(incident)
-    return _proved(incident.traffic, seen) if proved else seen
+    ledger = _compare(incident)
+    return _drop_unproven_losses(incident.traffic, ledger) if proved else ledger
 
 
-def _proved(traffic: Traffic, seen: LedgerVerdict) -> LedgerVerdict:
-    """Without the losses that cannot be proved, if something else is wrong for certain."""
+def _drop_unproven_losses(traffic: Traffic, ledger: LedgerVerdict) -> LedgerVerdict:
+    """Return the result without any lost writes that cannot be proved. Raise Unknown if they were the only problem."""
     try:
         if isinstance(traffic, Journeys):
-            traffic.demand_proof(seen.lost)
+            traffic.demand_proof(ledger.lost)
     except Unknown:
-        if (seen := replace(seen, lost=[])).clean:
+        if (ledger := replace(ledger, lost=[])).clean:
             raise
-    return seen
+    return ledger
 
 
-def _compare(incident: Incident | _Change) -> LedgerVerdict:
+def _compare(incident: Incident | _FaultWithoutIncident) -> LedgerVerdict:
+    """Stop the traffic, read the records from the website, and compare them with the writes that were sent."""
     traffic = incident.traffic
     with not_counted():  # the time for the last writes to show begins when the traffic has ended
         incident.stop_all()
@@ -119,7 +124,7 @@ def _compare(incident: Incident | _Change) -> LedgerVerdict:
 
 
 def is_all_there(needed: int = NEEDED) -> ComplaintMatcher[LedgerVerdict]:
-    """Matches when everything is there once. Raises Unknown when too little was confirmed to say anything."""
+    """Match if every acknowledged write exists exactly once. Raise Unknown if fewer than `needed` were confirmed."""
 
     def complaints(read_back: LedgerVerdict) -> list[str]:
         _, verdict = judge(ReadBack([read_back]), EXACTLY_ONCE, needed, needed)[0]
@@ -140,22 +145,22 @@ def demand_all_there(world: World) -> None:
     within = SHOWN_S
     if isinstance(traffic, Journeys):
         within = traffic.shown_s
-        _attach_blind_spots(traffic)
+        _warn_of_undetectable_duplicates(traffic)
     reader = _Reader(incident, within)
     all_there = is_all_there(traffic.specification.min_writes)
 
     def complaints(ledger: LedgerVerdict) -> list[str]:
         if reader.stalled:
-            return [Final(complaint) for complaint in all_there.complaints(_proved(traffic, ledger))]
+            return [Final(complaint) for complaint in all_there.complaints(_drop_unproven_losses(traffic, ledger))]
         return list(all_there.complaints(ledger))
 
     matcher: ComplaintMatcher[LedgerVerdict] = without_complaints(_PROMISED, complaints)
     reason = "Something that was confirmed to a customer is missing, or there twice"
     try:
-        ledger = world.eventually(reader.poll, matcher, within + _LONGEST_S, reason, must_take_it=True)
+        ledger = world.eventually(reader.poll, matcher, within + _MAX_POLLING_S, reason, must_take_it=True)
     except Broken as broken:
         still_appearing = reader.appeared and not reader.stalled
-        ledger = reader.latest if still_appearing else _proved(traffic, reader.latest)
+        ledger = reader.latest if still_appearing else _drop_unproven_losses(traffic, reader.latest)
         if still_appearing and not (ledger.duplicates or ledger.phantom):
             headline = (
                 f"Confirmed writes were still appearing after {reader.waited:.0f} s, so none is known to be lost: "
@@ -166,30 +171,36 @@ def demand_all_there(world: World) -> None:
         raise _report_wrong_writes(incident, ledger, broken, reader.waited) from broken
     journal = traffic.running_probes.final_journal
     if journal and journal.end_reason == SPENT:  # the fault may have outlasted the writes
-        raise Unknown(f"the customers were interrupted: {SPENT}")
+        raise Unknown(f"the test traffic was interrupted: {SPENT}")
     if reader.waited > within:
         attach_caveat(f"Nothing was lost, but the last confirmed writes were shown only after {reader.waited:.0f} s.")
     attach_writes([ledger])
     attach_text("What was read back", str(ledger))
 
 
-def _incident_or_change(world: World) -> Incident | _Change:
+def _incident_or_change(world: World) -> Incident | _FaultWithoutIncident:
+    """Return the scenario's incident, or a stand-in if its fault has created none."""
     injector = find_injector(world)
     if injector and injector.struck and not world.find_incident(Incident):
-        return _Change(world, world.traffic)
+        return _FaultWithoutIncident(world, world.traffic)
     return incident_of(world)
 
 
-def _attach_blind_spots(traffic: Journeys) -> None:
-    for one in (one for one in traffic.records.values() if not one.shows_doubles):
-        also = ", nor a loss whose key was given to somebody else's record" if one.key_of(one.trial) else ""
+def _warn_of_undetectable_duplicates(traffic: Journeys) -> None:
+    """Add a note to the report for each write whose reading action could not reveal a duplicate."""
+    for record in traffic.records.values():
+        if record.shows_doubles:
+            continue
+        also = ", nor a loss whose key was given to somebody else's record" if record.key_of(record.trial) else ""
         attach_caveat(
-            f'A second copy of what "{one.write.sentence}" writes would not have been found{also}: '
+            f'A second copy of what "{record.write.sentence}" writes would not have been found{also}: '
             "read it back by its {id}."
         )
 
 
-def _report_wrong_writes(incident: Incident | _Change, ledger: LedgerVerdict, broken: Broken, waited: float) -> Broken:
+def _report_wrong_writes(
+    incident: Incident | _FaultWithoutIncident, ledger: LedgerVerdict, broken: Broken, waited: float
+) -> Broken:
     """Attach the wrong writes, mark the lost ones in the traffic, and return the error that explains them."""
     traffic = incident.traffic
     attach_writes([ledger])
@@ -221,7 +232,9 @@ def _with_record_ids(explanation: Explanation, traffic: Journeys, ledger: Ledger
     wrong_names: list[str] = []
     for names in ledger.defects.values():
         wrong_names.extend(names)
-    return replace(explanation, advice=look_at(f"the records with the {{id}} {traffic.ids_of(wrong_names[:_NAMED])}"))
+    return replace(
+        explanation, advice=look_at(f"the records with the {{id}} {traffic.ids_of(wrong_names[:_MAX_IDS_SHOWN])}")
+    )
 
 
 def _count_as_failed(traffic: Traffic, lost: list[Attempt]) -> None:

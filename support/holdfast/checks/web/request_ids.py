@@ -16,72 +16,79 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.world import World
 
 _ID_HEADERS = ("x-request-id", "x-correlation-id")
-_RECENT_S = 120  # of log that are read: a scenario's requests are younger
-_PREFIX = 40  # leading characters of an ID that are searched for: a log may truncate it
+_RECENT_S = 120  # how much of each log is read; a scenario's requests are more recent
+_PREFIX_LENGTH = 40  # leading characters of an ID that are searched for: a log may truncate it
 
 
 def keep_their_numbers() -> ComplaintMatcher[HttpResponses]:
-    def complaints(asked: HttpResponses) -> list[str]:
-        wrong = [
-            f"{answer.path}: {name} is {told or 'missing'} instead of {answer.sent_id}"
-            for answer in asked.answers
-            for name, told in _ids_of(answer).items()
-            if told != answer.sent_id
-        ]
-        return wrong if asked.answers else ["no request was sent"]
+    """Match if every response echoes its request's ID in X-Request-ID and X-Correlation-ID."""
+
+    def complaints(responses: HttpResponses) -> list[str]:
+        problems = [] if responses.answers else ["no request was sent"]
+        for response in responses.answers:
+            for header, value in _id_headers(response).items():
+                if value != response.sent_id:
+                    problems.append(f"{response.path}: {header} is {value or 'missing'} instead of {response.sent_id}")
+        return problems
 
     return without_complaints("each response with the IDs of its own request", complaints)
 
 
 def get_new_numbers() -> ComplaintMatcher[HttpResponses]:
-    def complaints(asked: HttpResponses) -> list[str]:
-        wrong = [
-            f"{answer.path}: {name} is {told[:_PREFIX] or 'missing'}"
-            for answer in asked.answers
-            for name, told in _ids_of(answer).items()
-            if told in ("", answer.sent_id)
-        ]
-        return wrong if asked.answers else ["no request was sent"]
+    """Match if every response has a newly generated request ID in place of the one that was sent."""
+
+    def complaints(responses: HttpResponses) -> list[str]:
+        problems = [] if responses.answers else ["no request was sent"]
+        for response in responses.answers:
+            for header, value in _id_headers(response).items():
+                if value in ("", response.sent_id):
+                    problems.append(f"{response.path}: {header} is {value[:_PREFIX_LENGTH] or 'missing'}")
+        return problems
 
     return without_complaints("new request IDs in each response", complaints)
 
 
-def _ids_of(answer: HttpResponse) -> Mapping[str, str]:
-    return {name: answer.headers.get(name, "") for name in _ID_HEADERS}
+def _id_headers(response: HttpResponse) -> Mapping[str, str]:
+    return {name: response.headers.get(name, "") for name in _ID_HEADERS}
 
 
-def demand_logged(world: World, part: str) -> None:
-    """Raises Broken unless each of the latest requests appears in the workload's logs."""
-    system, asked = world.installation, world.things.latest(HttpResponses)
-    reason = f"A request is not in the log of the {part}"
-    world.eventually(lambda _: read_request_logs(system, asked, [part]), logged_every_request(), WRITTEN_S, reason)
+def demand_logged(world: World, workload: str) -> None:
+    """Raise Broken unless each of the latest requests appears in the workload's logs."""
+    system, responses = world.installation, world.things.latest(HttpResponses)
+    reason = f"A request is not in the log of the {workload}"
+    world.eventually(
+        lambda _: read_request_logs(system, responses, [workload]), logged_every_request(), WRITTEN_S, reason
+    )
 
 
 def demand_forgotten(world: World) -> None:
-    """Raises Broken when a rejected request ID is in any log, once its replacement has been logged."""
+    """Raise Broken if a rejected request ID is in any log, once its replacement has been logged."""
     demand_logged(world, world.installation.application)
-    sent = {answer.sent_id for answer in world.things.latest(HttpResponses).answers}
-    expect(_read(world.installation), hold_none_of(sent), "A number that nobody can use is in the logs")
+    sent = {response.sent_id for response in world.things.latest(HttpResponses).answers}
+    expect(_read(world.installation), hold_none_of(sent), "An invalid request ID was written to the logs")
 
 
 def _read(system: Installation) -> Mapping[str, str]:
-    """The recent log of every pod."""
-    pods = {
-        pod.name: system.profile.entry(part) for part in system.profile.workloads for pod in system.parts.pods(part)
-    }
+    """Return the recent log of every workload's pods, by pod name."""
+    pods = {}
+    for workload in system.profile.workloads:
+        for pod in system.parts.pods(workload):
+            pods[pod.name] = system.profile.entry(workload)
     return {
         name: system.cluster.logs(system.namespace, name, entry.container, since_s=_RECENT_S)
         for name, entry in pods.items()
     }
 
 
-def hold_none_of(numbers: Collection[str]) -> ComplaintMatcher[Mapping[str, str]]:
-    """Matches logs without these IDs in any encoding."""
-    forms = {form for number in numbers for form in spellings(number[:_PREFIX])}
+def hold_none_of(request_ids: Collection[str]) -> ComplaintMatcher[Mapping[str, str]]:
+    """Match logs without these IDs in any encoding."""
+    forms: set[str] = set()
+    for request_id in request_ids:
+        forms.update(spellings(request_id[:_PREFIX_LENGTH]))
 
     def complaints(logs: Mapping[str, str]) -> list[str]:
         if not forms or not any(logs.values()):
             raise Unknown("there is no request ID to look for, or no log could be read")
-        return [f"the ID is in the log of {pod}" for pod, text in logs.items() if any(one in text for one in forms)]
+        return [f"the ID is in the log of {pod}" for pod, text in logs.items() if any(form in text for form in forms)]
 
     return without_complaints("no such request ID in any log", complaints)

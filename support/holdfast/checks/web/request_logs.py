@@ -6,6 +6,7 @@ import secrets
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import chain
 from typing import ClassVar
 
 from holdfast.base.english import format_value, the
@@ -19,9 +20,9 @@ from holdfast.scenario.inspections.results import HttpResponses, TimedResponses
 from holdfast.scenario.platform.installation import Installation, Versions
 from holdfast.scenario.world import World
 
-_UNSEEN_S = 2.0  # for which an ID must stay absent: any line has been written by then
-_RECENT_S = 120  # of log that are read: a scenario's requests are younger
-_LINES_EACH = 2  # lines per workload and request at most: a failed call is retried once
+_UNSEEN_S = 2.0  # how long an ID must stay absent; any line has been written by then
+_RECENT_S = 120  # how much of each log is read; a scenario's requests are more recent
+_MAX_LINES_PER_REQUEST = 2  # lines per workload and request at most: a failed call is retried once
 _MARK = "HTTP_STATUS:"
 
 
@@ -34,25 +35,24 @@ class CustomerRequests(HttpResponses):
     known_to: Sequence[str] = ()  # workloads that they must reach; empty: all behind the Ingress
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
-        """See Answers: each answered 200 "ok" by the application, in time."""
-        found = [] if self.answers else ["no request was sent"]
-        for answer in self.answers:
-            if answer.status != 200 or answer.json_field("status") != "ok":
-                found.append(str(answer))
-            elif answer.seconds > limit:
-                found.append(f"{answer.path} took {answer.seconds:.2f} s")
-        return found
+        """Return a message for each response that is not a 200 with the status "ok", or took over `limit` seconds."""
+        problems = [] if self.answers else ["no request was sent"]
+        for response in self.answers:
+            if response.status != 200 or response.json_field("status") != "ok":
+                problems.append(str(response))
+            elif response.seconds > limit:
+                problems.append(f"{response.path} took {response.seconds:.2f} s")
+        return problems
 
     def __str__(self) -> str:
-        return (
-            f"{len(self.answers)} requests, answered {format_value(sorted({answer.status for answer in self.answers}))}"
-        )
+        statuses = sorted({response.status for response in self.answers})
+        return f"{len(self.answers)} requests, answered {format_value(statuses)}"
 
 
 def ask_from_the_front(system: Installation) -> CustomerRequests:
-    """Requests the health page on each port of the backend's Service, from a pod of the front workload.
+    """Request the health page on each port of the backend's Service, from a pod of the front workload.
 
-    Raises Unknown when no such pod is ready.
+    Raise Unknown if no such pod is ready.
     """
     front, *_, serving = system.profile.site.workloads
     pods, container = system.parts.ready_pods(front), system.profile.entry(front).container
@@ -64,40 +64,45 @@ def ask_from_the_front(system: Installation) -> CustomerRequests:
 
 
 def _curl(system: Installation, pod: str, container: str, url: str) -> HttpResponse:
-    asked = request_id(system.run)
-    command = ["curl", "-s", "-S", "--noproxy", "*", "--max-time", "5", "-H", f"X-Request-ID: {asked}"]
+    """Run curl in a container to GET the URL with a new request ID. The status is 0 if there was no response."""
+    sent_id = request_id(system.run)
+    command = ["curl", "-s", "-S", "--noproxy", "*", "--max-time", "5", "-H", f"X-Request-ID: {sent_id}"]
     command += ["-w", f"\n{_MARK}%{{http_code}} %{{time_total}}", url]
-    told = system.cluster.exec(system.namespace, pod, command, container=container)
-    text, _, figures = told.stdout.rpartition(f"\n{_MARK}")
-    status, seconds = figures.split() if figures else ("0", "0")
-    return HttpResponse("GET", url, int(status), text, {"x-request-id": asked}, float(seconds), told.stderr.strip())
+    result = system.cluster.exec(system.namespace, pod, command, container=container)
+    text, _, trailer = result.stdout.rpartition(f"\n{_MARK}")
+    status, seconds = trailer.split() if trailer else ("0", "0")
+    return HttpResponse("GET", url, int(status), text, {"x-request-id": sent_id}, float(seconds), result.stderr.strip())
 
 
 def open_as_customers(system: Installation, number: int, host: str = "") -> CustomerRequests:
-    """Sends `number` sequential requests through the Ingress, with the site's Host header or another one."""
+    """Send `number` sequential requests through the Ingress, with the site's Host header or another one."""
     batch = f"hf-{system.run}-{secrets.token_hex(3)}"
-    name = {"Host": host} if host else {}
-    headers = [{"X-Request-ID": f"{batch}-{i:03}", **name} for i in range(number)]
-    return CustomerRequests([system.way.send("GET", system.version_page, headers=one) for one in headers])
+    host_header = {"Host": host} if host else {}
+    headers = [{"X-Request-ID": f"{batch}-{i:03}", **host_header} for i in range(number)]
+    return CustomerRequests(
+        [system.way.send("GET", system.version_page, headers=request_headers) for request_headers in headers]
+    )
 
 
 def find_nobody() -> ComplaintMatcher[CustomerRequests]:
-    def complaints(asked: CustomerRequests) -> list[str]:
-        found = [str(answer) for answer in asked.answers if answer.status != 404]
-        return found if asked.answers else ["no request was sent"]
+    """Match if requests were sent, and each got a 404."""
+
+    def complaints(requests: CustomerRequests) -> list[str]:
+        problems = [str(response) for response in requests.answers if response.status != 404]
+        return problems if requests.answers else ["no request was sent"]
 
     return without_complaints("every request answered with 404", complaints)
 
 
 def come_from(installed: Versions | None) -> ComplaintMatcher[CustomerRequests]:
-    """Matches when every response reports the installed version. Raises Unknown when that is not known."""
+    """Match if every response reports the installed version. Raise Unknown if that is not known."""
 
-    def complaints(asked: CustomerRequests) -> list[str]:
-        if installed is None or not asked.answers:
+    def complaints(requests: CustomerRequests) -> list[str]:
+        if installed is None or not requests.answers:
             raise Unknown("the installed version is not known, or no response reports one")
-        told = [(answer.path, answer.json_field("version")) for answer in asked.answers]
-        wrong = [(path, version) for path, version in told if version != installed.delivered]
-        return [f"{path} reports version {version}, installed is {installed.delivered}" for path, version in wrong]
+        reported = [(response.path, response.json_field("version")) for response in requests.answers]
+        wrong = [(path, version) for path, version in reported if version != installed.delivered]
+        return [f"{path} reports version {version} instead of {installed.delivered}" for path, version in wrong]
 
     return without_complaints("every answer from the installed version", complaints)
 
@@ -107,31 +112,34 @@ class RequestLogs:
     """The request IDs found in each ready pod's log."""
 
     wanted: frozenset[str]
-    by_pod: Mapping[str, Mapping[str, frozenset[str]]]  # part -> pod -> IDs
+    by_pod: Mapping[str, Mapping[str, frozenset[str]]]  # workload -> pod -> IDs
     most: Mapping[str, int] = field(default_factory=dict)  # workload -> most lines under a single ID
 
-    def known_to(self, part: str) -> frozenset[str]:
-        """The IDs logged by any pod of a workload."""
-        return frozenset(one for ids in self.by_pod[part].values() for one in ids)
+    def known_to(self, workload: str) -> frozenset[str]:
+        """Return the request IDs that any pod of the workload has logged."""
+        return frozenset(chain.from_iterable(self.by_pod[workload].values()))
 
     def __str__(self) -> str:
-        counts = [f"{pod} {len(ids)}" for pods in self.by_pod.values() for pod, ids in pods.items()]
+        counts: list[str] = []
+        for pods in self.by_pod.values():
+            counts.extend(f"{pod} {len(ids)}" for pod, ids in pods.items())
         return f"of {len(self.wanted)} requests logged by: {', '.join(counts)}"
 
 
-def read_request_logs(system: Installation, asked: TimedResponses, parts: Iterable[str]) -> RequestLogs:
-    """Searches the recent logs of these workloads' ready pods for the request IDs."""
-    found, most = {}, {}
-    for part in parts:
-        container = system.profile.entry(part).container
-        pods = [pod.name for pod in system.parts.ready_pods(part)]
-        lines = {pod: _lines_by_id(system, pod, container, asked.ids) for pod in pods}
-        found[part] = {pod: frozenset(counts) for pod, counts in lines.items()}
-        most[part] = max(sum(lines.values(), Counter()).values(), default=0)
-    return RequestLogs(asked.ids, found, most)
+def read_request_logs(system: Installation, requests: TimedResponses, workloads: Iterable[str]) -> RequestLogs:
+    """Search the recent logs of these workloads' ready pods for the request IDs."""
+    ids_by_pod, max_lines = {}, {}
+    for workload in workloads:
+        container = system.profile.entry(workload).container
+        pods = [pod.name for pod in system.parts.ready_pods(workload)]
+        lines = {pod: _lines_by_id(system, pod, container, requests.ids) for pod in pods}
+        ids_by_pod[workload] = {pod: frozenset(counts) for pod, counts in lines.items()}
+        max_lines[workload] = max(sum(lines.values(), Counter()).values(), default=0)
+    return RequestLogs(requests.ids, ids_by_pod, max_lines)
 
 
 def _lines_by_id(system: Installation, pod: str, container: str, wanted: frozenset[str]) -> Counter[str]:
+    """Count the container's recent JSON log lines for each of the wanted request IDs."""
     try:
         text = system.cluster.logs(system.namespace, pod, container, since_s=_RECENT_S)
     except ApiError as error:
@@ -141,57 +149,72 @@ def _lines_by_id(system: Installation, pod: str, container: str, wanted: frozens
 
 
 def logged_every_request() -> ComplaintMatcher[RequestLogs]:
+    """Match if each workload has logged every request ID."""
+
     def complaints(logs: RequestLogs) -> list[str]:
-        found = []
-        for part in logs.by_pod:
-            if missing := logs.wanted - logs.known_to(part):
-                if (lines := logs.most.get(part, 0)) > _LINES_EACH:
-                    found.append(f"requests were logged under another request's ID: one appears in {lines} lines")
-                found.append(f"{len(missing)} of {len(logs.wanted)} requests are not in the log of {the(part)}")
-        return found
+        problems = []
+        for workload in logs.by_pod:
+            if missing := logs.wanted - logs.known_to(workload):
+                if (lines := logs.most.get(workload, 0)) > _MAX_LINES_PER_REQUEST:
+                    problems.append(f"requests were logged under another request's ID: one appears in {lines} lines")
+                problems.append(f"{len(missing)} of {len(logs.wanted)} requests are not in the log of {the(workload)}")
+        return problems
 
     return without_complaints("every request in the logs", complaints)
 
 
 def every_instance_served() -> ComplaintMatcher[RequestLogs]:
+    """Match if every ready pod has logged at least one of the requests."""
+
     def complaints(logs: RequestLogs) -> list[str]:
-        found = [f"{part} has no ready pod" for part, pods in logs.by_pod.items() if not pods]
-        idle = [pod for pods in logs.by_pod.values() for pod, ids in pods.items() if not ids]
-        return found + [f"{pod} has served none of {len(logs.wanted)}" for pod in idle]
+        problems = [f"{workload} has no ready pod" for workload, pods in logs.by_pod.items() if not pods]
+        for pods in logs.by_pod.values():
+            for pod, ids in pods.items():
+                if not ids:
+                    problems.append(f"{pod} has served none of {len(logs.wanted)} requests")
+        return problems
 
     return without_complaints("at least one request served by every ready pod", complaints)
 
 
 def logged_no_request() -> ComplaintMatcher[RequestLogs]:
+    """Match if no workload has logged any of the request IDs."""
+
     def complaints(logs: RequestLogs) -> list[str]:
-        return [f"{part} has logged the request" for part in logs.by_pod if logs.known_to(part)]
+        return [f"{workload} has logged the request" for workload in logs.by_pod if logs.known_to(workload)]
 
     return without_complaints("the request in no log", complaints)
 
 
 def demand_known(world: World) -> None:
-    """Raises Broken unless every workload that the requests must reach logs all of them."""
-    asked = world.things.get(CustomerRequests)
-    wanted, known = asked.known_to or _behind(world), logged_every_request()
+    """Raise Broken unless every workload that the requests must reach logs all of them."""
+    requests = world.things.get(CustomerRequests)
+    workloads, matcher = requests.known_to or _website_workloads(world), logged_every_request()
     reason = "A request has not reached the application, or is not in its log"
-    world.eventually(lambda _: read_request_logs(world.installation, asked, wanted), known, WRITTEN_S, reason)
+    world.eventually(lambda _: read_request_logs(world.installation, requests, workloads), matcher, WRITTEN_S, reason)
 
 
 def demand_spread(world: World) -> None:
-    """Raises Broken unless every ready pod behind the Ingress served one of the requests."""
-    asked, parts = world.things.get(CustomerRequests), _behind(world)
-    served, reason = every_instance_served(), "An instance stands idle while customers come"
-    world.eventually(lambda _: read_request_logs(world.installation, asked, parts), served, WRITTEN_S, reason)
+    """Raise Broken unless every ready pod behind the Ingress served one of the requests."""
+    requests, workloads = world.things.get(CustomerRequests), _website_workloads(world)
+    served, reason = every_instance_served(), "An instance received none of the customers' requests"
+    world.eventually(lambda _: read_request_logs(world.installation, requests, workloads), served, WRITTEN_S, reason)
 
 
 def demand_unknown(world: World) -> None:
-    """Raises Broken when one of the requests appears in a log behind the Ingress."""
-    asked = world.things.get(CustomerRequests)
-    reason = "A request under an unknown name has reached the system"
-    system, parts = world.installation, _behind(world)
-    throughout(lambda _: read_request_logs(system, asked, parts), logged_no_request(), _UNSEEN_S, reason, every=1.0)
+    """Raise Broken if one of the requests appears in a log behind the Ingress."""
+    requests = world.things.get(CustomerRequests)
+    reason = "A request for an unknown host name has reached the system"
+    system, workloads = world.installation, _website_workloads(world)
+    throughout(
+        lambda _: read_request_logs(system, requests, workloads),
+        logged_no_request(),
+        _UNSEEN_S,
+        reason,
+        every=1.0,
+    )
 
 
-def _behind(world: World) -> Sequence[str]:
-    """The workloads that every request passes through."""
+def _website_workloads(world: World) -> Sequence[str]:
+    """Return the workloads that every request to the website passes through."""
     return list(world.installation.profile.site.workloads)

@@ -28,9 +28,9 @@ from holdfast.scenario.traffic.traffic_guard import guard_of
 from holdfast.scenario.world import World
 
 CUSTOMERS = 10  # so that each of a few pods has one, where sessions are sticky
-_LOOKS = 3  # of each customer: without sticky sessions, each may reach another pod
+_REQUESTS_PER_SESSION = 3  # without sticky sessions, each request may reach another pod
 _UNAUTHORIZED = 401
-_NO_RECORD = "1999999999"  # in the place of a value that a write would keep
+_PLACEHOLDER_ID = "1999999999"  # stands in for a value that an earlier write would have returned
 _SIGN_OUT = re.compile(r"(?<![a-z])(?:log|sign)s?[-_ ]?(?:out|off)\b|abmeld|deconnex", re.IGNORECASE)
 _REMEDY = (
     "Keep sessions in a store that all pods share and that outlives them, and sign cookies and tokens with "
@@ -40,34 +40,42 @@ _REMEDY = (
 
 @dataclass(frozen=True, slots=True)
 class Page:
-    """A request that the website refuses a stranger, with this status."""
+    """A request that needs a session, and the status that an anonymous visitor gets for it."""
 
     step: Step
     refusal: int
 
-    def refuses(self, done: ActionResult) -> bool:
-        return done.status == _UNAUTHORIZED or (done.status == self.refusal and (done.step >= 0 or done.signed_out))
+    def refuses(self, result: ActionResult) -> bool:
+        """Return whether the response treats the customer as not signed in."""
+        return result.status == _UNAUTHORIZED or (
+            result.status == self.refusal and (result.step >= 0 or result.signed_out)
+        )
 
 
 @dataclass(slots=True)
 class Session:
+    """The session of one signed-in customer."""
+
     customer: Customer
-    ends: float  # as the website has announced, on the suite's clock
+    ends: float  # the expiry time that the website has announced, on holdfast's clock
     status: int = 0  # of the page while it is signed in
 
     def look(self, page: Page) -> list[ActionResult]:
-        return [_ask(self.customer, page.step) for _ in range(_LOOKS)]
+        """Request the page several times in this session, so that different pods may respond."""
+        return [_send_step(self.customer, page.step) for _ in range(_REQUESTS_PER_SESSION)]
 
 
 @dataclass(frozen=True, slots=True)
 class SignedIn:
+    """The scenario's valid sessions, and the page that tests them."""
+
     page: Page
     sessions: Sequence[Session]
 
 
 @dataclass(frozen=True, slots=True)
 class SignedOut:
-    """How many of so many sessions have ended, and the evidence."""
+    """How many of the sessions have ended, and the response that shows it."""
 
     ended: int
     of: int
@@ -77,7 +85,7 @@ class SignedOut:
 def sign_in(world: World) -> None:
     """Sign in several customers, and find a page that shows whether they are still signed in.
 
-    Raises Unknown if signing in fails, Skipped if there is no such page, and Broken if only some pods know a session.
+    Raise Unknown if signing in fails, Skipped if there is no such page, and Broken if only some pods know a session.
     """
     system = world.installation
     if not isinstance(system, GenericSystem):
@@ -92,16 +100,16 @@ def sign_in(world: World) -> None:
     refuse_if_blocked(system, [open_page(system.website, site)])
 
     sign_in_steps, later_steps = _split_after_sign_in(journey)
-    sessions = [_signed_in(Customer(system, site.actions), sign_in_steps) for _ in range(CUSTOMERS)]
-    for step in _pages(later_steps):
-        as_stranger = _ask(Customer(system, site.actions), step)
-        if not 0 < as_stranger.status < 500:
-            raise Unknown(explain_wrong_answer("the website fails before any fault is injected", as_stranger, [step]))
-        page = Page(step, as_stranger.status)
-        if page.refuses(as_stranger) and (valid_sessions := _recognised(sessions, page)):
+    sessions = [_open_session(Customer(system, site.actions), sign_in_steps) for _ in range(CUSTOMERS)]
+    for step in _read_only_requests(later_steps):
+        anonymous = _send_step(Customer(system, site.actions), step)
+        if not 0 < anonymous.status < 500:
+            raise Unknown(explain_wrong_answer("the website fails before any fault is injected", anonymous, [step]))
+        page = Page(step, anonymous.status)
+        if page.refuses(anonymous) and (valid_sessions := _valid_sessions(sessions, page)):
             world.things.put(SignedIn(page, valid_sessions))
             return
-    raise Skipped("no page of the `journey` tells a customer from a stranger: add a `get` that needs the sign-in")
+    raise Skipped("no page of the `journey` requires a session: add a `get` that needs the sign-in")
 
 
 def _split_after_sign_in(journey: Script) -> tuple[list[Step], list[Step]]:
@@ -117,38 +125,48 @@ def _split_after_sign_in(journey: Script) -> tuple[list[Step], list[Step]]:
     return sign_in_steps, later_steps
 
 
-def _signed_in(customer: Customer, steps: list[Step]) -> Session:
+def _open_session(customer: Customer, steps: list[Step]) -> Session:
+    """Perform the sign-in steps as this customer, and return the session. Raise Unknown if a step fails."""
     started_at = SYSTEM_CLOCK.now()
     result = customer.perform(steps)
     if result.step >= 0:
-        headline = f"The tests could not sign in {CUSTOMERS} times, so nothing is known."
+        headline = f"holdfast could not sign in {CUSTOMERS} times, so sessions were not tested."
         raise Unknown(explain_wrong_answer(headline, result, steps))
     # This script has no `sign_in`, so the customer never signs in again.
     customer.go_on(result, Script(customer.actions, steps=steps))
     return Session(customer, started_at + (result.grant.get("lasts") or inf))
 
 
-def _pages(steps: Sequence[Step]) -> Iterator[Step]:
-    """The GET requests that only read, also for the page of a form; they keep nothing and wait for nothing."""
+def _read_only_requests(steps: Sequence[Step]) -> Iterator[Step]:
+    """Yield a plain GET for each step that only reads, and for the page of each form. Skip any that signs out.
+
+    These requests store no values and are not retried.
+    """
     bare = {"looks": Action(get="/")}
     (get,) = Script(bare).add(script.said_in(bare, "looks")).steps
-    for step in (one for one in steps if one["verb"] == "submit" or (one["method"] == "GET" and not one["writes"])):
+    for step in steps:
+        if step["verb"] != "submit" and (step["method"] != "GET" or step["writes"]):
+            continue
         if _SIGN_OUT.search(f"{step['sentence']} {step['target']} {step['query']}"):
             continue
         keys = ["sentence", "target", "query", "headers", "values", "id", "timeout_s", "sign_in_pages"]
-        yield get | {key: step[key] for key in keys + ["expect", "follow"] * (step["verb"] != "submit")}
+        if step["verb"] != "submit":
+            keys += ["expect", "follow"]
+        yield get | {key: step[key] for key in keys}
 
 
-def _ask(customer: Customer, step: Step) -> ActionResult:
-    customer.values |= {name: _NO_RECORD for name in script.needed([step]) if name not in customer.known}
-    customer.cookies = (done := customer.perform([step])).cookies
-    return done
+def _send_step(customer: Customer, step: Step) -> ActionResult:
+    """Send one request as the customer, with placeholders for unknown values, and keep the returned cookies."""
+    customer.values |= {name: _PLACEHOLDER_ID for name in script.needed([step]) if name not in customer.known}
+    result = customer.perform([step])
+    customer.cookies = result.cookies
+    return result
 
 
-def _recognised(sessions: Sequence[Session], page: Page) -> list[Session]:
-    """Return the sessions that the page serves: an account may have only so many at a time.
+def _valid_sessions(sessions: Sequence[Session], page: Page) -> list[Session]:
+    """Return the sessions that the page accepts. A website may limit how many an account has at a time.
 
-    Raises Broken if it serves a session only now and then.
+    Raise Broken if it accepts a session only for some of its requests.
     """
     valid: list[Session] = []
     sporadic_rejections: list[ActionResult] = []
@@ -164,9 +182,9 @@ def _recognised(sessions: Sequence[Session], page: Page) -> list[Session]:
     if sporadic_rejections:
         headline = (
             f"{len(sporadic_rejections)} of {len(sessions)} customers were signed out from one page to the next, "
-            "although nothing was broken."
+            "although no fault was injected."
         )
-        observation = f"{_describe(page, sporadic_rejections[0])}, but not every time"
+        observation = f"{_describe_response(page, sporadic_rejections[0])}, but not every time"
         raise Broken(Explanation(headline, observations=[observation], remedies=[_REMEDY]))
     if 0 < len(valid) < len(sessions):
         attach_caveat(
@@ -175,8 +193,8 @@ def _recognised(sessions: Sequence[Session], page: Page) -> list[Session]:
     return valid
 
 
-def _describe(page: Page, done: ActionResult) -> str:
-    return f"{request_of(page.step)} is answered with {done.came or 'the page for signing in'}"
+def _describe_response(page: Page, result: ActionResult) -> str:
+    return f"{request_of(page.step)} is answered with {result.came or 'the page for signing in'}"
 
 
 def demand_signed_in(world: World) -> None:
@@ -192,7 +210,7 @@ def demand_signed_in(world: World) -> None:
 def signed_out(world: World) -> SignedOut:
     """Wait for the end of the fault, and count the sessions that have ended.
 
-    They are the sessions from `sign_in`, or else the one of the traffic. Raises Unknown without either.
+    They are the sessions from `sign_in`, or else the one of the traffic. Raise Unknown without either.
     """
     traffic = world.find_traffic()
     if incident := world.find_incident(Incident):
@@ -200,14 +218,16 @@ def signed_out(world: World) -> SignedOut:
     elif traffic and not traffic.running_probes.stopped and guard_of(world).struck:
         fault_window.await_end(world)
     if signed_in := world.things.find(SignedIn):
-        return _of_sessions(world, signed_in)
+        return _recheck_sessions(world, signed_in)
     if not (isinstance(traffic, Journeys) and traffic.customer and traffic.customer.sign_in):
         raise Unknown('no customer has stayed signed in: begin with "Given several customers have signed in"')
     if not traffic.running_probes.stopped:
-        traffic.run.wait_confirmed(_LOOKS, traffic.leading, world.suite.limits.settle, traffic.run.mark("signed-in"))
+        traffic.run.wait_confirmed(
+            _REQUESTS_PER_SESSION, traffic.leading, world.suite.limits.settle, traffic.run.mark("signed-in")
+        )
     sign_ins = len(traffic.customer.signed_out())
     if not sign_ins and traffic.running_probes.stopped:
-        last_attempts = traffic.attempts(traffic.leading)[-_LOOKS:]
+        last_attempts = traffic.attempts(traffic.leading)[-_REQUESTS_PER_SESSION:]
         if not any(attempt.ok for attempt in last_attempts):
             raise Unknown(
                 "the last attempts of the traffic failed, so it is not known whether its session is still valid"
@@ -215,7 +235,7 @@ def signed_out(world: World) -> SignedOut:
     return SignedOut(min(sign_ins, 1), 1, f"customers were signed out; new sign-ins of the traffic: {sign_ins}")
 
 
-def _of_sessions(world: World, signed_in: SignedIn) -> SignedOut:
+def _recheck_sessions(world: World, signed_in: SignedIn) -> SignedOut:
     """Request the page in each session, until the website has clearly served or rejected it."""
     page = signed_in.page
     undecided = list(signed_in.sessions)
@@ -229,7 +249,7 @@ def _of_sessions(world: World, signed_in: SignedIn) -> SignedOut:
             rejected = [result for result in results if page.refuses(result)]
             unexpected = [result for result in results if result.status != session.status]
             if unexpected and not rejected:
-                return [_describe(page, unexpected[0])]
+                return [_describe_response(page, unexpected[0])]
             undecided.pop(0)
             if rejected and SYSTEM_CLOCK.now() >= session.ends:
                 expired.append(session)
@@ -244,7 +264,7 @@ def _of_sessions(world: World, signed_in: SignedIn) -> SignedOut:
         if not rejections:
             raise Unknown(explanation_of(broken)) from broken
     if expired and not rejections:
-        headline = "the sessions ended as announced before the fault was over, so nothing is known"
+        headline = "the sessions expired normally before the fault was over, so its effect on them is not known"
         raise Unknown(Explanation(headline, remedies=["Give the test account tokens that last longer."]))
-    evidence = _describe(page, rejections[0]) if rejections else ""
+    evidence = _describe_response(page, rejections[0]) if rejections else ""
     return SignedOut(len(rejections), len(signed_in.sessions), evidence)

@@ -1,4 +1,4 @@
-"""The addresses at which the website of a profile is asked, and a client for each."""
+"""The addresses at which a profile's website is requested, and an HTTP client for each."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ class SiteInstallation(Installation):
 
     @cached_property
     def entrances(self) -> Mapping[str, str]:
-        """See Installation. Empty for a Service URL; the host name itself when no node runs an ingress controller."""
+        """The website's ingress addresses, by name.
+
+        There are none for a Service URL. If no node runs an ingress controller, the host name itself is used.
+        """
         site = self.profile.site
         if site.service:
             return {}
@@ -39,4 +42,5 @@ class SiteInstallation(Installation):
 
     @cached_property
     def website(self) -> HttpClient:
+        """The HTTP client for the website's first address."""
         return next(iter(self.ways.values()))

@@ -11,40 +11,49 @@ from holdfast.kube.lookups import try_list
 from holdfast.kube.routes import Route, of_host, routes_in
 from holdfast.scenario.platform.installation import Installation
 
-_ROUTES = ("ingresses", "httproutes")  # those that tell the address of their balancer
+_ROUTE_KINDS = ("ingresses", "httproutes")  # the kinds that reveal their load balancer's address
 
 
 def skipped_balancer(system: Installation) -> str:
-    """Completes "its requests ...", such as "skip the load balancer 192.0.2.1 of the Service site"; else empty."""
+    """Describe the load balancer that the observer's requests bypass, or return "" if there is none.
+
+    The text follows the word "requests", as in "skip the load balancer 192.0.2.1 of the Service site".
+    """
     site = system.profile.site
     if site.service:
-        own = [one for one in _listed(system, "services") if one["metadata"]["name"] == site.service]
-        return skip(in_front(own, [one for one in _routes(system) if one.service == site.service]))
+        site_services = [
+            service for service in _list_if_allowed(system, "services") if service["metadata"]["name"] == site.service
+        ]
+        return skip(in_front(site_services, [route for route in _read_routes(system) if route.service == site.service]))
     if not (site.address or site.is_address or site.host in system.entrances):  # at the controller's nodes
-        nodes = {one.strip("[]") for one in system.entrances.values()}
-        routes = [one for one in of_host(_routes(system), site.hostname) if one.address not in nodes]
-        return skip(in_front(_listed(system, "services", site.entrance), routes))
+        nodes = {address.strip("[]") for address in system.entrances.values()}
+        routes = [route for route in of_host(_read_routes(system), site.hostname) if route.address not in nodes]
+        return skip(in_front(_list_if_allowed(system, "services", site.entrance), routes))
     host = urlsplit(system.website.base).hostname or ""
     addresses = [host] if is_address(host) else system.observer.ask_dns(host)
     if (services := try_list(system.cluster, "services")) is not None:
         return skip(short_cut(services, addresses))
-    known = [*_listed(system, "services"), *_listed(system, "services", site.entrance)]
-    perhaps = in_front((), [one for one in _routes(system) if one.address in addresses])
-    return skip(short_cut(known, addresses)) or (
-        perhaps and f"may skip {perhaps} (the Services of other namespaces, which would tell, cannot be listed)"
-    )
+    known = [*_list_if_allowed(system, "services"), *_list_if_allowed(system, "services", site.entrance)]
+    possible_balancer = in_front((), [route for route in _read_routes(system) if route.address in addresses])
+    if skipped := skip(short_cut(known, addresses)):
+        return skipped
+    if possible_balancer:
+        return f"may skip {possible_balancer} (the Services of other namespaces, which would tell, cannot be listed)"
+    return ""
 
 
-def _routes(system: Installation) -> list[Route]:
+def _read_routes(system: Installation) -> list[Route]:
+    """Return the routes that the namespace's Ingresses and HTTPRoutes define."""
+
     def gateway(namespace: str, name: str, resource: str) -> Json | None:
         try:
             return system.cluster.get(resource, name, namespace or system.namespace)
         except ApiError:  # it often belongs to another team
             return None
 
-    return routes_in({kind: _listed(system, kind) for kind in _ROUTES}, gateway)
+    return routes_in({kind: _list_if_allowed(system, kind) for kind in _ROUTE_KINDS}, gateway)
 
 
-def _listed(system: Installation, kind: str, namespace: str = "") -> list[Json]:
-    """Lists a kind in the system's namespace or another; nothing when RBAC forbids it."""
+def _list_if_allowed(system: Installation, kind: str, namespace: str = "") -> list[Json]:
+    """List the objects of a kind, by default in the system's namespace. Return [] if RBAC forbids that."""
     return try_list(system.cluster, kind, namespace or system.namespace) or []

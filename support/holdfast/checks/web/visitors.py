@@ -21,18 +21,18 @@ from holdfast.scenario.traffic.spec import TrafficSpec
 
 LOOKS = "looks"
 PATIENT = "patiently using the website"
-_PATIENCE_S = 20.0  # of those customers, for each answer: twice what is promised
-_MOST_LOOKS = 300.0  # per second: each has a new connection, whose port is taken for a minute, and there are 28,000
-_IN_EFFECT = 100  # requests during a fault that a verdict needs
-_ENTRANCE_RATE = 10.0  # requests per second at each ingress address
+_PATIENT_TIMEOUT_S = 20.0  # twice the promised response time
+_MAX_PAGE_RATE = 300.0  # per second: each request occupies one of 28,000 ephemeral ports for a minute
+_MIN_REQUESTS_DURING_FAULT = 100  # requests during a fault that a verdict needs
+_INGRESS_RATE = 10.0  # requests per second at each ingress address
 # Seconds that a slow request takes to send. At the usual rate about 25 are in flight, so every pod has one when it
 # gets SIGTERM; fast requests hit that moment only by chance.
-_SLOW_LINE_S = 0.5
+_SLOW_SEND_S = 0.5
 
 
 @dataclass(slots=True)
 class Visitors(Traffic):
-    """Traffic that is defined by the profile alone."""
+    """Continuous requests for the page that the profile names."""
 
     system: SiteInstallation | None = None
 
@@ -43,10 +43,11 @@ class Visitors(Traffic):
         return probe.urls[0], probe.headers
 
     def look_through(self, entrances: Mapping[str, str]) -> None:
+        """Start an extra probe that requests the page through each of these ingress addresses."""
         assert self.system is not None
         scheme = self.system.website.base.partition(":")[0]
         probes = [
-            _page_probe(self.system, f"{THROUGH}-{name}", _ENTRANCE_RATE, f"{scheme}://{address}")
+            _page_probe(self.system, f"{THROUGH}-{name}", _INGRESS_RATE, f"{scheme}://{address}")
             for name, address in entrances.items()
         ]
         if probes:
@@ -54,34 +55,41 @@ class Visitors(Traffic):
 
 
 def _page_probe(system: SiteInstallation, name: str, rate: float, base: str = "") -> HttpProbe:
-    """Raises Unknown when the page fails before any fault is injected."""
+    """Return a probe that requests the profile's page at this rate. Raise Unknown if a first request fails."""
     site = system.profile.site
     page = open_page(system.website, site)
-    if wrong := wrong_with(page, site):
+    if problem := wrong_with(page, site):
         refuse_if_blocked(system, [page])
-        told = "; ".join([*unserved_host(system, [page]), wrong])
-        raise Unknown(f"the website does not serve before any fault is injected: {told}")
+        details = "; ".join([*unserved_host(system, [page]), problem])
+        raise Unknown(f"the website does not serve before any fault is injected: {details}")
     url, headers = (base or system.website.base) + page.path, {"Host": site.host, **BROWSER}
     return HttpProbe(name, rate, [url], headers, expect_status=[site.status], expect_words=site.contains)
 
 
-def _other_backends(system: SiteInstallation, page: HttpProbe) -> dict[str, HttpProbe]:
-    """By workload: whatever is hit is also asked. Any answer of its own shows that it is there, even a 404."""
-    found = {}
-    for number, (part, path) in enumerate(unasked_paths(system, system.profile.site).items()):
+def _other_backend_probes(system: SiteInstallation, page: HttpProbe) -> dict[str, HttpProbe]:
+    """Return a probe for each workload that the main page does not reach, so that a fault in it is noticed.
+
+    Any response from the workload itself shows that it is up, even a 404.
+    """
+    probes = {}
+    for number, (workload, path) in enumerate(unasked_paths(system, system.profile.site).items()):
         status = system.website.send("GET", path, headers=BROWSER).status
         if not 0 < status < 500:
-            raise Unknown(f"{the(part)} does not serve {path} before any fault is injected: {status or 'no answer'}")
+            raise Unknown(
+                f"{the(workload)} does not serve {path} before any fault is injected: {status or 'no response'}"
+            )
         url, name = system.website.base + path, f"{LOOKS}-{number + 2}"
-        found[part] = replace(page, name=name, urls=[url], expect_status=[status], expect_words="")
-    return found
+        probes[workload] = replace(page, name=name, urls=[url], expect_status=[status], expect_words="")
+    return probes
 
 
-def _look(system: SiteInstallation, rate: float, sending_s: float = 0.0, patience: float = 0.0) -> Visitors:
+def _start_page_requests(
+    system: SiteInstallation, rate: float, sending_s: float = 0.0, timeout_s: float = 0.0
+) -> Visitors:
     """Start requests for the profile's page, and for a path of each other workload behind the same Ingress."""
     page = _page_probe(system, LOOKS, rate)
-    page = replace(page, sending_s=sending_s, within=max(page.within, patience), connect_s=patience)
-    backends = _other_backends(system, page)
+    page = replace(page, sending_s=sending_s, within=max(page.within, timeout_s), connect_s=timeout_s)
+    backends = _other_backend_probes(system, page)
     run = system.observer.start(ProbePlan([page, *backends.values()], LONGEST_S, yields=True))
 
     titles = {LOOKS: "looks at pages"}
@@ -92,57 +100,60 @@ def _look(system: SiteInstallation, rate: float, sending_s: float = 0.0, patienc
     spec = TrafficSpec(
         peer_probes=[probe.name for probe in backends.values()],
         groups=groups,
-        max_rate=_MOST_LOOKS,
+        max_rate=_MAX_PAGE_RATE,
         dense_during_fault=True,
-        response_timeout_s=patience,
+        response_timeout_s=timeout_s,
         sending_s=sending_s,
-        min_requests_in_effect=_IN_EFFECT,
+        min_requests_in_effect=_MIN_REQUESTS_DURING_FAULT,
         target=target_of(system),
         titles=titles,
     )
     return Visitors(run, "", LOOKS, specification=spec, system=system)
 
 
-def _look_slowly(system: SiteInstallation, rate: float) -> Visitors:
-    return _look(system, rate, _SLOW_LINE_S)
+def _start_slow_page_requests(system: SiteInstallation, rate: float) -> Visitors:
+    """Start page requests that are sent slowly, so that every pod has one in flight when it is stopped."""
+    return _start_page_requests(system, rate, _SLOW_SEND_S)
 
 
-def _use(system: SiteInstallation, rate: float, patience: float = 0.0) -> Traffic:
-    """The profile's journey; pages where it has none."""
+def _start_usual_traffic(system: SiteInstallation, rate: float, timeout_s: float = 0.0) -> Traffic:
+    """Start repeating the profile's journey, or requesting its page if it has no journey."""
     site = system.profile.site
     if not (usual := site.usual):
-        return _look(system, rate, patience=patience)
+        return _start_page_requests(system, rate, timeout_s=timeout_s)
     refuse_if_blocked(system, [open_page(system.website, site)])
-    return repeated.start_usual(system, *usual, rate, patience)
+    return repeated.start_usual(system, *usual, rate, timeout_s)
 
 
-def _use_patiently(system: SiteInstallation, rate: float) -> Traffic:
+def _start_patient_traffic(system: SiteInstallation, rate: float) -> Traffic:
     """Start traffic with a long timeout. Its rate is not raised during a fault, because every request may hang."""
-    traffic = _use(system, rate, _PATIENCE_S)
-    traffic.specification = replace(traffic.specification, response_timeout_s=_PATIENCE_S, dense_during_fault=False)
+    traffic = _start_usual_traffic(system, rate, _PATIENT_TIMEOUT_S)
+    traffic.specification = replace(
+        traffic.specification, response_timeout_s=_PATIENT_TIMEOUT_S, dense_during_fault=False
+    )
     return traffic
 
 
-def _write(system: SiteInstallation, rate: float) -> Traffic:
-    """Raises Unknown when the profile has no journey with a write, or that cannot be read back."""
+def _start_writes(system: SiteInstallation, rate: float) -> Traffic:
+    """Start repeating the profile's journey. Raise Unknown unless it has a write that can be read back."""
     if not system.profile.site.has_write:
         raise Unknown("the website has no `write`, and no `journey` with an action that is `confirmed_by` another")
-    return _use(system, rate)
+    return _start_usual_traffic(system, rate)
 
 
 # Kinds of traffic and their requests per second. A terminated pod stays an endpoint for some tenths of a second, in
 # which several requests must arrive; background traffic beside a load peak must stay light.
 DOING: Mapping[str, tuple[Callable[[SiteInstallation, float], Traffic], float]] = {
-    "looking at pages": (_look, 50.0),
-    "looking at pages over slow connections": (_look_slowly, 50.0),
-    "looking at pages as usual": (_look, 10.0),
-    "writing": (_write, repeated.RATE),
-    "using the website": (_use, repeated.RATE),
-    PATIENT: (_use_patiently, 5.0),
+    "looking at pages": (_start_page_requests, 50.0),
+    "looking at pages over slow connections": (_start_slow_page_requests, 50.0),
+    "looking at pages as usual": (_start_page_requests, 10.0),
+    "writing": (_start_writes, repeated.RATE),
+    "using the website": (_start_usual_traffic, repeated.RATE),
+    PATIENT: (_start_patient_traffic, 5.0),
 }
 
 
 def come(system: SiteInstallation, doing: str) -> Traffic:
-    """Starts this kind of continuous traffic."""
+    """Start the continuous traffic that a step's phrase names, such as "looking at pages"."""
     begin, rate = DOING[doing]
     return outside.beside(system, partial(begin, system), system.pace(rate))

@@ -25,9 +25,9 @@ from holdfast.verdicts.attempts import Attempt
 from holdfast.verdicts.downtime import downtime
 
 _KNOWN_S = 2.0  # seconds until proxies have dropped a pod that is gone: kube-proxy takes up to 1, Traefik 2
-_OVER_S = 300.0  # seconds for a rollout and the grace periods of its pods: the longest that is promised
-_BLIND_S = 0.25  # a gap between requests in which an outage can pass unseen
-_MOST_BLIND = 0.01  # of the time, as for the whole observation
+_ROLLOUT_TIMEOUT_S = 300.0  # seconds for a rollout and the grace periods of its pods: the longest that is promised
+_MAX_PAUSE_S = 0.25  # a gap between requests in which an outage can pass unseen
+_MAX_UNOBSERVED_SHARE = 0.01  # of the time, as for the whole observation
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,13 +41,13 @@ class FaultWindow:
     throttled: Sequence[str] = ()  # what a rate limit has done, with its remedy
 
     def demand_enough(self) -> None:
-        """Raises Unknown unless these requests would have met an outage."""
+        """Raise Unknown if the requests were too few, or too far apart, to detect an outage."""
         when = f"in the {self.seconds:.1f} s in which the fault was in effect"
         remedy = "run it again on a host that is less busy, with a lower HOLDFAST_PATIENCE if that is set"
         remedy = next(iter(self.throttled), remedy)
         if self.requests < self.needed:
             raise Unknown(f"only {self.requests} of {self.needed} requests were made {when}: {remedy}")
-        if self.blind > _MOST_BLIND * self.seconds:
+        if self.blind > _MAX_UNOBSERVED_SHARE * self.seconds:
             raise Unknown(f"the observer made no request for {self.blind:.2f} s {when}: {remedy}")
 
 
@@ -60,7 +60,7 @@ def count(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: fl
     probe_names = {attempt.probe for attempt in attempts}
     rates = [rate for name, rate in traffic.run.journal.lowest_rates.items() if name in probe_names]
     planned_pause = 1 / max(rates, default=inf)
-    blind_s = sum(pause for pause in pauses if pause > planned_pause + _BLIND_S)
+    blind_s = sum(pause for pause in pauses if pause > planned_pause + _MAX_PAUSE_S)
     needed = traffic.specification.min_requests_in_effect
     rows = [
         ("in effect for", f"{until - since:.1f} s"),
@@ -72,9 +72,9 @@ def count(traffic: Traffic, attempts: Sequence[Attempt], since: float, until: fl
 
 
 def await_end(world: World) -> float:
-    """Waits until rollouts are complete and old pods are gone; returns that moment on the observer's clock.
+    """Wait until all rollouts are complete and the old pods are gone. Return that time on the observer's clock.
 
-    Raises Unknown on timeout.
+    Raise Unknown on timeout.
     """
 
     def unfinished(_: Deadline) -> list[str]:
@@ -83,19 +83,21 @@ def await_end(world: World) -> float:
 
     over: ComplaintMatcher[list[str]] = without_complaints("no rollout under way and no pod terminating", list)
     try:
-        world.eventually(unfinished, over, _OVER_S, "The fault must be over before it is judged", must_take_it=True)
+        world.eventually(
+            unfinished, over, _ROLLOUT_TIMEOUT_S, "A rollout or pod shutdown did not finish in time", must_take_it=True
+        )
     except Broken as broken:
         raise Unknown(explanation_of(broken)) from broken
-    wait_until(world, SYSTEM_CLOCK.now() + _KNOWN_S, "The customers do not go on")
+    wait_until(world, SYSTEM_CLOCK.now() + _KNOWN_S, "The wait for proxies to drop the old pods timed out")
     world.traffic.lower_rate()
     return world.traffic.run.mark("over")
 
 
 def roll_back(world: World, *, dense: bool = True) -> float:
-    """Rolls a website's releases back under traffic, since a rollback is a rollout like any other.
+    """Roll a website's releases back under traffic, since a rollback is a rollout like any other.
 
-    Returns its start on the observer's clock; infinity when there is nothing to roll back.
-    Without `dense`, the traffic stays at its steady rate.
+    Return its start time on the observer's clock, or infinity if there is nothing to roll back. With `dense`, the
+    request rate is raised during the rollback.
     """
     releases = rollout.open_releases(world) if world.installation.is_website else []
     if not releases or world.traffic.running_probes.stopped:
@@ -110,10 +112,10 @@ def roll_back(world: World, *, dense: bool = True) -> float:
 
 
 def of_rollback(attempts: Sequence[Attempt], since: float) -> list[str]:
-    """Describes the requests that failed during holdfast's own rollback; empty when none did."""
-    later = [one for one in attempts if one.start >= since]
-    failed = sum(not one.ok for one in later)
+    """Return a message if requests failed during holdfast's own rollback, which began at `since`."""
+    later = [attempt for attempt in attempts if attempt.start >= since]
+    failed = sum(not attempt.ok for attempt in later)
     if not failed:
         return []
-    away = downtime(later, since).lower
-    return [f"{failed} requests failed within {away:.1f} s while holdfast itself rolled the release back"]
+    downtime_s = downtime(later, since).lower
+    return [f"{failed} requests failed within {downtime_s:.1f} s while holdfast itself rolled the release back"]

@@ -23,10 +23,10 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.verdict import ServiceStatistics, service
 
 HANGS_S = 150.0  # seconds: far longer than a restart may take; the restart ends it
-_LOOK_EVERY_S = 0.25  # between two reads of the EndpointSlices
-_NEEDED = 100  # requests to each other pod that a verdict needs
-_ANSWER_S = 3.0  # seconds for one answer of the pod that is back
-_SERVICE = "kubernetes.io/service-name"
+_POLL_INTERVAL_S = 0.25  # between two reads of the EndpointSlices
+_MIN_REQUESTS_PER_POD = 100  # requests to each other pod that a verdict needs
+_RESPONSE_TIMEOUT_S = 3.0
+_SERVICE_NAME_LABEL = "kubernetes.io/service-name"
 
 
 @dataclass(slots=True)
@@ -36,103 +36,126 @@ class Hanging:
     system: Installation
     pod: Pod
     injection: Injection
-    before: float  # on the suite's clock, before the fault
+    before: float  # the time just before the fault, on holdfast's clock
     in_effect: float
     blind: Sequence[str] = field(default=(), kw_only=True)  # why its readiness probe may not notice it
     last_in: float = field(default=0.0)  # start of the last poll that found it among the endpoints
     first_out: float = field(default=0.0)  # end of the first poll that did not
 
 
-def hang_one(world: World, part: str) -> Hanging:
-    """Stops all processes of one pod of the application. Raises Unknown when none or only one is ready."""
+def hang_one(world: World, workload: str) -> Hanging:
+    """Suspend all processes of one pod of the application. Raise Unknown unless at least two pods are ready."""
     system, traffic = world.installation, world.traffic
-    if part != system.application:
-        raise Unknown(f"only a pod of the {system.application} can be frozen here, not one of {the(part)}")
-    data_at_risk(world, part)  # assess now, so that the guard takes none of the measured time
+    if workload != system.application:
+        raise Unknown(f"only a pod of the {system.application} can be frozen here, not one of {the(workload)}")
+    data_at_risk(world, workload)  # assess now, so that the guard takes none of the measured time
     warm_up(world)
     application = system.the(Workload, system.application)
     pods = application.ready_pods()
     if len(pods) < 2:  # the others have to serve
         raise Unknown(f"{len(pods)} pods of the application are ready, two are needed")
     pods = pods_with_traffic(world, application)
-    blind = _blind_check(system, pods[0])
-    ready, before = injector(world), SYSTEM_CLOCK.now()
-    injection = ready.inject(application.frozen([pods[0]], HANGS_S), [traffic.run], [pods[0]])
+    weaknesses = _readiness_probe_weaknesses(system, pods[0])
+    fault_injector, before = injector(world), SYSTEM_CLOCK.now()
+    injection = fault_injector.inject(application.frozen([pods[0]], HANGS_S), [traffic.run], [pods[0]])
     in_effect = traffic.run.to_suite_time(traffic.run.marks[injection.after])
-    return Hanging(system, pods[0], injection, before, in_effect, blind=blind)
+    return Hanging(system, pods[0], injection, before, in_effect, blind=weaknesses)
 
 
-def in_service(system: Installation, part: str = "") -> set[str]:
-    """The ready endpoint addresses of a workload's Service (default: the application's).
+def in_service(system: Installation, workload: str = "") -> set[str]:
+    """Return the ready endpoint addresses of a workload's Service, by default the application's.
 
-    Raises Unknown when there is no such Service.
+    Raise Unknown if there is no such Service.
     """
-    name = part or system.application
+    name = workload or system.application
     services = list(system.profile.entry(name).services) or system.addresses.in_front_of(name)
     if not services:
         raise Unknown(f"no Service leads to {the(name)}, so it has no endpoints to check")
-    labels = f"{_SERVICE}={services[0]}"
+    labels = f"{_SERVICE_NAME_LABEL}={services[0]}"
     slices = system.cluster.list("endpointslices", system.namespace, labels=labels)
-    ready = [one for body in slices for one in body.get("endpoints") or [] if one.get("conditions", {}).get("ready")]
-    return {str(address) for one in ready for address in one["addresses"]}
+    addresses: set[str] = set()
+    for body in slices:
+        for endpoint in body.get("endpoints") or []:
+            if endpoint.get("conditions", {}).get("ready"):
+                addresses.update(str(address) for address in endpoint["addresses"])
+    return addresses
 
 
 def demand_out_of_service(world: World, limit: float) -> None:
-    """Raises Broken unless the frozen pod leaves the ready endpoints within `limit` seconds."""
+    """Raise Broken unless the frozen pod leaves the ready endpoints within `limit` seconds."""
     hung = world.things.get(Hanging)
 
-    def look(_: Deadline) -> bool:
+    def poll(_: Deadline) -> bool:
         begun = SYSTEM_CLOCK.now()
-        inside = hung.pod.ip in in_service(hung.system)
-        hung.last_in, hung.first_out = (begun, 0.0) if inside else (hung.last_in, SYSTEM_CLOCK.now())
-        return inside
+        is_endpoint = hung.pod.ip in in_service(hung.system)
+        if is_endpoint:
+            hung.last_in = begun
+            hung.first_out = 0.0
+        else:
+            hung.first_out = SYSTEM_CLOCK.now()
+        return is_endpoint
 
-    still = f"pods receive requests although they do not answer: {hung.pod.name} is still in service"
-    outside: ComplaintMatcher[bool] = without_complaints(
-        "no more requests for it",
-        lambda inside: [still, *hung.blind] if inside else [],
+    problem = f"pods receive requests although they do not answer: {hung.pod.name} is still in service"
+    removed: ComplaintMatcher[bool] = without_complaints(
+        "the pod removed from the Service's endpoints",
+        lambda is_endpoint: [problem, *hung.blind] if is_endpoint else [],
     )
     reason = f"An instance that hangs was not taken out of service within {limit:g} s"
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.in_effect))
-    world.eventually(look, outside, left, reason, pause=steadily(_LOOK_EVERY_S))
-    _judge_out(hung, limit, reason)
+    remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.in_effect))
+    world.eventually(poll, removed, remaining_s, reason, pause=steadily(_POLL_INTERVAL_S))
+    _assert_removal_time(hung, limit, reason)
     bounds = f"{max(0.0, hung.last_in - hung.in_effect):.1f} to {hung.first_out - hung.before:.1f} s"
     attach_table("Out of service", ["figure", "value"], [("promised", f"{limit:g} s"), ("after", bounds)])
 
 
-def _blind_check(system: Installation, pod: Pod) -> list[str]:
-    """Why the pod's readiness probe cannot detect a frozen process, judged by its spec."""
-    bodies = [one for one in system.parts.bodies(system.application) if one["metadata"]["name"] == pod.name]
+def _readiness_probe_weaknesses(system: Installation, pod: Pod) -> list[str]:
+    """Return the reasons, judging by its spec, why the pod's readiness probe cannot detect a frozen process."""
+    bodies = [body for body in system.parts.bodies(system.application) if body["metadata"]["name"] == pod.name]
     name = system.profile.entry(system.application).container
-    checks = [one.get("readinessProbe") for body in bodies for one in body["spec"]["containers"] if one["name"] == name]
-    if None in checks:
+    probes = []
+    for body in bodies:
+        for container in body["spec"]["containers"]:
+            if container["name"] == name:
+                probes.append(container.get("readinessProbe"))
+    if None in probes:
         return ["it has no readiness probe"]
     only_connects = "its readiness probe is a tcpSocket, which the kernel accepts for a frozen process"
-    return [only_connects for check in checks if "tcpSocket" in check]
+    return [only_connects for probe in probes if "tcpSocket" in probe]
 
 
-def demand_all_out(world: World, part: str, limit: float) -> None:
-    """Raises Broken unless no pod of a workload receives requests, `limit` seconds after the failure.
+def demand_all_out(world: World, workload: str, limit: float) -> None:
+    """Raise Broken unless all pods of a workload stop receiving requests within `limit` seconds of the fault.
 
-    Callers over gRPC keep their connections: each pod's health service must stop reporting SERVING.
+    gRPC clients keep their connections, so each pod's health service must also stop reporting SERVING.
     """
-    nobody: ComplaintMatcher[Collection[str]] = without_complaints("no ready endpoint", lambda inside: [*inside])
-    left = world.incident.left(limit)
-    reason = f"{the(part, 'The')} was not taken out of service within {limit:g} s"
-    world.eventually(lambda _: _serving(world.installation, part), nobody, left, reason, pause=steadily(_LOOK_EVERY_S))
+    none_in_service: ComplaintMatcher[Collection[str]] = without_complaints(
+        "no ready endpoint", lambda reasons: [*reasons]
+    )
+    remaining_s = world.incident.left(limit)
+    reason = f"{the(workload, 'The')} was not taken out of service within {limit:g} s"
+    world.eventually(
+        lambda _: _serving(world.installation, workload),
+        none_in_service,
+        remaining_s,
+        reason,
+        pause=steadily(_POLL_INTERVAL_S),
+    )
 
 
-def _serving(system: Installation, part: str) -> Collection[str]:
-    """Why callers still use the workload's pods: ready endpoints, or gRPC health SERVING."""
-    inside, port = in_service(system, part), system.profile.entry(part).grpc
-    addresses = [with_port(pod.ip, port) for pod in system.parts.pods(part) if port and not pod.leaving]
-    said = {one: grpc_health.say(system.observer, one, _ANSWER_S) for one in addresses}
-    still = [f"{len(inside)} pods pass their readiness probe, and receive requests"] if inside else []
-    return still + [f"{the(part)} calls itself ready although it is not" for one in said.values() if one == SERVING]
+def _serving(system: Installation, workload: str) -> Collection[str]:
+    """Return why clients still use the workload's pods: they are ready endpoints, or their gRPC health is SERVING."""
+    endpoints, port = in_service(system, workload), system.profile.entry(workload).grpc
+    addresses = [with_port(pod.ip, port) for pod in system.parts.pods(workload) if port and not pod.leaving]
+    statuses = {address: grpc_health.say(system.observer, address, _RESPONSE_TIMEOUT_S) for address in addresses}
+    reasons = [f"{len(endpoints)} pods pass their readiness probe, and receive requests"] if endpoints else []
+    for status in statuses.values():
+        if status == SERVING:
+            reasons.append(f"{the(workload)} calls itself ready although it is not")
+    return reasons
 
 
-def _judge_out(hung: Hanging, limit: float, reason: str) -> None:
-    """Passes only by the upper bound, fails only by the lower one."""
+def _assert_removal_time(hung: Hanging, limit: float, reason: str) -> None:
+    """Raise Broken if the pod certainly left the endpoints after the limit, and Unknown if it is too close to tell."""
     lower, upper = hung.last_in - hung.in_effect, hung.first_out - hung.before
     if lower > limit:
         raise Broken(f"{reason} (at least {lower:.1f} s).")
@@ -142,25 +165,25 @@ def _judge_out(hung: Hanging, limit: float, reason: str) -> None:
 
 
 def demand_back(world: World, limit: float) -> None:
-    """Raises Broken unless the same pod serves again after exactly one restart, in time."""
+    """Raise Broken unless the frozen pod serves again within `limit` seconds, after exactly one restart."""
     hung, system = world.things.get(Hanging), world.installation
 
-    def look(_: Deadline) -> Pod | None:
+    def poll(_: Deadline) -> Pod | None:
         return next((pod for pod in system.parts.pods(system.application) if pod.uid == hung.pod.uid), None)
 
     def complaints(pod: Pod | None) -> list[str]:
         if pod is None:
             return [f"{hung.pod.name} is gone"]
-        number = pod.restarts - hung.pod.restarts
-        if number != 1:
-            return [f"{pod.name} was restarted {number} times"]
+        restarts = pod.restarts - hung.pod.restarts
+        if restarts != 1:
+            return [f"{pod.name} was restarted {restarts} times"]
         served = pod.ready and pod.ip in in_service(system)
-        silent = system.exchanges[system.application](pod.ip, _ANSWER_S) if served else "is not in service"
-        return [f"{pod.name} {silent}"] if silent else []
+        problem = system.exchanges[system.application](pod.ip, _RESPONSE_TIMEOUT_S) if served else "is not in service"
+        return [f"{pod.name} {problem}"] if problem else []
 
     matcher: ComplaintMatcher[Pod | None] = without_complaints("the pod back after one restart", complaints)
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.before))
-    world.eventually(look, matcher, left, f"An instance that hung was not back within {limit:g} s")
+    remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.before))
+    world.eventually(poll, matcher, remaining_s, f"An instance that hung was not back within {limit:g} s")
     rows = [("promised", f"{limit:g} s"), ("after", f"{SYSTEM_CLOCK.now() - hung.before:.1f} s")]
     attach_table("Back in service", ["figure", "value"], rows)
     injector(world).end(hung.injection)
@@ -173,11 +196,13 @@ class Others:
     services: Mapping[str, ServiceStatistics]  # by pod
 
     def __str__(self) -> str:
-        return ", ".join(f"{name} {one.failed} of {one.attempts} failed" for name, one in self.services.items())
+        return ", ".join(
+            f"{name} {statistics.failed} of {statistics.attempts} failed" for name, statistics in self.services.items()
+        )
 
 
 def looks_at_others(world: World) -> Others:
-    """Stop the traffic, and evaluate it for each pod except the hung one. Raises Unknown if it was interrupted."""
+    """Stop the traffic, and evaluate it for each pod except the hung one. Raise Unknown if it was interrupted."""
     hung = world.things.get(Hanging)
     traffic = world.traffic
     since = traffic.run.marks[hung.injection.before]
@@ -195,18 +220,20 @@ def looks_at_others(world: World) -> Others:
 
 
 def all_served() -> ComplaintMatcher[Others]:
-    """Matches when no request to another pod failed. Raises Unknown when there were too few."""
+    """Match if no request to another pod failed. Raise Unknown if there were too few."""
 
-    def complaints(seen: Others) -> list[str]:
-        found = [_failed(name, one) for name, one in seen.services.items() if one.failed]
-        few = [name for name, one in seen.services.items() if one.attempts < _NEEDED]
-        if not found and (few or not seen.services):
-            raise Unknown(f"too few requests: {seen}")
-        return found
+    def complaints(results: Others) -> list[str]:
+        problems = [
+            _describe_failures(name, statistics) for name, statistics in results.services.items() if statistics.failed
+        ]
+        few = [name for name, statistics in results.services.items() if statistics.attempts < _MIN_REQUESTS_PER_POD]
+        if not problems and (few or not results.services):
+            raise Unknown(f"too few requests: {results}")
+        return problems
 
     return without_complaints("every request to the other pods answered", complaints)
 
 
-def _failed(name: str, seen: ServiceStatistics) -> str:
-    errors: Sequence[str] = [f"{count} x {text}" for text, count in seen.errors.items()]
-    return f"{name}: {seen.failed} of {seen.attempts} requests failed: {'; '.join(errors)}"
+def _describe_failures(name: str, statistics: ServiceStatistics) -> str:
+    errors: Sequence[str] = [f"{count} x {text}" for text, count in statistics.errors.items()]
+    return f"{name}: {statistics.failed} of {statistics.attempts} requests failed: {'; '.join(errors)}"

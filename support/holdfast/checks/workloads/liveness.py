@@ -29,27 +29,27 @@ class HungProcess:
     pod: Pod
     before: ContainerState
     events_before: frozenset[tuple[str, int]]
-    at: float  # on the suite's clock
+    at: float  # on holdfast's clock
 
 
-def hang(world: World, part: str) -> HungProcess:
-    """Freezes the main process of one pod. Raises Unknown unless two pods are ready."""
+def hang(world: World, workload: str) -> HungProcess:
+    """Freeze the main process of one pod. Raise Unknown unless two pods are ready."""
     system = world.installation
-    pods = system.parts.ready_pods(part)
+    pods = system.parts.ready_pods(workload)
     if len(pods) < 2:  # one hangs, another one must be there to go on
-        raise Unknown(f"{len(pods)} pods of {the(part)} are ready, two are needed")
-    pod, ready = pods[0], injector(world)
-    before, events = restarts_of(system, part, pod), frozenset(_liveness_events(system, pod))
+        raise Unknown(f"{len(pods)} pods of {the(workload)} are ready, two are needed")
+    pod, fault_injector = pods[0], injector(world)
+    before, events = restarts_of(system, workload, pod), frozenset(_liveness_events(system, pod))
     at = SYSTEM_CLOCK.now()
     # Child processes keep running.
-    fault = ProcessesFrozen([_place(system, part, pod)], [Processes.MAIN], HANGS_S)
-    ready.inject(fault, [world.traffic.run], [pod])
-    return HungProcess(part, pod, before, events, at)
+    fault = ProcessesFrozen([_main_container(system, workload, pod)], [Processes.MAIN], HANGS_S)
+    fault_injector.inject(fault, [world.traffic.run], [pod])
+    return HungProcess(workload, pod, before, events, at)
 
 
 @dataclass(frozen=True, slots=True)
 class LivenessRestart:
-    """How often the container has started since, why, and whether its process works again."""
+    """How often a frozen container has restarted, why, and whether its process works again."""
 
     restarts: int
     because_of_liveness: bool
@@ -61,53 +61,62 @@ class LivenessRestart:
 
 
 def is_revived() -> ComplaintMatcher[LivenessRestart]:
-    def complaints(seen: LivenessRestart) -> list[str]:
-        if seen.restarts == 0:
-            return [f"the hung container was never restarted; liveness command: {seen.check or 'none'}"]
-        found = [] if seen.restarts == 1 else [f"it was restarted {seen.restarts} times"]
-        found += [] if seen.because_of_liveness else ["no event shows that its liveness probe caused the restart"]
-        return found + ([f"it {seen.idle}"] if seen.idle else [])
+    """Match if the liveness probe restarted the container exactly once, and its process works again."""
+
+    def complaints(restart: LivenessRestart) -> list[str]:
+        if restart.restarts == 0:
+            return [f"the hung container was never restarted; liveness command: {restart.check or 'none'}"]
+        problems = []
+        if restart.restarts != 1:
+            problems.append(f"it was restarted {restart.restarts} times")
+        if not restart.because_of_liveness:
+            problems.append("no event shows that its liveness probe caused the restart")
+        if restart.idle:
+            problems.append(f"it {restart.idle}")
+        return problems
 
     return without_complaints("one restart because of its liveness probe, and a process at work", complaints)
 
 
 def demand_revival(world: World, hung: HungProcess, limit: float) -> None:
-    """Raises Broken unless the pod is restarted and works again `limit` s after it began to hang."""
+    """Raise Broken unless the container is restarted and works again within `limit` seconds of being frozen."""
     system = world.installation
 
-    def look(_: Deadline) -> LivenessRestart:
+    def poll(_: Deadline) -> LivenessRestart:
         now = restarts_of(system, hung.part, hung.pod)
         if now.uid != hung.before.uid:
             raise Unknown(f"{hung.pod.name} was replaced, so it is not known whether it would have been restarted")
         new = set(_liveness_events(system, hung.pod)) - hung.events_before
         restarts = now.restarts - hung.before.restarts
-        idle = system.is_idle(hung.part, hung.pod, "") if restarts else "hangs"
-        return LivenessRestart(restarts, bool(new), idle, _liveness_command(system, hung.part))
+        problem = system.is_idle(hung.part, hung.pod, "") if restarts else "hangs"
+        return LivenessRestart(restarts, bool(new), problem, _liveness_command(system, hung.part))
 
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.at))
-    world.eventually(look, is_revived(), left, f"A {hung.part} that hung was not back within {limit:g} s")
-
-
-def restarts_of(system: Installation, part: str, pod: Pod) -> ContainerState:
-    return container_state(system.cluster, _place(system, part, pod))
+    remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - hung.at))
+    world.eventually(poll, is_revived(), remaining_s, f"A {hung.part} that hung was not back within {limit:g} s")
 
 
-def _place(system: Installation, part: str, pod: Pod) -> Place:
-    entry = system.profile.entry(part)
+def restarts_of(system: Installation, workload: str, pod: Pod) -> ContainerState:
+    """Return the state of the pod's main container, including its restart count."""
+    return container_state(system.cluster, _main_container(system, workload, pod))
+
+
+def _main_container(system: Installation, workload: str, pod: Pod) -> Place:
+    entry = system.profile.entry(workload)
     return Place(system.namespace, pod.name, entry.container, entry.port)
 
 
 def _liveness_events(system: Installation, pod: Pod) -> Sequence[tuple[str, int]]:
-    """UID and count of each event about a failed liveness probe of the pod."""
-    told = failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
-    return [(str(one["metadata"]["uid"]), int(one.get("count") or 1)) for one in told]
+    """Return the UID and count of each event about a failed liveness probe of the pod."""
+    events = failed_probes(system.cluster, system.namespace, pod.uid, "liveness")
+    return [(str(event["metadata"]["uid"]), int(event.get("count") or 1)) for event in events]
 
 
-def _liveness_command(system: Installation, part: str) -> str:
-    entry = system.profile.entry(part)
+def _liveness_command(system: Installation, workload: str) -> str:
+    """Return the command of the workload's exec liveness probe, or "" if it has none."""
+    entry = system.profile.entry(workload)
     body = objects_of(system.cluster, system.namespace, entry)[0]
     containers = body["spec"]["template"]["spec"]["containers"]
     probe: dict[str, Any] = next(
-        (one.get("livenessProbe", {}) for one in containers if one["name"] == entry.container), {}
+        (container.get("livenessProbe", {}) for container in containers if container["name"] == entry.container), {}
     )
     return " ".join(map(str, probe.get("exec", {}).get("command", [])))

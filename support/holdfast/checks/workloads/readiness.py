@@ -21,7 +21,7 @@ class WorkloadsReadiness:
     since_delivery: float
 
     def left(self, limit: float) -> float:
-        """Seconds left for the system to become ready; 0 when the promised time is over."""
+        """Return how many of the `limit` seconds since the last rollout remain, or 0."""
         return max(0.0, limit - self.since_delivery)
 
 
@@ -29,11 +29,12 @@ class WorkloadsReadiness:
 class InternalAddresses(TimedResponses):
     """The Services' endpoints at one moment, and a function that probes them."""
 
-    late_headline: ClassVar[str] = "A part behind an internal address does not answer"
+    late_headline: ClassVar[str] = "A pod behind one of the system's Services does not respond"
     addresses: Sequence[Address]
     ask: Callable[[float], Sequence[str]]  # timeout in seconds -> the endpoints that failed
 
     def late_or_failed(self, limit: float) -> Sequence[str]:
+        """Probe every endpoint, and return a message for each that does not respond within `limit` seconds."""
         return self.ask(limit)
 
 
@@ -45,33 +46,33 @@ class States(list[PartState]):
 
 
 def read(system: Installation) -> WorkloadsReadiness:
+    """Read the state of every workload, and the time since the last rollout."""
     states = system.parts.states()
     return WorkloadsReadiness(states, seconds_since_deploy(states, system.cluster.now()))
 
 
 def observer_of(system: Installation) -> Callable[[Deadline], Sequence[PartState]]:
-    """An observation of all workloads for `eventually`."""
+    """Return a function that reads the state of all workloads, for polling with `eventually`."""
     return lambda _: States(system.parts.states())
 
 
 def look_up(system: Installation) -> InternalAddresses:
-    """The current endpoints of each Service."""
-    return InternalAddresses(system.addresses.read(), lambda within: _silent(system, within))
+    """Read the current endpoints of each Service."""
+    return InternalAddresses(system.addresses.read(), lambda within: _probe_endpoints(system, within))
 
 
-def _silent(system: Installation, within: float) -> list[str]:
-    """Probes every endpoint of every Service in its own protocol, at the target port."""
-    called = [
-        (system.the(Workload, address.part), one)
-        for address in system.addresses.read()
-        for one in address.arrivals
-        if one.ip not in address.strangers
-    ]
-    if not called:
+def _probe_endpoints(system: Installation, within: float) -> list[str]:
+    """Probe every Service endpoint in its own protocol, at the target port. Return a message for each failure."""
+    targets = []
+    for service in system.addresses.read():
+        for endpoint in service.arrivals:
+            if endpoint.ip not in service.strangers:
+                targets.append((system.the(Workload, service.part), endpoint))
+    if not targets:
         return ["no Service has an endpoint"]
-    answers = {one: part.silence(one.ip, within, one.target) for part, one in called}
-    silent = {one: trouble for one, trouble in answers.items() if trouble}
-    told = [f"{one.service}: {one.ip}:{one.target} {trouble}" for one, trouble in silent.items()]
-    # Of a workload without a health page nothing is known but whether it accepts a connection.
-    doubtful = [one for part, one in called if one in silent or not part.entry.health]
-    return [*endpoints_without_listener(system.observer, doubtful), *told]
+    results = {endpoint: workload.silence(endpoint.ip, within, endpoint.target) for workload, endpoint in targets}
+    errors = {endpoint: error for endpoint, error in results.items() if error}
+    messages = [f"{endpoint.service}: {endpoint.ip}:{endpoint.target} {error}" for endpoint, error in errors.items()]
+    # Without a health page, the only possible check is whether the workload accepts a connection.
+    doubtful = [endpoint for workload, endpoint in targets if endpoint in errors or not workload.entry.health]
+    return [*endpoints_without_listener(system.observer, doubtful), *messages]

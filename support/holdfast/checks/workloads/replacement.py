@@ -24,8 +24,8 @@ from holdfast.scenario.platform.workloads import PartState, Pod, PodLoss, Worklo
 from holdfast.scenario.traffic.spec import IN_RELEASE
 from holdfast.scenario.world import World
 
-_REPLACED_S = 90.0  # seconds until one deleted pod is replaced, before the next one is taken
-_WHOLE_S = 90.0  # until a store has all its replicas again
+_REPLACEMENT_TIMEOUT_S = 90.0  # seconds until one deleted pod is replaced, before the next one is taken
+_STORE_RECOVERY_TIMEOUT_S = 90.0  # until a store has all its replicas again
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,8 +35,8 @@ class Deletion:
     part: str
     pod: Pod
     others: frozenset[str]  # UIDs of the workload's pods before the deletion
-    at: float  # on the suite's clock
-    latest_work: str  # the system's mark when the pod was seen to be gone
+    at: float  # on holdfast's clock
+    latest_work: str  # identifies the last job done when the pod was gone, so that newer work can be recognised
     gently: bool = False  # whether it was given its grace period
 
 
@@ -56,16 +56,16 @@ class Taken:
     by_fault: bool = False  # False: traffic without a fault
 
 
-def lose_instance(world: World, part: str, loss: PodLoss) -> Deletion:
+def lose_instance(world: World, workload_name: str, loss: PodLoss) -> Deletion:
     """Take down one ready pod as soon as the previous one is replaced, and wait until it is gone.
 
     Raise Unknown if no pod is ready.
     """
-    workload = world.the(Workload, part)
+    workload = world.the(Workload, workload_name)
     earlier = world.things.find(Deletion)
     if earlier:
         await_full_number(world, earlier.part)
-    data_at_risk(world, part)  # assess now, so that the guard takes none of the measured time
+    data_at_risk(world, workload_name)  # assess now, so that the guard takes none of the measured time
     busy = world.things.find(Busy)
     # Before the count begins, because requests during a measurement would dilute the share of failures.
     with_traffic = pods_with_traffic(world, workload) if has_website_traffic(world) and not busy else []
@@ -74,27 +74,27 @@ def lose_instance(world: World, part: str, loss: PodLoss) -> Deletion:
     candidates = with_traffic or sorted(pods, key=lambda pod: busy is None or pod.name != busy.name)
     lost_at = SYSTEM_CLOCK.now()
     if not candidates:
-        raise Unknown(f"{part} has no ready pod to delete")
+        raise Unknown(f"{workload_name} has no ready pod to delete")
     target = candidates[0]
     injection = let_happen(world, workload.lost(target, loss), [target], alongside=earlier is not None)
     injector(world).end(injection)
     uids_before = frozenset(pod.uid for pod in pods)
     latest_work = world.installation.latest_work()
-    return Deletion(part, target, uids_before, lost_at, latest_work, gently=loss == PodLoss.SHUTDOWN)
+    return Deletion(workload_name, target, uids_before, lost_at, latest_work, gently=loss == PodLoss.SHUTDOWN)
 
 
-def stop_all(world: World, part: str, seconds: float) -> None:
-    """Stops every pod of a workload for so long. Raises Unknown when there is none."""
-    workload = world.the(Workload, part)
+def stop_all(world: World, workload_name: str, seconds: float) -> None:
+    """Stop every pod of a workload for `seconds`. Raise Unknown if it has none."""
+    workload = world.the(Workload, workload_name)
     pods = workload.pods()
     if not pods:
-        raise Unknown(f"{part} has no pod to stop")
+        raise Unknown(f"{workload_name} has no pod to stop")
     let_happen(world, workload.stopped(pods, seconds), pods)
 
 
-def stop_one(world: World, part: str, seconds: float) -> None:
+def stop_one(world: World, workload_name: str, seconds: float) -> None:
     """Stop one pod of a workload for `seconds`."""
-    workload = world.the(Workload, part)
+    workload = world.the(Workload, workload_name)
     fault, pod = workload.one_stopped(seconds)
     if has_website_traffic(world) and pod.name not in [served.name for served in pods_with_traffic(world, workload)]:
         raise Unknown(
@@ -107,7 +107,7 @@ def stop_one(world: World, part: str, seconds: float) -> None:
 
 
 def begin_to_count(world: World) -> None:
-    """Starts counting requests, if there is traffic, at the first pod that is deleted or replaced."""
+    """Warm up the traffic and mark the time from which requests count, unless an earlier fault has done so."""
     traffic = world.find_traffic()
     if traffic and world.things.find(Taken) is None:
         warm_up(world)
@@ -123,50 +123,63 @@ class Replacement:
     wrong: Sequence[str]
 
     def __str__(self) -> str:
-        return f"{', '.join(map(str, self.new)) or 'no new pod'}{': ' if self.wrong else ''}{'; '.join(self.wrong)}"
+        pods = ", ".join(map(str, self.new)) or "no new pod"
+        return f"{pods}: {'; '.join(self.wrong)}" if self.wrong else pods
 
 
-def demand_replacement(world: World, part: str, limit: float) -> None:
-    """Raises Broken unless a new pod is ready and does its own work `limit` s after the deletion."""
+def demand_replacement(world: World, workload_name: str, limit: float) -> None:
+    """Raise Broken unless a new pod is ready and working within `limit` seconds of the deletion."""
     deletion, system = world.things.get(Deletion), world.installation
 
-    def look(_: Deadline) -> Replacement:
-        new = [pod for pod in system.parts.pods(part) if pod.uid not in deletion.others and not pod.leaving]
-        wrong = [f"replacement pod {pod.trouble}" for pod in new if pod.trouble]
-        working = [pod for pod in new if pod.ready and not system.is_idle(part, pod, deletion.latest_work)]
-        return Replacement(new, [] if working else wrong or ["no new pod does its work yet"])
+    def poll(_: Deadline) -> Replacement:
+        new = [pod for pod in system.parts.pods(workload_name) if pod.uid not in deletion.others and not pod.leaving]
+        problems = [f"replacement pod {pod.trouble}" for pod in new if pod.trouble]
+        working = [pod for pod in new if pod.ready and not system.is_idle(workload_name, pod, deletion.latest_work)]
+        if working:
+            return Replacement(new, [])
+        return Replacement(new, problems or ["no new pod is working yet"])
 
     matcher: ComplaintMatcher[Replacement] = without_complaints(
-        "a new pod that is ready and works", lambda seen: list(seen.wrong)
+        "a new pod that is ready and works", lambda replacement: list(replacement.wrong)
     )
-    left = max(0.0, limit - (SYSTEM_CLOCK.now() - deletion.at))
-    world.eventually(look, matcher, left, f"A deleted instance of {part} was not replaced within {limit:g} s")
+    remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - deletion.at))
+    world.eventually(
+        poll, matcher, remaining_s, f"A deleted instance of {workload_name} was not replaced within {limit:g} s"
+    )
 
 
-def demand_full_number(world: World, part: str) -> None:
-    """Raises Broken unless the workload has its desired number and the deleted pod does not exist any more."""
+def demand_full_number(world: World, workload_name: str) -> None:
+    """Raise Broken unless the workload has all its replicas, and the deleted pod is gone."""
     deletion, system = world.things.get(Deletion), world.installation
 
     def complaints(state: PartState) -> list[str]:
-        gone = all(pod.uid != deletion.pod.uid for pod in state.pods)
-        return [*state.complaints(), *([] if gone else [f"the deleted {deletion.pod.name} still exists"])]
+        problems = list(state.complaints())
+        if any(pod.uid == deletion.pod.uid for pod in state.pods):
+            problems.append(f"the deleted {deletion.pod.name} still exists")
+        return problems
 
-    matcher: ComplaintMatcher[PartState] = without_complaints("the desired number, without the deleted one", complaints)
+    matcher: ComplaintMatcher[PartState] = without_complaints("all replicas, without the deleted pod", complaints)
     within = world.suite.limits.at_rest
-    world.eventually(lambda _: system.parts.state(part), matcher, within, f"{part} does not have its full number")
+    world.eventually(
+        lambda _: system.parts.state(workload_name), matcher, within, f"{workload_name} does not have all its replicas"
+    )
 
 
-def await_full_number(world: World, part: str, within: float = _REPLACED_S) -> None:
-    """Raises Broken unless the workload has its full number again within the time that one replacement takes."""
+def await_full_number(world: World, workload_name: str, within: float = _REPLACEMENT_TIMEOUT_S) -> None:
+    """Wait until all replicas of the workload are ready. Raise Broken after `within` seconds."""
 
     def complaints(state: PartState) -> list[str]:
-        found = state.complaints()
-        alone = found and state.desired == 1 < state.wanted
-        return [f"there is only one replica of {the(part)}: spec.replicas is 1", *found] if alone else found
+        problems = state.complaints()
+        scaled_to_one = problems and state.desired == 1 < state.wanted
+        return (
+            [f"there is only one replica of {the(workload_name)}: spec.replicas is 1", *problems]
+            if scaled_to_one
+            else problems
+        )
 
-    matcher: ComplaintMatcher[PartState] = without_complaints("the full number", complaints)
-    reason = f"{part} does not have its full number again"
-    world.eventually(lambda _: world.installation.parts.state(part), matcher, within, reason)
+    matcher: ComplaintMatcher[PartState] = without_complaints("all replicas ready", complaints)
+    reason = f"{workload_name} does not have all its replicas again"
+    world.eventually(lambda _: world.installation.parts.state(workload_name), matcher, within, reason)
 
 
 @dataclass(frozen=True, slots=True)
@@ -176,13 +189,13 @@ class Evictions:
     part: str
     first: str
     second: str
-    first_refused: str  # why, empty: granted
+    first_refused: str  # the API server's reason; empty if the eviction was granted
     second_refused: str
     budgets: int  # PodDisruptionBudgets that select the pods
     second_delayed: bool = False  # whether the API server throttled the second request before it decided
 
     def doubt(self) -> str:
-        """Why the answers say nothing about a PodDisruptionBudget; empty when they do."""
+        """Return why these responses prove nothing about a PodDisruptionBudget, or "" if they are conclusive."""
         if (refused := self.first_refused or self.second_refused) and not self.budgets:
             return f"an eviction of the {self.part} was refused although no PodDisruptionBudget covers it: {refused}"
         if self.second_delayed and self.budgets and not (self.first_refused or self.second_refused):
@@ -193,12 +206,13 @@ class Evictions:
         return ""
 
     def wrong(self) -> list[str]:
-        found = [f"{self.part}: the first eviction was refused: {self.first_refused}"] if self.first_refused else []
+        """Return a message if the first eviction was refused, and one if the second was granted."""
+        problems = [f"{self.part}: the first eviction was refused: {self.first_refused}"] if self.first_refused else []
         if not self.second_refused:
             cause = "two pods were evicted at once"
             cause = cause if self.budgets else f"no PodDisruptionBudget: {cause}"
-            found.append(f"{cause} ({self.part}: {self.first} and {self.second})")
-        return found
+            problems.append(f"{cause} ({self.part}: {self.first} and {self.second})")
+        return problems
 
 
 @dataclass(frozen=True, slots=True)
@@ -210,40 +224,46 @@ class Maintenance:
 
 
 def ask_for_two_of_each(world: World) -> Maintenance:
-    """Requests two consecutive evictions in each workload, waiting for recovery before the next workload.
+    """Request two consecutive evictions in each workload, waiting for recovery before the next workload.
 
-    If the scenario's subject is a website, only the workloads that serve it are used.
+    If the scenario tests a website, only the workloads that serve it are used.
     """
     begin_to_count(world)
-    asked: list[Evictions] = []
+    results: list[Evictions] = []
     workloads = [world.the(Workload, name) for name in maintained(world.installation)]
-    for one in workloads:
-        asked.append(_evict_two(world, one, alongside=bool(asked)))
-        if asked[-1].wrong():
-            break  # broken already; further parts would only be harmed
-        _await_recovery(world, one.name)
-    rows = [
-        (one.part, f"{one.first} {one.first_refused or 'given'}", f"{one.second} {one.second_refused or 'given'}")
-        for one in asked
-    ]
+    for workload in workloads:
+        results.append(_evict_two(world, workload, alongside=bool(results)))
+        if results[-1].wrong():
+            break  # broken already; further workloads would only be harmed
+        _await_recovery(world, workload.name)
+    rows = []
+    for evictions in results:
+        first = f"{evictions.first} {evictions.first_refused or 'evicted'}"
+        second = f"{evictions.second} {evictions.second_refused or 'evicted'}"
+        rows.append((evictions.part, first, second))
     attach_table("Responses to the evictions", ["workload", "first", "second"], rows)
-    return Maintenance(asked, [one.name for one in workloads])
+    return Maintenance(results, [workload.name for workload in workloads])
 
 
 def maintained(system: Installation) -> Sequence[str]:
-    """The workloads in which `ask_for_two_of_each` evicts."""
+    """Return the workloads whose evictions are tested: those of the tested website, or all with several replicas."""
     if system.subject in system.profile.web:
         return system.serving
-    return [one.name for one in system.workloads if one.entry.least > 1]
+    return [workload.name for workload in system.workloads if workload.entry.least > 1]
 
 
 def _evict_two(world: World, workload: Workload, *, alongside: bool) -> Evictions:
+    """Request the eviction of two pods in a row, and return the API server's responses.
+
+    `alongside` says that the scenario has already injected another fault. Raise Unknown if there are fewer than two
+    pods.
+    """
     system, pods = world.installation, workload.evictable()
     if len(pods) < 2:  # a second one must be evicted
-        seen = f"{workload.name} has fewer than two pods to evict"
+        problem = f"{workload.name} has fewer than two pods to evict"
         if system.parts.state(workload.name).desired == 1:
-            blamed(world, [rules.SINGLE_REPLICA.found(seen).of(workload.name)])
-        raise Unknown(seen)
+            blamed(world, [rules.SINGLE_REPLICA.found(problem).of(workload.name)])
+        raise Unknown(problem)
     if has_website_traffic(world):
         with_traffic = {pod.name for pod in pods_with_traffic(world, workload)}
         pods = sorted(pods, key=lambda pod: pod.name not in with_traffic)
@@ -257,29 +277,38 @@ def _evict_two(world: World, workload: Workload, *, alongside: bool) -> Eviction
     )
 
 
-def _await_recovery(world: World, part: str) -> None:
-    """Includes the stores: a member must replicate again before the next eviction."""
-    await_full_number(world, part)
-    settled: ComplaintMatcher[list[str]] = without_complaints("every replica replicating again", lambda seen: seen)
-    for one in world.components:
-        world.eventually(one.unsettled, settled, _WHOLE_S, f'"{one.name}" is not whole again')
+def _await_recovery(world: World, workload_name: str) -> None:
+    """Wait until the workload has all its replicas and every store replicates again, before the next eviction."""
+    await_full_number(world, workload_name)
+    settled: ComplaintMatcher[list[str]] = without_complaints(
+        "every replica replicating again", lambda problems: problems
+    )
+    for component in world.components:
+        world.eventually(
+            component.unsettled,
+            settled,
+            _STORE_RECOVERY_TIMEOUT_S,
+            f'"{component.name}" has not recovered from the eviction',
+        )
 
 
 def one_at_a_time() -> ComplaintMatcher[Maintenance]:
-    """Matches when every workload allowed the first eviction and its PodDisruptionBudget refused the second.
+    """Match if every workload allowed the first eviction and its PodDisruptionBudget refused the second.
 
-    Raises Unknown when a workload was not tried, or when throttling has decided instead of a budget.
+    Raise Unknown if a workload was not tried, or when throttling has decided instead of a budget.
     """
 
-    def complaints(seen: Maintenance) -> list[str]:
-        if doubts := [one.doubt() for one in seen.asked if one.doubt()]:
+    def complaints(results: Maintenance) -> list[str]:
+        if doubts := [evictions.doubt() for evictions in results.asked if evictions.doubt()]:
             raise Unknown("; ".join(doubts))
-        found = [text for one in seen.asked for text in one.wrong()]
-        if not seen.parts:
+        problems: list[str] = []
+        for evictions in results.asked:
+            problems.extend(evictions.wrong())
+        if not results.parts:
             raise Unknown("no workload has two pods, so a second eviction could not be tried")
-        missing = set(seen.parts) - {one.part for one in seen.asked}
-        if not found and missing:
-            raise Unknown(f"{', '.join(sorted(missing))} were not tried")
-        return found
+        missing = set(results.parts) - {evictions.part for evictions in results.asked}
+        if not problems and missing:
+            raise Unknown(f"no eviction was tried for {', '.join(sorted(missing))}")
+        return problems
 
     return without_complaints("one eviction in each workload at a time", complaints)

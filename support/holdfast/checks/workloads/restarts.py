@@ -30,13 +30,13 @@ class End:
 
     @property
     def bad(self) -> bool:
-        """Whether it was no orderly end."""
+        """Whether the container crashed or ran out of memory. The loss of its node does not count."""
         return (self.reason, self.code) != _NODE_LOST and (self.reason == _OUT_OF_MEMORY or self.code != 0)
 
 
 @dataclass(frozen=True, slots=True)
 class ContainerRestarts:
-    """One container of one pod."""
+    """The restart count and last termination of one container."""
 
     part: str  # the workload's name
     pod: str
@@ -48,7 +48,7 @@ class ContainerRestarts:
 
     @property
     def key(self) -> tuple[str, str]:
-        """Stable across container restarts; changes when the pod is replaced."""
+        """The pod's UID and the container's name, which survive a restart but not the pod's replacement."""
         return self.uid, self.container
 
 
@@ -62,25 +62,28 @@ class Lives:
     faults: Sequence[history.Span]
 
     def __str__(self) -> str:
-        return f"{len(self.lives)} containers, {sum(one.restarts for one in self.lives)} restarts"
+        return f"{len(self.lives)} containers, {sum(container.restarts for container in self.lives)} restarts"
 
     def by_key(self) -> dict[tuple[str, str], ContainerRestarts]:
-        return {one.key: one for one in self.lives}
+        """Return the containers by (pod UID, container name)."""
+        return {container.key: container for container in self.lives}
 
 
 def read_lives(system: Installation) -> Lives:
-    """Every container of every workload. Raises Unknown when a workload has no pod at all."""
+    """Read the status of every container of every workload. Raise Unknown if a workload has no pod."""
     states = system.parts.states()
-    lives = [life for state in states for life in _of_workload(system, state)]
-    missing = {state.name for state in states} - {life.part for life in lives}
-    if missing or not lives:
+    containers: list[ContainerRestarts] = []
+    for state in states:
+        containers.extend(_read_workload_containers(system, state))
+    missing = {state.name for state in states} - {container.part for container in containers}
+    if missing or not containers:
         raise Unknown(f"{', '.join(sorted(missing)) or 'the system'} has no pod to watch")
     desired = {state.name: state.desired for state in states}
-    delivered = {state.name: state.changed for state in states if state.changed}
-    return Lives(lives, desired, delivered, history.spans(system.cluster))
+    deployed_at = {state.name: state.changed for state in states if state.changed}
+    return Lives(containers, desired, deployed_at, history.spans(system.cluster))
 
 
-def _of_workload(system: Installation, state: PartState) -> Iterator[ContainerRestarts]:
+def _read_workload_containers(system: Installation, state: PartState) -> Iterator[ContainerRestarts]:
     for body in system.parts.bodies(state.word):
         status = body.get("status", {})
         if "deletionTimestamp" in body["metadata"]:
@@ -89,14 +92,15 @@ def _of_workload(system: Installation, state: PartState) -> Iterator[ContainerRe
             yield read_container(state.name, body["metadata"], entry)
 
 
-def read_container(part: str, metadata: Json, entry: Json) -> ContainerRestarts:
+def read_container(workload: str, metadata: Json, entry: Json) -> ContainerRestarts:
+    """Parse one entry of a pod's `containerStatuses`. `metadata` is the pod's."""
     waiting = str(entry.get("state", {}).get("waiting", {}).get("reason", ""))
-    last = _end(entry.get("lastState", {})) or _end(entry.get("state", {}))
+    last = _parse_termination(entry.get("lastState", {})) or _parse_termination(entry.get("state", {}))
     number = int(entry.get("restartCount", 0))
-    return ContainerRestarts(part, metadata["name"], metadata["uid"], entry["name"], number, waiting, last)
+    return ContainerRestarts(workload, metadata["name"], metadata["uid"], entry["name"], number, waiting, last)
 
 
-def _end(state: Json) -> End | None:
+def _parse_termination(state: Json) -> End | None:
     ended = state.get("terminated")
     if not ended:
         return None
@@ -105,49 +109,62 @@ def _end(state: Json) -> End | None:
 
 
 def have_not_failed() -> ComplaintMatcher[Lives]:
-    def complaints(seen: Lives) -> list[str]:
-        return [*_stuck(seen), *(text for one in seen.lives for text in _crashes(one, seen))]
+    """Match if no container has crashed since its rollout, other than during a fault, and none is stuck waiting."""
+
+    def complaints(snapshot: Lives) -> list[str]:
+        problems = _stuck_containers(snapshot)
+        for container in snapshot.lives:
+            problems.extend(_unexplained_crashes(container, snapshot))
+        return problems
 
     return without_complaints("no container that has crashed since the rollout or is stuck waiting", complaints)
 
 
-def _crashes(one: ContainerRestarts, seen: Lives) -> Iterator[str]:
-    if one.last is None or not one.last.bad:
+def _unexplained_crashes(container: ContainerRestarts, snapshot: Lives) -> Iterator[str]:
+    """Yield a message if the container crashed after its last rollout, and not during an injected fault."""
+    if container.last is None or not container.last.bad:
         return
-    at, delivered = one.last.at, seen.delivered.get(one.part)
-    if at and ((delivered and at <= delivered) or any(span.covers(at) for span in seen.faults)):
+    at, deployed_at = container.last.at, snapshot.delivered.get(container.part)
+    if at and ((deployed_at and at <= deployed_at) or any(span.covers(at) for span in snapshot.faults)):
         return
-    yield f"{one.container} of {one.pod} ended with {one.last.reason} ({one.last.code}) at {at or 'an unknown time'}"
+    termination = f"{container.last.reason} ({container.last.code})"
+    yield f"{container.container} of {container.pod} ended with {termination} at {at or 'an unknown time'}"
 
 
-def _stuck(seen: Lives) -> list[str]:
-    waiting = [one for one in seen.lives if one.waiting and one.waiting not in _STARTING]
-    return [f"{one.container} of {one.pod} is stuck waiting: {one.waiting}" for one in waiting]
+def _stuck_containers(snapshot: Lives) -> list[str]:
+    """Return a message for each container that waits for an abnormal reason, such as CrashLoopBackOff."""
+    waiting = [container for container in snapshot.lives if container.waiting and container.waiting not in _STARTING]
+    return [f"{container.container} of {container.pod} is stuck waiting: {container.waiting}" for container in waiting]
 
 
 def go_on_undisturbed(before: Lives) -> ComplaintMatcher[Lives]:
-    """Matches when since `before` nothing was restarted, replaced, or kept from running."""
+    """Match if no container was restarted or replaced since the snapshot `before`, and none is stuck waiting."""
 
     def complaints(now: Lives) -> list[str]:
         known = before.by_key()
-        found = [
-            f"{one.container} of {one.pod} was restarted during the observation{_why(one)}"
-            for one in now.lives
-            if one.restarts > (known[one.key].restarts if one.key in known else 0)
+        problems = [
+            f"{container.container} of {container.pod} "
+            f"was restarted during the observation{_termination_note(container)}"
+            for container in now.lives
+            if container.restarts > (known[container.key].restarts if container.key in known else 0)
         ]
-        return [*found, *_stuck(now), *_replaced(before, now)]
+        return [*problems, *_stuck_containers(now), *_replaced_pods(before, now)]
 
     return without_complaints("every container running on, without one restart", complaints)
 
 
-def _why(one: ContainerRestarts) -> str:
-    return f" (ended with {one.last.reason}, {one.last.code})" if one.last else ""
+def _termination_note(container: ContainerRestarts) -> str:
+    """Return the reason and exit code of the container's last termination as a suffix for a message, or ""."""
+    return f" (ended with {container.last.reason}, {container.last.code})" if container.last else ""
 
 
-def _replaced(before: Lives, now: Lives) -> Iterator[str]:
+def _replaced_pods(before: Lives, now: Lives) -> Iterator[str]:
+    """Yield a message for each workload that lost more pods between the snapshots than a scale-down explains."""
     present = now.by_key().keys()
-    for part, desired in before.desired.items():
-        gone = sorted({one.pod for one in before.lives if one.part == part and one.key not in present})
+    for workload, desired in before.desired.items():
+        gone = sorted(
+            {container.pod for container in before.lives if container.part == workload and container.key not in present}
+        )
         # A scale-down by the HPA is no failure.
-        if len(gone) > max(0, desired - now.desired.get(part, 0)):
+        if len(gone) > max(0, desired - now.desired.get(workload, 0)):
             yield f"{', '.join(gone)} is gone and was replaced"

@@ -32,19 +32,21 @@ from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 
 ROLLBACK_S = 400.0  # until the janitor rolls a release back, even if holdfast has died
-_NEXT_S = 300.0  # seconds until the next workload of a website may be released
-_ANSWER_S = 3.0  # seconds for one answer of a pod
-_LOOK_EVERY_S = 0.5  # between two reads of the endpoints
+_ROLLOUT_TIMEOUT_S = 300.0  # seconds until the next workload of a website may be released
+_RESPONSE_TIMEOUT_S = 3.0
+_POLL_INTERVAL_S = 0.5  # between two reads of the endpoints
 _STUCK = "ProgressDeadlineExceeded"
 _COMPLETE = "NewReplicaSetAvailable"
 _VERSION_LABEL = "app.kubernetes.io/version"
 _RELEASED = "holdfast.dev/released"  # annotation that forces new pods, like `kubectl rollout restart`
-_NEW = "2.0.0"  # the version that a release sets; it must differ from the installed one
+_NEW_VERSION = "2.0.0"  # the version that a release sets; it must differ from the installed one
 # Container patches that make a version defective, keyed by the features' wording.
 _DEFECTS: Mapping[str, Callable[[str], Json]] = {  # from the present image
     "a program that cannot be downloaded": lambda image: {"image": missing_image(image)},
     "a wrong database address": lambda _: {
-        "env": [{"name": one.host_variable, "value": "nowhere.invalid"} for one in KINDS.values() if one.host_variable]
+        "env": [
+            {"name": kind.host_variable, "value": "nowhere.invalid"} for kind in KINDS.values() if kind.host_variable
+        ]
     },
 }
 
@@ -55,7 +57,7 @@ class Release:
 
     system: Installation
     injection: Injection
-    at: float  # on the suite's clock, before it began
+    at: float  # just before it began, on holdfast's clock
     old: Sequence[Pod]  # the pods before the rollout
     desired: int
     version: str  # that the pods must report; empty when none is set, and for a defective release
@@ -65,23 +67,26 @@ class Release:
 
 @dataclass(frozen=True, slots=True)
 class Rollout:
-    """A workload and its pods at one moment; of several objects, one whose rollout is not complete."""
+    """A snapshot of a workload's rollout. If the workload consists of several objects, `body` is an unfinished one."""
 
     body: Json
     pods: Sequence[Pod]
     serving: frozenset[str]  # ready endpoint addresses
-    beside: int = 0  # the pods that its other objects are to have
+    beside: int = 0  # the desired replicas of its other objects
 
     @property
     def reason(self) -> str:
+        """The reason of the Progressing condition, such as "ProgressDeadlineExceeded", or "" if there is none."""
         if "updateStrategy" in self.body["spec"]:  # a StatefulSet or a DaemonSet has no such condition
             return _COMPLETE if rolled_out(self.body) else ""
         conditions = self.body.get("status", {}).get("conditions", [])
-        return next((str(one.get("reason", "")) for one in conditions if one["type"] == "Progressing"), "")
+        return next(
+            (str(condition.get("reason", "")) for condition in conditions if condition["type"] == "Progressing"), ""
+        )
 
     @property
     def gap(self) -> list[str]:
-        """The strategy setting that leaves no pod serving during a rollout, if there is one."""
+        """A message if the update strategy leaves no pod serving during a rollout, and otherwise an empty list."""
         setting = gap_in_rollout(self.body)
         return [f"all old pods are terminated before a new one starts ({setting})"] if setting else []
 
@@ -89,38 +94,42 @@ class Rollout:
         return f"{self.reason}; {', '.join(map(str, self.pods))}"
 
 
-def release(world: World, part: str = "") -> Release:
-    """Rolls out the same application, or another workload, under another version.
+def release(world: World, workload: str = "") -> Release:
+    """Roll out a workload, by default the application, with a new version number and the same image.
 
-    A website that only its profile describes has no version: all its workloads are restarted, backends first.
+    A website that is known only from its profile has no version, so all its workloads are restarted, backends first.
     """
     system = world.installation
     if system.version_setting and not system.is_website:
-        change = {"env": [{"name": system.version_setting, "value": _NEW}]}
+        change = {"env": [{"name": system.version_setting, "value": _NEW_VERSION}]}
         return _roll_out(
-            world, f"version {_NEW}", _template_patch(system, change, {_VERSION_LABEL: _NEW}, part), _NEW, part
+            world,
+            f"version {_NEW_VERSION}",
+            _template_patch(system, change, {_VERSION_LABEL: _NEW_VERSION}, workload),
+            _NEW_VERSION,
+            workload,
         )
-    *first, last = released_by(system, part)
-    for part in first:
-        world.things.put(restart(world, part))
-        demand_complete(world, _NEXT_S)
+    *first, last = released_by(system, workload)
+    for workload in first:
+        world.things.put(restart(world, workload))
+        demand_complete(world, _ROLLOUT_TIMEOUT_S)
     return restart(world, last)
 
 
-def restart(world: World, part: str, markers: Sequence[Marker] = ()) -> Release:
-    """Rolls a workload out as it is. `markers` are called just before the patch and just after it."""
-    return _roll_out(world, "the same version", patch_for(world.installation), part=part, markers=markers)
+def restart(world: World, workload: str, markers: Sequence[Marker] = ()) -> Release:
+    """Start a rolling restart of a workload. The `markers` record the times just before and after the patch."""
+    return _roll_out(world, "the same version", patch_for(world.installation), workload=workload, markers=markers)
 
 
-def released_by(system: Installation, part: str = "") -> list[str]:
-    """The workloads that `release` rolls out, in that order."""
+def released_by(system: Installation, workload: str = "") -> list[str]:
+    """Return the names of the workloads that `release` rolls out, in that order."""
     if system.version_setting and not system.is_website:
-        return [part or system.application]
-    return [part] if part and not system.subject else list(reversed(system.serving))
+        return [workload or system.application]
+    return [workload] if workload and not system.subject else list(reversed(system.serving))
 
 
 def release_defect(world: World, defect: str) -> Release:
-    """Rolls out a version of the application that cannot work."""
+    """Roll out a version of the application that cannot work."""
     return _roll_out(world, f"a version with {defect}", patch_for(world.installation, defect), works=False)
 
 
@@ -138,17 +147,20 @@ def patch_for(system: Installation, defect: str = "") -> Json:
 
 
 def missing_image(image: str) -> str:
-    """An impossible digest in the same repository; an unused name or tag could be published by an attacker."""
+    """Return a reference to the image's repository with a digest that cannot exist.
+
+    An unused name or tag would not be safe, because an attacker could publish it.
+    """
     repository = re.sub(r"(:[^:/@]+)?(@.*)?$", "", image, count=1)
     return f"{repository}@sha256:{'0' * 64}"  # the length of a digest
 
 
-def releases(parts: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
-    """The releases, keyed by the features' wording; `parts` are workload names."""
+def releases(workloads: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
+    """Map each phrase that steps use for a release, such as "a new version", to the action that rolls it out."""
 
-    def working(part: str) -> VictimAction:
-        hit = Hit(means.RELEASE, Whom.WORKLOAD, partial(released_by, part=part), ROLLBACK_S)
-        return run(release, part).hitting(hit)
+    def working(workload: str) -> VictimAction:
+        hit = Hit(means.RELEASE, Whom.WORKLOAD, partial(released_by, workload=workload), ROLLBACK_S)
+        return run(release, workload).hitting(hit)
 
     def defective(defect: str) -> VictimAction:
         hit = Hit(means.RELEASE, Whom.WORKLOAD, application, ROLLBACK_S, defect=defect)
@@ -156,69 +168,74 @@ def releases(parts: Iterable[str]) -> Mapping[str, Callable[[World], Release]]:
 
     return {
         "a new version": working(""),
-        **{f"a new version of the {part}": working(part) for part in parts},
+        **{f"a new version of the {workload}": working(workload) for workload in workloads},
         **{f"a version with {defect}": defective(defect) for defect in _DEFECTS},
     }
 
 
-def _template_patch(system: Installation, container: Json, labels: Json, part: str = "") -> Json:
-    """A pod template patch for a workload (default: the application)."""
-    name = system.profile.entry(part or system.application).container
+def _template_patch(system: Installation, container: Json, labels: Json, workload: str = "") -> Json:
+    """Return a pod template patch that sets labels, and fields of the workload's main container."""
+    name = system.profile.entry(workload or system.application).container
     return {"metadata": {"labels": labels}, "spec": {"containers": [{"name": name, **container}]}}
 
 
 def _roll_out(
     world: World,
-    what: str,
+    description: str,
     change: Json,
     version: str = "",
-    part: str = "",
+    workload: str = "",
     *,
     works: bool = True,
     markers: Sequence[Marker] = (),
 ) -> Release:
+    """Patch a workload's pod template under traffic, and return without waiting for the rollout.
+
+    `works` is False for a deliberately defective release. Raise Skipped if the workload cannot be rolled out.
+    """
     system, traffic = world.installation, world.traffic
-    name = part or system.application
+    name = workload or system.application
     entry = system.profile.entry(name)
-    if why := why_not_released(system.cluster, system.namespace, entry):
-        raise Skipped(why)
+    if reason := why_not_released(system.cluster, system.namespace, entry):
+        raise Skipped(reason)
     begin_to_count(world)
     old, state = system.parts.ready_pods(name), system.parts.state(name)
-    ready, at = injector(world), SYSTEM_CLOCK.now()
+    fault_injector, at = injector(world), SYSTEM_CLOCK.now()
     kind = f"{entry.kind.lower()}s"
     fault = Released(
         system.namespace,
         entry.name,
         change,
-        what,
+        description,
         ROLLBACK_S,
         workload=kind,
         others=entry.names[1:],
         defective=not works,
     )
-    demand_harmless(world, fault, old, nothing_stopped(world))  # the injector is told of no pod: none may restart
-    injection = ready.inject(fault, [*markers, traffic.run], [])
+    # Checked here, because the injector gets no pods: it would otherwise excuse their restarts.
+    demand_harmless(world, fault, old, nothing_stopped(world))
+    injection = fault_injector.inject(fault, [*markers, traffic.run], [])
     return Release(system, injection, at, old, state.wanted, version, name, works)
 
 
-def look_at(system: Installation, part: str = "") -> Rollout:
-    """The current rollout state of a workload (default: the application)."""
-    name = part or system.application
+def look_at(system: Installation, workload: str = "") -> Rollout:
+    """Read the current rollout state of a workload, by default the application."""
+    name = workload or system.application
     bodies = objects_of(system.cluster, system.namespace, system.profile.entry(name))
     body = min(bodies, key=rolled_out) if bodies[1:] else bodies[0]
-    beside = sum(desired_of(one) for one in bodies if one is not body)
-    return Rollout(body, system.parts.pods(name), frozenset(in_service(system, name)), beside)
+    sibling_replicas = sum(desired_of(other) for other in bodies if other is not body)
+    return Rollout(body, system.parts.pods(name), frozenset(in_service(system, name)), sibling_replicas)
 
 
 def demand_complete(world: World, limit: float) -> None:
-    """Raise Broken unless the release is reported complete in time and every pod reports its version."""
+    """Raise Broken unless Kubernetes reports the rollout as complete within `limit` seconds of its start."""
     current = world.things.get(Release)
     reason = f"A release was not complete within {limit:g} s"
 
     def complaints(state: Rollout) -> list[str]:
         if state.reason == _COMPLETE and rolled_out(state.body):
             return []
-        return [*_troubles(current, state), f"it is reported {state.reason or 'nothing'}"]
+        return [*_new_pod_problems(current, state), f"the rollout's status is {state.reason or 'not set'}"]
 
     def poll(_: Deadline) -> Rollout:
         state = look_at(current.system, current.part)
@@ -229,12 +246,13 @@ def demand_complete(world: World, limit: float) -> None:
     is_complete: ComplaintMatcher[Rollout] = without_complaints("the release reported complete", complaints)
     remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - current.at))
     world.eventually(poll, is_complete, remaining_s, reason)
-    _attach("The release was complete", limit, current)
+    _attach_timing("The release was complete", limit, current)
 
 
-def _troubles(current: Release, seen: Rollout) -> list[str]:
-    known = {pod.uid for pod in current.old}
-    return [f"replacement pod {pod.trouble}" for pod in seen.pods if pod.uid not in known and pod.trouble]
+def _new_pod_problems(current: Release, state: Rollout) -> list[str]:
+    """Return a message for each new pod of the release that cannot start or stay running."""
+    old_uids = {pod.uid for pod in current.old}
+    return [f"replacement pod {pod.trouble}" for pod in state.pods if pod.uid not in old_uids and pod.trouble]
 
 
 @dataclass(frozen=True, slots=True)
@@ -247,21 +265,26 @@ class PodVersions:
 
 
 def versions(world: World) -> PodVersions:
-    """Asks every pod that is in service."""
+    """Request the version page of every ready pod of the application."""
     current, system = world.things.get(Release), world.installation
     pods = system.parts.ready_pods(system.application)
-    answers = {pod.name: system.instance(pod).send("GET", system.version_page, within=_ANSWER_S) for pod in pods}
-    told = {name: str(one.json_field("version") or cause_of(one)) for name, one in answers.items()}
+    responses = {
+        pod.name: system.instance(pod).send("GET", system.version_page, within=_RESPONSE_TIMEOUT_S) for pod in pods
+    }
+    reported = {name: str(response.json_field("version") or cause_of(response)) for name, response in responses.items()}
     serving, before = in_service(system), {pod.uid for pod in current.old}
     desired = system.parts.state(system.application).wanted
-    return PodVersions(told, desired, [pod.name for pod in pods if pod.uid in before and pod.ip in serving])
+    return PodVersions(reported, desired, [pod.name for pod in pods if pod.uid in before and pod.ip in serving])
 
 
 def all_report(version: str) -> ComplaintMatcher[PodVersions]:
-    def complaints(seen: PodVersions) -> list[str]:
-        found = [f"{name} reports {told}" for name, told in seen.told.items() if told != version]
-        found += [f"{len(seen.told)} of {seen.desired} pods"] if len(seen.told) < seen.desired else []
-        return found + [f"{name} of the former version still serves" for name in seen.old]
+    """Match if all desired pods report this version, and no old pod is still in service."""
+
+    def complaints(pods: PodVersions) -> list[str]:
+        problems = [f"{name} reports {reported}" for name, reported in pods.told.items() if reported != version]
+        if len(pods.told) < pods.desired:
+            problems.append(f"only {len(pods.told)} of {pods.desired} pods are ready")
+        return problems + [f"{name} of the former version still serves" for name in pods.old]
 
     return without_complaints(f"every pod in version {version}", complaints)
 
@@ -272,49 +295,53 @@ def demand_stuck(world: World, limit: float) -> None:
 
     def poll(_: Deadline) -> Rollout:
         state = look_at(current.system, current.part)
-        if not_serving := _not_serving(current, state):
+        if not_serving := _old_pod_problems(current, state):
             problems = [*_unready_endpoints(world.installation, current, state), *not_serving]
             details = [Detail("", problem) for problem in problems]
-            raise Broken(Explanation("A release that cannot work has taken over.", details=details))
+            raise Broken(Explanation("A defective release took working pods out of service.", details=details))
         return state
 
     def complaints(state: Rollout) -> list[str]:
-        return [] if state.reason == _STUCK else [f"it is reported {state.reason or 'nothing'}"]
+        return [] if state.reason == _STUCK else [f"the rollout's status is {state.reason or 'not set'}"]
 
     reported_stuck: ComplaintMatcher[Rollout] = without_complaints("the release reported as stuck", complaints)
     reason = f"A release that cannot work was not reported as stuck within {limit:g} s"
     remaining_s = max(0.0, limit - (SYSTEM_CLOCK.now() - current.at))
-    world.eventually(poll, reported_stuck, remaining_s, reason, pause=steadily(_LOOK_EVERY_S))
-    _attach("The release was reported as stuck", limit, current)
+    world.eventually(poll, reported_stuck, remaining_s, reason, pause=steadily(_POLL_INTERVAL_S))
+    _attach_timing("The release was reported as stuck", limit, current)
 
 
-def _attach(what: str, limit: float, current: Release) -> None:
+def _attach_timing(title: str, limit: float, current: Release) -> None:
+    """Attach a table with the time since the release began, and its limit."""
     rows = [("promised", f"{limit:g} s"), ("after", f"{SYSTEM_CLOCK.now() - current.at:.1f} s")]
-    attach_table(what, ["figure", "value"], [*rows, ("release", current.injection.proof)])
+    attach_table(title, ["figure", "value"], [*rows, ("release", current.injection.proof)])
 
 
-def _not_serving(current: Release, seen: Rollout) -> list[str]:
-    """Old pods that are missing, restarted or out of service, if fewer than desired are left."""
-    now = {pod.uid: pod for pod in seen.pods if pod.ready and not pod.leaving and pod.ip in seen.serving}
-    well = [pod for pod in current.old if pod.uid in now and now[pod.uid].restarts == pod.restarts]
-    wanted = min(current.desired, desired_of(seen.body) + seen.beside)  # the HPA may have scaled down
-    if len(well) >= wanted:
+def _old_pod_problems(current: Release, state: Rollout) -> list[str]:
+    """Return messages if fewer old pods than desired are still in service without a restart."""
+    serving = {pod.uid: pod for pod in state.pods if pod.ready and not pod.leaving and pod.ip in state.serving}
+    healthy = [pod for pod in current.old if pod.uid in serving and serving[pod.uid].restarts == pod.restarts]
+    wanted = min(current.desired, desired_of(state.body) + state.beside)  # the HPA may have scaled down
+    if len(healthy) >= wanted:
         return []
-    gone = ", ".join(pod.name for pod in current.old if pod not in well)
-    return [*seen.gap, f"{len(well)} of {wanted} old pods serve ({gone} do not)"]
+    gone = ", ".join(pod.name for pod in current.old if pod not in healthy)
+    return [*state.gap, f"{len(healthy)} of {wanted} old pods serve ({gone} do not)"]
 
 
-def _unready_endpoints(system: Installation, current: Release, seen: Rollout) -> list[str]:
-    """New pods that are sent requests although they cannot work."""
-    known = {pod.uid for pod in current.old}
-    new = [pod for pod in seen.pods if pod.uid not in known and pod.ip in seen.serving]
-    answers = {pod.name: system.instance(pod).send("GET", system.ready_page, within=_ANSWER_S) for pod in new}
-    bad = [f"{name} ({cause_of(one)})" for name, one in answers.items() if one.status != 200]
+def _unready_endpoints(system: Installation, current: Release, state: Rollout) -> list[str]:
+    """Return a message if new pods are Service endpoints although their readiness page fails."""
+    old_uids = {pod.uid for pod in current.old}
+    new = [pod for pod in state.pods if pod.uid not in old_uids and pod.ip in state.serving]
+    responses = {
+        pod.name: system.instance(pod).send("GET", system.ready_page, within=_RESPONSE_TIMEOUT_S) for pod in new
+    }
+    bad = [f"{name} ({cause_of(response)})" for name, response in responses.items() if response.status != 200]
     return [f"pods receive requests although they do not answer: {', '.join(bad)}"] if bad else []
 
 
 def take_back(world: World) -> None:
-    world.suite.check_lease()  # afterwards nobody could tell that GitOps had been first
+    """Roll back the scenario's latest release."""
+    world.suite.check_lease()  # after the rollback, it could not be detected that GitOps had already reverted it
     injector(world).end(world.things.get(Release).injection)
 
 
@@ -327,13 +354,13 @@ def open_releases(world: World) -> list[Injection]:
 
 
 def is_stuck(world: World) -> bool:
-    """Whether a version that cannot work has been released and is still there."""
+    """Return whether a defective version has been released and not yet rolled back."""
     current = world.things.find(Release)
     return current is not None and not current.works and current.injection in open_releases(world)
 
 
 def released_parts(world: World) -> Sequence[str]:
-    """The workloads that the scenario has rolled out: all of a website's, if that is its subject."""
+    """Return the names of the workloads that the scenario has rolled out. For a website, these are all of them."""
     current, system = world.things.find(Release), world.installation
     if current is None:
         return []
@@ -341,23 +368,27 @@ def released_parts(world: World) -> Sequence[str]:
 
 
 def under_way(world: World) -> list[str]:
-    """The rollouts of the scenario, forwards or back, that are not complete yet."""
-    seen = {part: look_at(world.installation, part) for part in released_parts(world)}
-    return [f"{the(part)} is being rolled out: {one}" for part, one in seen.items() if not rolled_out(one.body)]
+    """Return a message for each of the scenario's rollouts or rollbacks that is not complete yet."""
+    states = {workload: look_at(world.installation, workload) for workload in released_parts(world)}
+    return [
+        f"{the(workload)} is being rolled out: {state}"
+        for workload, state in states.items()
+        if not rolled_out(state.body)
+    ]
 
 
 def demand_no_remains(world: World) -> None:
-    """Raises Broken unless only the old pods remain, ready and without restarts."""
+    """Raise Broken unless only the old pods remain, ready and without restarts."""
     current, system = world.things.get(Release), world.installation
 
-    def complaints(seen: Rollout) -> list[str]:
-        known = {pod.uid for pod in current.old}
-        new = [pod.name for pod in seen.pods if pod.uid not in known]
-        found = [f"{', '.join(new)} of the release are still there"] if new else []
-        found += _not_serving(current, seen)
-        whole = rolled_out(seen.body) and seen.reason == _COMPLETE
-        return found if whole else [*found, f"the former version is reported {seen.reason or 'nothing'}"]
+    def complaints(state: Rollout) -> list[str]:
+        old_uids = {pod.uid for pod in current.old}
+        new = [pod.name for pod in state.pods if pod.uid not in old_uids]
+        problems = [f"{', '.join(new)} of the release are still there"] if new else []
+        problems += _old_pod_problems(current, state)
+        is_complete = rolled_out(state.body) and state.reason == _COMPLETE
+        return problems if is_complete else [*problems, f"the rollback's status is {state.reason or 'not set'}"]
 
     matcher: ComplaintMatcher[Rollout] = without_complaints("only the old pods, without restarts", complaints)
     within = world.suite.limits.settle
-    world.eventually(lambda _: look_at(system), matcher, within, "Something of a release that was taken back remains")
+    world.eventually(lambda _: look_at(system), matcher, within, "The release was not rolled back completely")

@@ -1,3 +1,5 @@
+"""Fixtures that keep the website tests independent of each other and of the host's speed."""
+
 from __future__ import annotations
 
 from collections.abc import Iterator
@@ -14,7 +16,10 @@ from support.tests.journeys.closed_loop import closed_loop
 def _a_run_of_its_own(
     request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> Iterator[None]:
-    """Its notes reach no other test, and its traffic overloads only a `site` that was given a single `worker`."""
+    """Give each test its own run folder, and keep its traffic from overloading the test server.
+
+    Only a `site` fixture that was given a single `worker` may be overloaded.
+    """
     monkeypatch.setenv(RUN_DIR_VARIABLE, str(tmp_path / "run"))
     with closed_loop(unless=lambda: getattr(request.node.funcargs.get("site"), "worker", None)):
         yield
@@ -22,7 +27,7 @@ def _a_run_of_its_own(
 
 @pytest.fixture(autouse=True)
 def _dense_on_any_host(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Dense traffic has extra attempts even where a slow host has kept the warm-up from speeding up."""
+    """Make the observer send extra requests around a fault, even if a slow host kept the warm-up at the base rate."""
     allow = Pace.allow
 
     def at_least_twice(pace: Pace, most: float, now: float, *, dense: bool) -> None:

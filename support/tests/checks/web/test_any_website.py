@@ -1,4 +1,4 @@
-"""A profile that names nothing but a website goes through: who serves it, how it is reached, what is done to it."""
+"""A profile with only a website works end to end: its workloads, its addresses and its faults."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ web:
   notes: {url: "http://notes:8000", contains: Notes, workloads: [front, server]}
 own: {failure_token: a/b}
 """
-VICTIMS: Mapping[str, Victim] = {one.name: one for one in all_victims()}
+VICTIMS: Mapping[str, Victim] = {victim.name: victim for victim in all_victims()}
 
 
 class Home(FakeCluster):
@@ -152,7 +152,7 @@ def watch(world: World) -> None:
     world.traffic = traffic
 
 
-def test_a_general_feature_speaks_of_its_website_alone_whatever_else_the_platform_is(world: World) -> None:
+def test_a_generic_feature_tests_only_its_website(world: World) -> None:
     system = world.installation
     assert isinstance(system, generic_system.GenericSystem)
     assert (system.profile.site.host, system.serving, system.application) == (
@@ -182,7 +182,7 @@ def test_a_website_is_reached_as_its_customers_reach_it(tmp_path: Path, home: Ho
     assert seen.asked[1][1] == f"{asked}start", "the page to which the first one leads"
 
 
-def test_every_machine_with_an_entrance_lets_customers_in(tmp_path: Path, home: Home) -> None:
+def test_every_ingress_node_serves_the_page(tmp_path: Path, home: Home) -> None:
     for number, name in enumerate(("one", "two")):
         home.objects["nodes", None, name]["status"]["addresses"] = [
             {"type": "InternalIP", "address": f"10.5.0.{number}"}
@@ -197,7 +197,7 @@ def test_every_machine_with_an_entrance_lets_customers_in(tmp_path: Path, home: 
     assert told[0].startswith("through two: / was answered 503")
 
 
-def test_why_nobody_is_served_stands_first(world: World) -> None:
+def test_the_cause_of_an_outage_is_listed_first(world: World) -> None:
     seen: Any = world.installation.observer
     seen.broken, seen.silent = lambda _: True, {("10.0.0.0", 8000), ("10.0.0.1", 8000)}
     told = ingress_nodes.visit(world.installation).late_or_failed(2)
@@ -205,9 +205,7 @@ def test_why_nobody_is_served_stands_first(world: World) -> None:
     assert told[1].startswith("through the Service notes: ")
 
 
-def test_one_wrong_answer_among_several_is_found_and_a_stranger_behind_the_service_is_named(
-    world: World, home: Home
-) -> None:
+def test_one_wrong_response_is_found_and_a_foreign_endpoint_is_named(world: World, home: Home) -> None:
     stranger = {"addresses": ["10.0.0.9"], "targetRef": {"name": "maintenance"}}
     home.objects["endpointslices", SPACE, "notes-x"]["endpoints"].append(stranger)
     seen: Any = world.installation.observer
@@ -259,14 +257,14 @@ def test_a_selector_that_fits_no_pod_is_named(world: World, home: Home) -> None:
 def test_an_instance_of_the_website_is_one_of_each_workload_that_serves_it(world: World, home: Home) -> None:
     watch(world)
     VICTIMS["an instance of the website"].lose(world, "is shut down")
-    assert [one for one in home.mutations if one.startswith("delete pods")] == [
+    assert [mutation for mutation in home.mutations if mutation.startswith("delete pods")] == [
         "delete pods front-0",
         "delete pods notes-0",
     ]
     assert world.things.get(replacement.Deletion).part == "server"
 
 
-def test_maintenance_asks_for_two_instances_of_whatever_serves_the_website(world: World, home: Home) -> None:
+def test_maintenance_evicts_two_pods_of_each_website_workload(world: World, home: Home) -> None:
     home.kept = {"front-1": 429, "notes-1": 429}
     home.put("poddisruptionbudgets", {"metadata": {"name": "all"}, "spec": {"selector": {}}}, SPACE)
     watch(world)
@@ -277,16 +275,16 @@ def test_maintenance_asks_for_two_instances_of_whatever_serves_the_website(world
         replacement.one_at_a_time().matches(replacement.Maintenance([], []))
 
 
-def test_a_release_makes_everything_anew_that_serves_the_website(world: World, home: Home) -> None:
+def test_a_release_restarts_every_website_workload(world: World, home: Home) -> None:
     watch(world)
     story = rollout.release(world)
-    changed = [one["spec"]["template"] for one in home.list("deployments", SPACE)]
-    assert [one["metadata"].get("annotations") for one in changed] == [{"holdfast.dev/released": "run"}] * 2 + [None]
+    changed = [body["spec"]["template"] for body in home.list("deployments", SPACE)]
+    assert [body["metadata"].get("annotations") for body in changed] == [{"holdfast.dev/released": "run"}] * 2 + [None]
     assert story.part == "front"
 
 
 @pytest.mark.parametrize("doing", [replacement.ask_for_two_of_each, rollout.release, replacement.begin_to_count])
-def test_customers_are_counted_when_everything_else_before_the_fault_is_done(world: World, doing: Any) -> None:
+def test_requests_count_only_after_the_preparation_for_the_fault(world: World, doing: Any) -> None:
     looked: list[bool] = []
     watch(world)
     world.traffic.warm_up = lambda _: looked.append(bool(world.things.find(Injector)))  # type: ignore[assignment,method-assign]
@@ -321,7 +319,7 @@ def test_a_server_that_is_process_1_is_not_frozen(world: World, home: Home, answ
     assert bool(lacking) == bool(told)
 
 
-def test_growth_is_promised_only_where_something_of_the_website_grows(tmp_path: Path, home: Home) -> None:
+def test_autoscaling_is_promised_only_with_an_autoscaled_workload(tmp_path: Path, home: Home) -> None:
     scaler = "autoscaler: {name: notes, min: 2, max: 4, cpu_percent: 80}"
     tag = find("needs.growth")
     assert tag
@@ -332,14 +330,14 @@ def test_growth_is_promised_only_where_something_of_the_website_grows(tmp_path: 
 
 
 @pytest.mark.parametrize("node_faults", [object(), None])
-def test_a_machine_is_taken_that_carries_an_instance_of_the_website(world: World, node_faults: Any) -> None:
+def test_the_chosen_node_runs_a_pod_of_the_website(world: World, node_faults: Any) -> None:
     world.suite.platform = fake(node_faults=node_faults)
     nodes.LOADS["an instance of the website"](world)
     machine = world.things.get(nodes.DoomedNode)
     assert (machine.name, machine.lacking, list(machine.pods)) == ("three", [], ["front", "server"])
 
 
-def test_a_website_that_was_on_the_lost_machine_alone_is_told(world: World) -> None:
+def test_a_website_that_ran_only_on_the_lost_node_is_reported(world: World) -> None:
     lost = nodes.LostNode(world, fake(), None, nodes.DoomedNode("two", {}), entrances=[])
     before = world.installation.parts.ready_pods("server")
     lost.instances = {"front": before, "server": before[:1], "other": before[:1]}
@@ -368,7 +366,7 @@ def test_a_readiness_check_that_cannot_notice_a_hanging_instance_is_the_cause(wo
 
     def told(**check: object) -> str:
         home.objects["pods", SPACE, pod.name]["spec"]["containers"] = [{"name": "server", **check}]
-        return "".join(hung_instance._blind_check(world.installation, pod))
+        return "".join(hung_instance._readiness_probe_weaknesses(world.installation, pod))
 
     assert told() == "it has no readiness probe"
     assert "is a tcpSocket" in told(readinessProbe={"tcpSocket": {"port": 8000}})

@@ -97,7 +97,7 @@ def pods(world: World) -> list[str]:
         ({"statefulset": ["a", "b"], "autoscaler": {"name": "a", "min": 1, "max": 2, "cpu_percent": 80}}, "several"),
     ],
 )
-def test_an_entry_that_names_no_one_thing_is_a_mistake(entry: Json, told: str) -> None:
+def test_an_ambiguous_entry_is_rejected(entry: Json, told: str) -> None:
     with pytest.raises(ValidationError, match=told):
         WorkloadSection.model_validate(entry)
 
@@ -115,7 +115,7 @@ def test_several_deployments_are_one_workload(tmp_path: Path, home: Home) -> Non
     assert world.installation.parts.state("server").complaints()
 
 
-def test_a_missing_one_among_several_is_told(tmp_path: Path, home: Home) -> None:
+def test_a_missing_deployment_among_several_is_reported(tmp_path: Path, home: Home) -> None:
     state = served_by(tmp_path, home, BOTH.replace("front", "canary")).installation.parts.state("server")
     assert not state.exists
     assert "canary" in state.complaints()[0]
@@ -125,7 +125,7 @@ def test_a_release_of_several_is_complete_only_with_the_last(tmp_path: Path, hom
     world = served_by(tmp_path, home, BOTH)
     watch(world)
     world.things.put(rollout.release(world))
-    changed = [bool(one["spec"]["template"]["metadata"]) for one in home.list("deployments", SPACE)]
+    changed = [bool(body["spec"]["template"]["metadata"]) for body in home.list("deployments", SPACE)]
     assert (changed, rollout.under_way(world)) == ([True, True, False], [])
     home.objects["deployments", SPACE, "front"]["status"]["updatedReplicas"] = 1
     assert rollout.under_way(world)
@@ -169,7 +169,7 @@ def test_a_version_that_cannot_start_adds_nothing_that_a_self_heal_would_leave(t
     assert not home.get("statefulsets", "notes", SPACE)["spec"]["template"].get("metadata")
     home.mutations.clear()
     rollout.injector(world).end(release.injection)
-    assert [one for one in home.mutations if "pods" in one] == ["delete pods new"]
+    assert [mutation for mutation in home.mutations if "pods" in mutation] == ["delete pods new"]
 
 
 @pytest.mark.parametrize("directly", [False, True], ids=["through a ReplicaSet", "directly"])
@@ -220,7 +220,7 @@ def test_only_a_single_known_workload_is_scaled_down(tmp_path: Path, home: Home,
         ("fd00::1", ", health_port: 9000", "http://[fd00::1]:9000/ready"),
     ],
 )
-def test_health_is_asked_at_its_own_port(tmp_path: Path, home: Home, ip: str, more: str, url: str) -> None:
+def test_health_is_checked_at_its_own_port(tmp_path: Path, home: Home, ip: str, more: str, url: str) -> None:
     world = served_by(tmp_path, home, f"deployment: notes, health: /ready{more}")
     observer: Any = world.installation.observer
     observer.ask_http = lambda asked, **_: HttpAnswer(200 if asked == url else 404, {}, "", 0.0, "")
@@ -245,7 +245,7 @@ def asking(cpu: str, **more: str) -> Json:
     ],
     ids=["alone", "injected sidecar", "native sidecar", "request of the pod"],
 )
-def test_growth_is_reckoned_with_the_requests_of_the_real_pod(
+def test_autoscaling_uses_the_cpu_requests_of_the_real_pod(
     tmp_path: Path, home: Home, spec: Json, cores: float
 ) -> None:
     home.objects["deployments", SPACE, "notes"]["spec"]["template"]["spec"]["containers"][1] |= asking("100m")

@@ -50,7 +50,7 @@ def test_a_service_that_waits_for_no_readiness_is_the_cause_unless_it_is_headles
     ("pod", "failed_ago", "named"),
     [("notes-7d-x", [58, 57, 3], True), ("notes-7d-x", [58, 20, 3], False), ("stranger-0", [58], False)],
 )
-def test_a_termination_is_the_cause_only_of_failures_that_met_it(
+def test_a_termination_explains_only_failures_that_coincide_with_it(
     world: World, home: Home, pod: str, failed_ago: list[int], named: bool
 ) -> None:
     home.now = lambda: datetime(2001, 1, 1, 0, 1, tzinfo=UTC)  # type: ignore[method-assign]
@@ -71,7 +71,7 @@ def test_what_was_checked_before_a_drain_comes_first_and_once(world: World, home
     assert causes_of_errors(world, []) == []
 
 
-def test_the_settings_tell_why_customers_were_turned_away(world: World, home: Home) -> None:
+def test_settings_explain_failed_requests(world: World, home: Home) -> None:
     assert causes_of_errors(world, ["no answer: time is over"]) == []
     template = home.objects["deployments", SPACE, "notes"]["spec"]["template"]
     del template["spec"]["containers"][1]["readinessProbe"]

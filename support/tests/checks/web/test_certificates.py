@@ -1,4 +1,4 @@
-"""The observer's own code shakes hands with real TLS servers; the sentence tells what a browser would do."""
+"""The observer makes handshakes with real TLS servers, and the step reports what a browser would do."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ GOOD = issue("notes", ROOT, [NAME])
 
 
 def ask_several(questions: Sequence[Mapping[str, Any]], _: int, within: float) -> list[dict[str, Any]]:
-    assert {one["host"] for one in questions} == {"127.0.0.1"}
-    return [asyncio.run(ask({**one, "within": within})) for one in questions]
+    assert {request["host"] for request in questions} == {"127.0.0.1"}
+    return [asyncio.run(ask({**request, "within": within})) for request in questions]
 
 
 def secret(home: Home, name: str, values: Mapping[str, str]) -> None:
@@ -73,7 +73,7 @@ TRUSTED = {
 
 
 @pytest.mark.parametrize("tls", TRUSTED.values(), ids=TRUSTED)
-def test_what_browsers_trust(tmp_path: Path, home: Home, tls: ssl.SSLContext) -> None:
+def test_certificates_that_browsers_trust_are_accepted(tmp_path: Path, home: Home, tls: ssl.SSLContext) -> None:
     assert told(tmp_path, home, tls) == ""
 
 
@@ -90,7 +90,7 @@ REFUSED = {
 
 
 @pytest.mark.parametrize(("tls", "words"), REFUSED.values(), ids=REFUSED)
-def test_what_they_refuse_is_told_with_its_cause(
+def test_an_untrusted_certificate_is_reported_with_its_cause(
     tmp_path: Path, home: Home, tls: ssl.SSLContext, words: list[str]
 ) -> None:
     found = told(tmp_path, home, tls)
@@ -125,7 +125,7 @@ def test_an_authority_that_cannot_be_read_is_no_broken_promise(tmp_path: Path, h
         told(tmp_path, home, GOOD.context(), place)
 
 
-def test_nothing_is_known_of_a_certificate_that_was_not_seen(tmp_path: Path, home: Home) -> None:
+def test_an_unreachable_certificate_is_inconclusive(tmp_path: Path, home: Home) -> None:
     with socket.socket() as deaf:
         deaf.bind(("127.0.0.1", 0))
         with raises_explained(Unknown, headline=r"no certificate.*not connected"):
@@ -133,7 +133,7 @@ def test_nothing_is_known_of_a_certificate_that_was_not_seen(tmp_path: Path, hom
 
 
 @pytest.mark.parametrize(("url", "authority"), [("https://a.test", "/etc/ssl/ca.pem"), ("http://a.test", "tls/ca.crt")])
-def test_an_authority_that_cannot_be_meant_is_a_mistake(url: str, authority: str) -> None:
+def test_an_invalid_authority_is_rejected(url: str, authority: str) -> None:
     with pytest.raises(ValidationError, match="authority"):
         Web(url=url, authority=authority)
 
@@ -150,7 +150,7 @@ def test_a_service_may_have_any_of_its_names(tmp_path: Path, home: Home, name: s
     system: Any = world_of(tmp_path, home, text).installation
     with served(BaseHTTPRequestHandler, issue("notes", ROOT, [name]).context()) as port:
         here = {"host": "127.0.0.1", "port": port}
-        system.observer.ask_several = lambda asked, *more: ask_several([one | here for one in asked], *more)
+        system.observer.ask_several = lambda asked, *more: ask_several([request | here for request in asked], *more)
         assert certificates.are_trusted(14).matches(certificates.look(system)) is trusted
 
 

@@ -96,7 +96,10 @@ class Site:
     def broken(self):
         """What was done to its pods and their template."""
         template = self.home.get("deployments", "notes", "home")["spec"]["template"]
-        return [*(one for one in self.home.mutations if one.startswith("delete pods")), *template["metadata"]]
+        return [
+            *(mutation for mutation in self.home.mutations if mutation.startswith("delete pods")),
+            *template["metadata"],
+        ]
 
 
 @pytest.fixture
@@ -126,7 +129,7 @@ def fail_once(site, world, name="looks"):
     """Returns when the observer has noted it."""
     once = iter([500])
     site.status = lambda probe, _: next(once, 200) if probe == name else 200
-    until(lambda: any(one.status == 500 for run in world.traffic.runs for one in run.attempts(name)))
+    until(lambda: any(attempt.status == 500 for run in world.traffic.runs for attempt in run.attempts(name)))
 
 
 def refused(site, world, begin):
@@ -201,7 +204,7 @@ def test_what_a_fault_makes_fail_neither_ends_the_traffic_nor_refuses_the_next_f
     world = site.visited()
     FAULTS["a lost pod"](world)
     site.status = lambda *_: 503
-    until(lambda: sum(one.status == 503 and not one.extra for one in world.traffic.run.attempts()) > 50)
+    until(lambda: sum(attempt.status == 503 and not attempt.extra for attempt in world.traffic.run.attempts()) > 50)
     rollout.release(world)
     assert len(site.broken()) > 1
     assert world.traffic.stop().end_reason == "over"
@@ -247,7 +250,7 @@ def test_a_website_that_fails_from_the_start_is_not_called_overloaded(site):
 
 
 def test_a_soak_test_ends_when_the_website_goes_down_under_it(site, monkeypatch):
-    monkeypatch.setattr(endurance, "_LOOK_S", 0.1)
+    monkeypatch.setattr(endurance, "_POLL_INTERVAL_S", 0.1)
     world = site.world()
     site.status = lambda *_: 503 if world.things.find(replacement.Taken) else 200
     with pytest.raises(TrafficFails) as caught:
@@ -257,14 +260,14 @@ def test_a_soak_test_ends_when_the_website_goes_down_under_it(site, monkeypatch)
     assert "most_per_second" in caught.value.remedy
 
 
-def test_a_website_that_goes_down_after_it_has_borne_the_load_has_not_lasted(site, monkeypatch):
+def test_a_soak_test_fails_if_the_website_goes_down_after_warm_up(site, monkeypatch):
     def read(_):
         site.status = lambda *_: 503
         return {}
 
-    monkeypatch.setattr(endurance, "_LOOK_S", 0.1)
-    monkeypatch.setattr(endurance, "_SETTLED", 0.0)
-    monkeypatch.setattr(endurance, "_read", read)
+    monkeypatch.setattr(endurance, "_POLL_INTERVAL_S", 0.1)
+    monkeypatch.setattr(endurance, "_WARM_UP_SHARE", 0.0)
+    monkeypatch.setattr(endurance, "_scrape_all_pods", read)
     world = site.world()
     with pytest.raises(Broken, match="stopped serving after") as caught:
         endurance.watch(world, "looking at pages", 600)

@@ -1,4 +1,4 @@
-"""Jobs are followed through a fault of their workers, on a queue and a clock that are made up."""
+"""Background jobs are tracked through a fault of their workers, with a fake queue and clock."""
 
 from __future__ import annotations
 
@@ -51,11 +51,11 @@ class Queue:
     def found(self, sessions):
         if self.now >= self.blind_from:
             raise Unknown("status 503")
-        return [(int(self.now >= self.begins(one["values"]["id"]) + self.takes), True) for one in sessions]
+        return [(int(self.now >= self.begins(session["values"]["id"]) + self.takes), True) for session in sessions]
 
     def for_each(self, _, sessions, *__, **___):
-        runs = (0 <= self.now - self.begins(one["values"]["id"]) < self.takes for one in sessions)
-        return [fake(step=-1 if one else 0, values={"worker": self.worker}) for one in runs]
+        runs = (0 <= self.now - self.begins(session["values"]["id"]) < self.takes for session in sessions)
+        return [fake(step=-1 if is_running else 0, values={"worker": self.worker}) for is_running in runs]
 
     def demand_proof(self, missing):
         if missing and self.paged:
@@ -68,13 +68,13 @@ class Queue:
         self.stopped = min(self.stopped, self.now)
 
     def inject(self, markers, kill_after):
-        for one in markers:
-            one.mark("before")
+        for marker in markers:
+            marker.mark("before")
         self.now += 0.4
         self.killed = self.now + kill_after
         self.now += 0.1
-        for one in markers:
-            one.mark("after")
+        for marker in markers:
+            marker.mark("after")
 
     def restart(self, _, __, markers):
         self.inject(markers, 2 + self.grace)
@@ -155,7 +155,7 @@ def test_a_job_that_is_lost_before_it_runs_has_another_remedy(world_of):
     assert "drop a job" in explanation.remedies[0]
 
 
-def test_a_job_that_comes_back_too_late_breaks_it_too(world_of):
+def test_a_job_that_is_redelivered_too_late_breaks_the_promise(world_of):
     with pytest.raises(Broken) as raised:
         through(world_of(Queue(again_after=57.5)), interruption.kill)
     assert any("jobs were done late" in text for text in raised.value.explanation.observations)
@@ -183,7 +183,7 @@ def test_a_worker_that_sigterm_does_not_reach_needs_no_longer_grace_period(world
 def test_a_lack_of_memory_is_not_blamed_on_the_grace_period(reason, out_of_grace):
     status = {"name": "worker", "state": {"terminated": {"exitCode": 137, "reason": reason}}}
     body, first = {"status": {"containerStatuses": [status]}}, {"deletionTimestamp": EPOCH.isoformat()}
-    assert interruption._is_out_of_grace(body, "", first, EPOCH) == out_of_grace
+    assert interruption._exceeded_grace_period(body, "", first, EPOCH) == out_of_grace
 
 
 @pytest.mark.parametrize(
@@ -195,7 +195,7 @@ def test_a_lack_of_memory_is_not_blamed_on_the_grace_period(reason, out_of_grace
         (interruption.release, {"worker": "celery@old0"}),
     ],
 )
-def test_a_fault_that_met_no_job_proves_nothing(world_of, fault, how):
+def test_a_fault_that_interrupted_no_job_is_inconclusive(world_of, fault, how):
     with raises_explained(Unknown, headline="No job.*running"):
         through(world_of(Queue(again_after=inf, **how)), fault)
 
@@ -210,7 +210,7 @@ def test_results_that_cannot_be_read_are_not_lost(world_of):
         through(world_of(Queue(blind_from=14)), interruption.kill)
 
 
-def test_nor_are_those_that_a_list_may_not_show(world_of):
+def test_results_that_a_list_may_omit_are_not_lost(world_of):
     with raises_explained(Unknown, headline=r"writes-0000\d\d .*another page"):
         through(world_of(Queue(again_after=inf, paged=True)), interruption.kill)
 
@@ -231,11 +231,11 @@ def test_the_clean_up_waits_for_results_and_names_those_that_may_still_come(worl
         ({"for_each": lambda _, jobs, *__, **___: [fake(step=-1, values={})] * len(jobs)}, "for a job that is done"),
     ],
 )
-def test_nothing_is_broken_unless_the_workers_keep_up_and_a_job_is_seen_running(world_of, change, told):
-    watch._try_out(world_of(Queue(now=0)).things.get(watch.Jobs))
+def test_no_fault_is_injected_unless_workers_keep_up_and_a_job_is_seen_running(world_of, change, told):
+    watch._run_trial_jobs(world_of(Queue(now=0)).things.get(watch.Jobs))
     vars(queue := Queue(now=0)).update(change)
     with raises_explained(Unknown, headline=told):
-        watch._try_out(world_of(queue).things.get(watch.Jobs))
+        watch._run_trial_jobs(world_of(queue).things.get(watch.Jobs))
 
 
 @pytest.mark.parametrize(
@@ -253,5 +253,5 @@ def test_a_job_that_cannot_be_followed_is_a_mistake_in_the_profile(keys, told):
     assert told in mistake
 
 
-def test_the_number_of_jobs_is_told_beforehand():
+def test_the_number_of_jobs_is_announced():
     assert '  admin, "orders a report": at most 900, usually about 60' in amount.lines(load_profile("django"))

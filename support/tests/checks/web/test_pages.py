@@ -1,4 +1,4 @@
-"""Which answer is the website's page, at real servers; and that every backend that is hit is also asked."""
+"""Which response counts as the website's page, with real servers, and that every backend gets requests."""
 
 from __future__ import annotations
 
@@ -81,7 +81,7 @@ def test_a_website_may_be_an_address_of_either_family(tmp_path: Path, host: str)
         assert (system.profile.site.service, ingress_nodes.visit(system).late_or_failed(2)) == ("", [])
 
 
-def test_a_bare_ipv6_address_of_an_entrance_gets_brackets(tmp_path: Path) -> None:
+def test_a_bare_ipv6_ingress_address_gets_brackets(tmp_path: Path) -> None:
     assert system_of(tmp_path, f'url: "http://{HOST}", address: "fd00::7"').website.base == "http://[fd00::7]"
 
 
@@ -95,7 +95,7 @@ def test_the_page_has_the_status_that_the_profile_names(tmp_path: Path, agreed: 
         found = "".join(ingress_nodes.visit(system).late_or_failed(2))
         assert (told in found, bool(found)) == (True, bool(told))
         if not told:
-            assert [list(one.expect_status) for one in probes(system)] == [[agreed]]
+            assert [list(probe.expect_status) for probe in probes(system)] == [[agreed]]
 
 
 @pytest.mark.parametrize(("name", "told"), [(HOST, ""), ("sso.example.org", "away from the website")])
@@ -108,7 +108,7 @@ def test_a_redirect_to_https_is_followed_on_the_same_host_only(tmp_path: Path, n
         found = "".join(ingress_nodes.visit(system).late_or_failed(2))
         assert (told in found, bool(found)) == (True, bool(told))
         if not told:
-            assert [list(one.urls) for one in probes(system)] == [[f"https://127.0.0.1:{secure}/start"]]
+            assert [list(probe.urls) for probe in probes(system)] == [[f"https://127.0.0.1:{secure}/start"]]
 
 
 def routed(kind: str, paths: Mapping[str, str]) -> Home:
@@ -126,7 +126,9 @@ def routed(kind: str, paths: Mapping[str, str]) -> Home:
 
 @pytest.mark.parametrize("kind", ["ingresses", "httproutes"])
 @pytest.mark.parametrize("status", [200, 404])
-def test_a_backend_that_the_page_does_not_pass_is_asked_at_its_own_path(tmp_path: Path, kind: str, status: int) -> None:
+def test_a_backend_that_the_page_does_not_reach_is_requested_at_its_own_path(
+    tmp_path: Path, kind: str, status: int
+) -> None:
     with served(pages({"/": (200, ""), "/api": (status, "")}), None) as port:
         system = system_of(tmp_path, at(port), routed(kind, {"/": "front", "/api": "notes"}))
         traffic = system.customers("looking at pages")
@@ -135,7 +137,7 @@ def test_a_backend_that_the_page_does_not_pass_is_asked_at_its_own_path(tmp_path
     assert (list(traffic.beside), traffic.groups) == ([other.name], {page.name: "/", other.name: "server"})
 
 
-def test_a_backend_that_is_away_before_the_fault_leaves_nothing_to_judge(tmp_path: Path) -> None:
+def test_a_backend_that_is_down_before_the_fault_is_inconclusive(tmp_path: Path) -> None:
     with served(pages({"/": (200, ""), "/api": (503, "")}), None) as port:
         system = system_of(tmp_path, at(port), routed("ingresses", {"/": "front", "/api": "notes"}))
         with raises_explained(Unknown, headline="server.* /api before.*503"):
@@ -143,6 +145,6 @@ def test_a_backend_that_is_away_before_the_fault_leaves_nothing_to_judge(tmp_pat
     assert system.observer.plans == []
 
 
-def test_a_backend_behind_the_front_needs_no_requests_of_its_own(tmp_path: Path) -> None:
+def test_a_backend_behind_the_proxy_needs_no_requests_of_its_own(tmp_path: Path) -> None:
     with served(pages({"/": (200, "")}), None) as port:
         assert len(probes(system_of(tmp_path, at(port), routed("ingresses", {"/": "front"})))) == 1

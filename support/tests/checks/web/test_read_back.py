@@ -42,14 +42,14 @@ class Notes:
             self.notes.append(name or asked.json["key"])
             return Told(self.confirms, {"note": {"number": len(self.notes), "path": f"numbers/{len(self.notes)}"}})
         if asked.method == "DELETE":
-            self.notes = [one for one in self.notes if one != name]
+            self.notes = [note for note in self.notes if note != name]
             return Told(204)
         if asked.path.startswith("/numbers/"):
             return Told(200 if int(asked.path.removeprefix("/numbers/")) <= len(self.notes) else 404, "7 of 7")
         return self._page(name) if asked.path.startswith("/notes") else None
 
     def _page(self, name: str) -> Told:
-        found = [one for one in self.notes if name in ("", one)]
+        found = [note for note in self.notes if name in ("", note)]
         return Told(200, f"{self.echo.format(name)} {found}") if found or self.echo else Told(404, f"no note {name}")
 
     def written(self, write: dict[str, Any]) -> Scenario:
@@ -81,17 +81,17 @@ def test_everything_is_found_once_whatever_else_a_page_says(notes: Notes, write:
 
 
 @pytest.mark.parametrize("write", [BY_NAME, IN_LIST])
-def test_what_is_lost_or_doubled_is_told(notes: Notes, write: dict[str, Any]) -> None:
+def test_lost_and_duplicate_writes_are_reported(notes: Notes, write: dict[str, Any]) -> None:
     scenario = notes.written(write)
     scenario.ledger()
-    notes.notes.append(next(one for one in notes.notes if one[10:16] == "000007"))
+    notes.notes.append(next(note for note in notes.notes if note[10:16] == "000007"))
     assert told(scenario.ledger()).endswith(" confirmed, 1 is there twice")
     assert "there twice: writes-000007" in scenario.ledger().listing()
-    notes.notes = [one for one in notes.notes if one[10:16] > "000003"]
+    notes.notes = [note for note in notes.notes if note[10:16] > "000003"]
     assert told(scenario.ledger()).startswith("acknowledged writes are missing: 4")
 
 
-def test_a_loss_is_told_where_the_website_gives_the_names(notes: Notes) -> None:
+def test_a_loss_is_reported_with_server_assigned_ids(notes: Notes) -> None:
     scenario = notes.written(BY_NUMBER)
     scenario.ledger()
     del notes.notes[-2:]
@@ -107,17 +107,17 @@ def test_what_was_surely_refused_must_not_be_there(notes: Notes) -> None:
     assert "there although refused" in told(seen)
 
 
-def test_too_few_say_nothing(notes: Notes) -> None:
+def test_too_few_writes_are_inconclusive(notes: Notes) -> None:
     with raises_explained(Unknown, headline="too few confirmed writes"):
         is_all_there(10_000).matches(notes.written(BY_NAME).ledger())
 
 
-def test_a_page_that_says_the_same_of_what_nobody_has_written_proves_nothing(notes: Notes) -> None:
+def test_a_page_that_also_shows_unwritten_records_proves_nothing(notes: Notes) -> None:
     with raises_explained(Unknown, observation="as often.*never written"):
         notes.written({**IN_LIST, "read": "/"})
 
 
-def test_a_website_that_cannot_be_written_to_or_read_is_not_judged(notes: Notes) -> None:
+def test_a_website_that_cannot_be_written_or_read_is_inconclusive(notes: Notes) -> None:
     notes.broken = "/notes"
     with raises_explained(Unknown, headline="fails before"):
         notes.written(BY_NAME)
@@ -141,7 +141,7 @@ def test_what_cannot_be_removed_is_counted(notes: Notes) -> None:
     assert error.startswith(f"{len(notes.notes)} written records could not be deleted")
 
 
-def test_what_a_website_refuses_to_remove_side_by_side_is_asked_for_again(notes: Notes) -> None:
+def test_rejected_parallel_deletions_are_retried(notes: Notes) -> None:
     scenario, refused = notes.written(BY_NAME), set[str]()
 
     def busy(asked: Asked) -> Told | None:
@@ -158,14 +158,14 @@ def test_what_a_website_refuses_to_remove_side_by_side_is_asked_for_again(notes:
     "body",
     [{}, {"id": None}, {"a": {"parent": None}}, {"t": "{other} {{x}} {env:HOME} {secret:a/{b}} {", "{uuid}": [1.5]}],
 )
-def test_only_id_stands_for_something(notes: Notes, body: dict[str, Any]) -> None:
+def test_only_the_id_placeholder_is_substituted(notes: Notes, body: dict[str, Any]) -> None:
     notes.written({**BY_NAME, "method": "PUT", "path": "/notes/{id}", "body": body})
-    sent = next(one for one in notes.lab.shop.asked if one.method == "PUT")
+    sent = next(request for request in notes.lab.shop.asked if request.method == "PUT")
     assert (sent.json, sent.headers["content-type"]) == (body, "application/json")
 
 
 @pytest.mark.parametrize("name", ["id", "order.id", 'an order\'s "id"', "{x}", "0", "größe", "a..b"])
-def test_every_name_of_a_field_is_taken(notes: Notes, name: str) -> None:
+def test_any_field_name_is_accepted(notes: Notes, name: str) -> None:
     def answer(asked: Asked) -> Told | None:
         found: Any = notes(asked)
         if asked.method != "POST":

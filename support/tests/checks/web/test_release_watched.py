@@ -126,7 +126,7 @@ def test_a_failure_between_two_steady_requests_is_found(world: World, monkeypatc
     assert judged.served(world).failed == 0, "a share is taken of the steady ones"
 
 
-def test_the_outage_of_the_rollback_is_told(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_outage_during_the_rollback_is_reported(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     home: Any = world.suite.cluster
     home.objects["deployments", SPACE, "notes"]["spec"]["strategy"] = {"rollingUpdate": {"maxUnavailable": "100%"}}
     monkeypatch.setattr(Site, "refused", staticmethod(lambda _: len(home.releases) == 2))
@@ -188,7 +188,7 @@ def test_a_version_that_cannot_start_is_in_effect_until_it_is_taken_back(world: 
 
 def seen_with(until: float, *, pause: float = 0.0, failed: int = 0) -> judged.Served:
     """Ten requests a second, 3000 in all; the fault is in effect from 30 s on."""
-    made = [one for one in attempts("sales") if not 31 < one.start < 31 + pause]
+    made = [attempt for attempt in attempts("sales") if not 31 < attempt.start < 31 + pause]
     looking = customers(made)
     looking.leading = "sales"
     return judged.Served(3000, failed, [], 0.1, 3000, effect=fault_window.count(looking, made, 30.0, until))
@@ -203,7 +203,7 @@ def test_too_few_requests_while_the_fault_is_in_effect_are_never_green(matcher: 
         matcher.matches(seen_with(40.0, pause=0.5))
 
 
-def test_a_failure_is_red_however_few_came() -> None:
+def test_a_failed_request_counts_however_small_the_sample() -> None:
     assert not judged.turned_away_at_most(0).matches(seen_with(32.0, failed=1))
 
 

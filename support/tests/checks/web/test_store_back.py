@@ -27,9 +27,9 @@ from support.tests.controls.customers import attempts, ended, happened
         ("inconclusive", "broken", "requests from outside the cluster go on failing"),
     ],
 )
-def test_the_website_is_not_blamed_for_the_way_from_outside(inside, outside, cause, monkeypatch):
-    monkeypatch.setattr(dependencies, "_back", lambda *_: Moment(1.0, 2.0))
-    monkeypatch.setattr(dependencies, "_restarts", lambda _: [])
+def test_the_website_is_not_blamed_for_failures_only_from_outside(inside, outside, cause, monkeypatch):
+    monkeypatch.setattr(dependencies, "_await_store_recovery", lambda *_: Moment(1.0, 2.0))
+    monkeypatch.setattr(dependencies, "_describe_restarts", lambda _: [])
     world, kinds = MagicMock(), {"looks": inside, OUTSIDE: outside}
     world.things.get.return_value.noun = "database"
     incident = world.incident
@@ -46,7 +46,7 @@ def test_a_store_is_not_blamed_when_the_writer_ends_before_its_promised_time(pro
     run = ended(attempts(DIRECT, away=1000))
     writer, store = Writers(run, "ledger", DIRECT, run.journal), fake(identity=lambda: Identity("new", primary=True))
     world, asked = fake(suite=fake(limits=fake(settle=60))), fake(host="db.test", back_within=promised)
-    with pytest.raises(result, match="come back"):
-        dependencies._back(
+    with pytest.raises(result, match="time to recover" if result is Unknown else "did not come back"):
+        dependencies._await_store_recovery(
             happened(ProviderFailover(world, writer, None, store, asked)), dependencies.Dependency("database", writer)
         )

@@ -44,14 +44,14 @@ def system(lab: Lab) -> Any:
 
 
 @pytest.mark.parametrize("use", USES)
-def test_each_use_of_the_text_is_unknown(system: Any, use: str) -> None:
+def test_each_use_of_an_unreadable_body_is_inconclusive(system: Any, use: str) -> None:
     answer = system.website.send("GET", "/")
     assert answer.status == 200
     with raises_explained(Unknown, headline="compressed with br"):
         USES[use](answer.text)
 
 
-def test_so_is_its_json_on_every_way(lab: Lab, system: Any) -> None:
+def test_each_json_access_to_an_unreadable_body_is_inconclusive(lab: Lab, system: Any) -> None:
     with closing(IngressClient("http", f"127.0.0.1:{lab.shop.port}", "shop", "r7")) as direct:
         answers = [direct.send("GET", "/"), *system.website.send_all([HttpRequest("GET", "/")])]
         assert direct.send("GET", "/long").text.startswith("error")

@@ -55,7 +55,7 @@ def site(tmp_path, monkeypatch):
 def count_segments(monkeypatch, *segments):
     after = {f"notes-{number}": TcpState(count, frozenset()) for number, count in enumerate(segments)}
     readings = iter([dict.fromkeys(after, TcpState(0, frozenset())), after])
-    monkeypatch.setattr(proof, "_read_states", lambda *_: next(readings))
+    monkeypatch.setattr(proof, "_read_tcp_states", lambda *_: next(readings))
 
 
 def test_an_ordinary_service_is_reported_as_inferred(site):

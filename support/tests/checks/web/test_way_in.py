@@ -61,7 +61,7 @@ def fence(home: Home, *peers: Json, name: str = "deny") -> None:
         [{"ipBlock": {"cidr": "10.0.0.0/8", "except": ["10.1.0.0/16"]}}],
     ],
 )
-def test_a_policy_against_the_observer_is_unknown_with_its_remedy(
+def test_a_policy_that_blocks_the_observer_is_inconclusive_with_a_remedy(
     tmp_path: Path, home: Home, answer: HttpAnswer, peers: list[Json]
 ) -> None:
     fence(home, *peers)
@@ -73,7 +73,7 @@ def test_a_policy_against_the_observer_is_unknown_with_its_remedy(
 
 
 @pytest.mark.parametrize("doing", ["looking at pages", "writing"])
-def test_customers_of_a_fault_get_the_same_remedy(tmp_path: Path, home: Home, doing: str) -> None:
+def test_continuous_traffic_gets_the_same_remedy(tmp_path: Path, home: Home, doing: str) -> None:
     fence(home)
     with raises_explained(Unknown, detail="NetworkPolicy deny.*not let"):
         answering(tmp_path, home, DROPPED, profile=WRITING).customers(doing)
@@ -92,7 +92,7 @@ def test_a_service_without_endpoints_is_red_behind_any_policy(tmp_path: Path, ho
     assert "notes has no endpoints" in ingress_nodes.visit(answering(tmp_path, home, DROPPED)).late_or_failed(2)[0]
 
 
-def test_one_silent_instance_is_red(tmp_path: Path, home: Home) -> None:
+def test_one_unresponsive_pod_fails_the_check(tmp_path: Path, home: Home) -> None:
     assert ingress_nodes.visit(answering(tmp_path, home, DROPPED, HttpAnswer(200, {}, PAGE, 0.0, ""))).late_or_failed(2)
 
 
@@ -103,14 +103,12 @@ def test_a_policy_against_the_ingress_controller_is_red(tmp_path: Path, home: Ho
 
 
 @pytest.mark.parametrize(("answer", "remedy"), [(UNRESOLVED, "key `address`"), (DROPPED, "every firewall")])
-def test_an_entrance_that_is_out_of_reach_is_unknown(
-    tmp_path: Path, home: Home, answer: HttpAnswer, remedy: str
-) -> None:
+def test_an_unreachable_ingress_is_inconclusive(tmp_path: Path, home: Home, answer: HttpAnswer, remedy: str) -> None:
     with raises_explained(Unknown, detail=remedy):
         ingress_nodes.visit(answering(tmp_path, home, answer, profile=PUBLIC))
 
 
-def test_a_policy_in_the_observers_own_namespace_is_unknown(tmp_path: Path, home: Home) -> None:
+def test_a_policy_in_the_observers_namespace_is_inconclusive(tmp_path: Path, home: Home) -> None:
     spec = {"podSelector": {}, "policyTypes": ["Egress"]}
     home.put("networkpolicies", {"metadata": {"name": "stay"}, "spec": spec}, "holdfast")
     with raises_explained(Unknown, detail="stay in holdfast.*egress"):
@@ -124,7 +122,7 @@ def test_a_policy_in_the_observers_own_namespace_is_unknown(tmp_path: Path, home
         HttpAnswer(0, {}, "", 0.0, "no answer: Connection reset", "cut"),
     ],
 )
-def test_a_mesh_that_refuses_strangers_is_unknown(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
+def test_a_mesh_that_rejects_outside_clients_is_inconclusive(tmp_path: Path, home: Home, answer: HttpAnswer) -> None:
     assert ingress_nodes.visit(answering(tmp_path, home, answer)).late_or_failed(2)
     home.objects["pods", SPACE, "notes-0"]["spec"]["initContainers"] = [{"name": "istio-proxy"}]
     with raises_explained(Unknown, detail=r"service mesh \(istio-proxy\)"):
@@ -181,7 +179,7 @@ def test_a_class_without_a_controller_is_the_first_cause(tmp_path: Path, home: H
         system.customers("looking at pages")
 
 
-def test_the_class_is_named_without_the_right_to_list_classes(
+def test_the_class_is_named_without_permission_to_list_classes(
     tmp_path: Path, home: Home, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     listed = home.list

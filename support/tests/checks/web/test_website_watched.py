@@ -1,4 +1,4 @@
-"""The real observer looks at a real website and writes there as the profile says it; what is read back tells losses."""
+"""The real observer reads from and writes to a real website as the profile describes, and detects lost writes."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ def lab(tmp_path: Path) -> Iterator[Lab]:
         yield found
 
 
-def test_customers_look_at_the_page_behind_the_redirect(lab: Lab) -> None:
+def test_page_requests_go_to_the_redirects_target(lab: Lab) -> None:
     scenario = lab.scenario(contains="Notes")
     scenario.comes("looking at pages")
     scenario.served(20)
     assert scenario.errors() == set()
-    assert {one.headers["Host"] for one in lab.shop.asked} == {f"127.0.0.1:{lab.shop.port}"}
+    assert {request.headers["Host"] for request in lab.shop.asked} == {f"127.0.0.1:{lab.shop.port}"}
     assert scenario.world.installation.unserved() == []
 
 

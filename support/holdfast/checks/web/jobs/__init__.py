@@ -1,1 +1,1 @@
-"""Work in the background: jobs that a website accepts, followed to their results through a fault of the workers."""
+"""Checks that the background jobs which a website accepts are completed, even if its workers are interrupted."""

@@ -1,4 +1,4 @@
-"""Kills or releases the workers, and notes which jobs were running at that moment."""
+"""Kills or restarts a website's background workers, and records which jobs were running at that moment."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 from holdfast.scenario.world import World
 
-_FRESH_S = 3.0  # beyond the pause between two jobs, until the next one runs
+_JOB_START_MARGIN_S = 3.0  # beyond the pause between two jobs, until the next one runs
 _REPLACED_S = 300.0  # until the last old pod of a release is gone
 
 
@@ -37,32 +37,33 @@ RELEASE = Hit(means.RELEASE, Whom.WORKLOAD, _workers, rollout.ROLLBACK_S)
 
 @dataclass(slots=True)
 class Interruption:
-    """What a fault of the workers has met."""
+    """The jobs and workers that a fault has interrupted."""
 
-    over: float = 0.0  # on the suite's clock: when the last worker that it hit was gone
+    over: float = 0.0  # when the last affected worker was gone, on holdfast's clock
     met: list[Job] = field(default_factory=list)  # those that were running when a worker was hit
     out_of_grace: dict[str, int] = field(default_factory=dict)  # pod -> the grace period at whose end it was killed
 
 
 @dataclass(slots=True)
-class _Witness:
-    """A marker: the first mark comes just before the injection, the second just after it."""
+class _RunningJobsMarker:
+    """Records which jobs are running at a fault. The injector calls `mark` just before and just after injecting."""
 
     jobs: Jobs
     running: list[Job] = field(default_factory=list)
     marks: list[float] = field(default_factory=list)
 
     def mark(self, name: str) -> float:
+        """Return the time of this call. The first call waits for a job to start, and the second checks for results."""
         del name
         self.marks.append(SYSTEM_CLOCK.now())
-        if self.marks[1:]:
+        if len(self.marks) > 1:
             self.jobs.look(self.running)
         else:
-            self._await_fresh()
+            self._await_new_job()
         return self.marks[-1]
 
-    def _await_fresh(self) -> None:
-        """A job that has only just begun is still running when the fault comes."""
+    def _await_new_job(self) -> None:
+        """Wait until a new job starts, because it will then still be running when the fault is injected."""
         self.jobs.look()
         self.running = earlier = self.jobs.running(self.jobs.open)
 
@@ -70,54 +71,59 @@ class _Witness:
             self.running = self.jobs.running(self.jobs.open)
             return any(job not in earlier for job in self.running)
 
-        self.jobs.follow(has_begun, self.jobs.background.every_s + _FRESH_S)
+        self.jobs.follow(has_begun, self.jobs.background.every_s + _JOB_START_MARGIN_S)
 
 
 def kill(world: World) -> Interruption:
-    """Kills every worker at once: a website seldom tells which of them has a job."""
+    """Kill all workers at once, because a website seldom reveals which of them is running a job."""
     jobs, system = world.things.get(Jobs), world.installation
     warm_up(world)
-    pods = [pod for name in jobs.background.workers for pod in system.parts.ready_pods(name)]
-    witness = _Witness(jobs)
-    injector(world).once(PodsKilled(system.namespace, [pod.name for pod in pods]), pods, [witness, jobs.traffic.run])
-    return Interruption(SYSTEM_CLOCK.now(), [job for job in witness.running if job.undone >= witness.marks[-1]])
+    pods: list[Pod] = []
+    for name in jobs.background.workers:
+        pods.extend(system.parts.ready_pods(name))
+    marker = _RunningJobsMarker(jobs)
+    injector(world).once(PodsKilled(system.namespace, [pod.name for pod in pods]), pods, [marker, jobs.traffic.run])
+    return Interruption(SYSTEM_CLOCK.now(), [job for job in marker.running if job.undone >= marker.marks[-1]])
 
 
 def release(world: World) -> Interruption:
-    """Restarts each workload of workers as a rollout does, and waits until its old pods are gone."""
-    jobs, found = world.things.get(Jobs), Interruption()
+    """Do a rolling restart of each worker workload, and wait until its old pods are gone."""
+    jobs, interruption = world.things.get(Jobs), Interruption()
     for name in jobs.background.workers:
-        witness = _Witness(jobs)
-        world.things.put(made := rollout.restart(world, name, [witness]))
-        _Departures(jobs, name, made.old, witness.running, found).wait()
-    if not all(job.worker for job in found.met):
+        marker = _RunningJobsMarker(jobs)
+        restart = rollout.restart(world, name, [marker])
+        world.things.put(restart)
+        _TerminationWatcher(jobs, name, restart.old, marker.running, interruption).wait()
+    if not all(job.worker for job in interruption.met):
         attach_caveat(
             "A job was running when an old worker was told to stop, but perhaps in another worker: "
-            "let the action `running` keep `worker`, with the name of the pod in it."
+            "to be sure, have the `running` action `keep` a value `worker` that contains the pod's name."
         )
-    found.over = SYSTEM_CLOCK.now()
-    return found
+    interruption.over = SYSTEM_CLOCK.now()
+    return interruption
 
 
 @dataclass(slots=True)
-class _Departures:
-    """The old pods of one workload, each from the moment at which it is told to stop."""
+class _TerminationWatcher:
+    """Watches a workload's old pods terminate, and records which jobs each was running."""
 
     jobs: Jobs
     workload: str
     old: Sequence[Pod]
-    running: list[Job]  # at the last look
-    found: Interruption
-    leaving: dict[str, Json] = field(default_factory=dict)  # by UID, the first metadata: the kubelet shortens the rest
+    running: list[Job]  # at the last poll
+    interruption: Interruption
+    # Each terminating pod's metadata when first seen, by UID. The kubelet shortens the grace period in later versions.
+    leaving: dict[str, Json] = field(default_factory=dict)
 
     def wait(self) -> None:
-        """Follow the jobs until all old pods are gone. Raises Unknown on timeout."""
-        if not self.jobs.follow(self._are_gone, _REPLACED_S):
+        """Follow the jobs until all old pods are gone. Raise Unknown on timeout."""
+        if not self.jobs.follow(self._poll_old_pods, _REPLACED_S):
             state = rollout.look_at(self.jobs.world.installation, self.workload)
             headline = f"The old workers were not replaced within {_REPLACED_S:g} s."
             raise Unknown(Explanation(headline, observations=[str(state)]))
 
-    def _are_gone(self) -> bool:
+    def _poll_old_pods(self) -> bool:
+        """Record interrupted jobs and exceeded grace periods. Return whether all old pods are gone."""
         system = self.jobs.world.installation
         now = system.cluster.now()
         bodies = {body["metadata"]["uid"]: body for body in system.parts.bodies(self.workload)}
@@ -125,32 +131,39 @@ class _Departures:
             body = bodies.get(pod.uid)
             if pod.uid not in self.leaving and (body is None or "deletionTimestamp" in body["metadata"]):
                 self.leaving[pod.uid] = body["metadata"] if body else {}
-                self._note_met(pod)
+                self._record_interrupted_jobs(pod)
             container = system.profile.entry(self.workload).container
-            if body and (first := self.leaving.get(pod.uid)) and _is_out_of_grace(body, container, first, now):
-                self.found.out_of_grace[pod.name] = int(first["deletionGracePeriodSeconds"])
+            if body and (first := self.leaving.get(pod.uid)) and _exceeded_grace_period(body, container, first, now):
+                self.interruption.out_of_grace[pod.name] = int(first["deletionGracePeriodSeconds"])
         self.running = self.jobs.running(self.jobs.open) if len(self.leaving) < len(self.old) else []
         return bodies.keys().isdisjoint(pod.uid for pod in self.old)
 
-    def _note_met(self, pod: Pod) -> None:
-        """Jobs that this very pod is doing now, and those that it may have had at the last look and are not done."""
-        since, earlier = SYSTEM_CLOCK.now(), [job for job in self.running if not job.worker or _is_in(job, pod)]
-        met = [job for job in self.jobs.running(self.jobs.open) if _is_in(job, pod)]
+    def _record_interrupted_jobs(self, pod: Pod) -> None:
+        """Record the jobs that this terminating pod is running, and the unfinished ones that it may have
+        been running.
+        """
+        since, earlier = SYSTEM_CLOCK.now(), [job for job in self.running if not job.worker or _runs_in_pod(job, pod)]
+        interrupted = [job for job in self.jobs.running(self.jobs.open) if _runs_in_pod(job, pod)]
         self.jobs.look(earlier)
-        met += [job for job in earlier if job.undone >= since and job not in met]
-        self.found.met += [job for job in met if job not in self.found.met]
+        interrupted += [job for job in earlier if job.undone >= since and job not in interrupted]
+        self.interruption.met += [job for job in interrupted if job not in self.interruption.met]
 
 
-def _is_in(job: Job, pod: Pod) -> bool:
-    """By the whole name: worker-1 is not worker-10."""
+def _runs_in_pod(job: Job, pod: Pod) -> bool:
+    """Return whether the job's worker contains the pod's whole name, so that worker-1 does not match worker-10."""
     return bool(re.search(rf"{re.escape(pod.name)}(?![a-z0-9])", job.worker))
 
 
-def _is_out_of_grace(body: Json, container: str, first: Json, now: datetime) -> bool:
-    """The exit code shows only for a moment. Without it: the container still ran when the grace period was over."""
+def _exceeded_grace_period(body: Json, container: str, first_metadata: Json, now: datetime) -> bool:
+    """Return whether a terminating pod's container outlasted its grace period.
+
+    The exit code of SIGKILL is visible only briefly, so a container that still runs after its deadline counts too.
+    """
     statuses = body.get("status", {}).get("containerStatuses", [])
-    states = [one.get("state", {}) for one in statuses if container in ("", one["name"])]
-    overdue = now >= datetime.fromisoformat(first["deletionTimestamp"])
-    ends = (one.get("terminated", {}) for one in states)
-    killed = any(one.get("exitCode") == KILLED and one.get("reason") != "OOMKilled" for one in ends)
-    return killed or (overdue and any("running" in one for one in states))
+    states = [status.get("state", {}) for status in statuses if container in ("", status["name"])]
+    overdue = now >= datetime.fromisoformat(first_metadata["deletionTimestamp"])
+    for state in states:
+        termination = state.get("terminated", {})
+        if termination.get("exitCode") == KILLED and termination.get("reason") != "OOMKilled":
+            return True
+    return overdue and any("running" in state for state in states)

@@ -1,4 +1,4 @@
-"""Whether every job that was accepted is done in time."""
+"""Judges whether every accepted job was done in time."""
 
 from __future__ import annotations
 
@@ -14,12 +14,15 @@ from holdfast.report.attach import attach_table
 from holdfast.report.caveats import attach_caveat
 from holdfast.scenario.world import World
 
-_NAMED = 5  # jobs whose {id} is told
-_LAST_LOOKS_S = 10.0
+_MAX_IDS_SHOWN = 5
+_POLL_MARGIN_S = 10.0
 
 
 def demand_done(world: World, limit: float) -> None:
-    """Raises Broken for a job without a result `limit` s after it was accepted, and Unknown if the fault met none."""
+    """Raise Broken if a job has no result `limit` seconds after it was accepted.
+
+    Raise Unknown if the fault interrupted no job.
+    """
     jobs, fault = world.things.get(Jobs), world.things.get(Interruption)
     _watch_to_the_end(jobs, fault, limit)
     jobs.demand_proof()
@@ -27,7 +30,10 @@ def demand_done(world: World, limit: float) -> None:
 
 
 def _watch_to_the_end(jobs: Jobs, fault: Interruption, limit: float) -> None:
-    """Also when all is done: the queue may deliver a job again, and the ledger must find that second result."""
+    """Poll the jobs until one is late, or until `limit` seconds after the fault.
+
+    Polling continues even if all are done, because the queue may redeliver a job, and that duplicate must be found.
+    """
 
     def has_enough() -> bool:
         return sum(job.accepted > fault.over for job in jobs.all) >= NEEDED
@@ -37,13 +43,16 @@ def _watch_to_the_end(jobs: Jobs, fault: Interruption, limit: float) -> None:
             return False
         return SYSTEM_CLOCK.now() >= fault.over + limit or any(job.least_s > limit for job in jobs.all)
 
-    jobs.follow(has_enough, NEEDED * jobs.background.every_s + _LAST_LOOKS_S)
+    jobs.follow(has_enough, NEEDED * jobs.background.every_s + _POLL_MARGIN_S)
     jobs.traffic.stop_all()
-    jobs.follow(is_decided, limit + _LAST_LOOKS_S)
+    jobs.follow(is_decided, limit + _POLL_MARGIN_S)
 
 
-def judge(jobs: Sequence[Job], fault: Interruption, limit: float, trouble: str = "") -> None:
-    """Raise Broken if a job was late, whether or not the fault interrupted it. `trouble` is why a poll has failed."""
+def judge(jobs: Sequence[Job], fault: Interruption, limit: float, poll_error: str = "") -> None:
+    """Raise Broken if any job took more than `limit` seconds, whether or not the fault interrupted it.
+
+    Raise Unknown if a job's duration is too uncertain, or if no job was running at the fault.
+    """
     _attach_figures(jobs, fault, limit)
     killed_workers = [
         f"the worker was killed at the end of its grace period ({pod}, {seconds} s)"
@@ -52,18 +61,18 @@ def judge(jobs: Sequence[Job], fault: Interruption, limit: float, trouble: str =
     if late := [job for job in jobs if job.least_s > limit]:
         raise Broken(
             Explanation(
-                f"{len(jobs)} jobs were accepted, and {len(late)} of them {_were(len(late))} "
+                f"{len(jobs)} jobs were accepted, and {len(late)} of them {_was_or_were(len(late))} "
                 f"not done within {limit:g} seconds.",
                 observations=[*killed_workers, *_describe_late_jobs(late, fault)],
                 remedies=_remedies(late, fault, usual_job_s=jobs[0].most_s),
-                advice=look_at(f"the jobs with the {{id}} {_ids(late)}"),
+                advice=look_at(f"the jobs with the {{id}} {_first_ids(late)}"),
             )
         )
     if undecided := [job for job in jobs if job.most_s > limit]:
-        reason = trouble or "their results came just at the limit"
-        raise Unknown(f"Of {len(undecided)} jobs it is not known whether they were done within {limit:g} s: {reason}")
+        reason = poll_error or "their results came just at the limit"
+        raise Unknown(f"For {len(undecided)} jobs, it is not known whether they were done within {limit:g} s: {reason}")
     if not fault.met:
-        headline = "No job was seen running at the fault, so nothing is known of work that is interrupted."
+        headline = "No job was seen running at the fault, so the handling of interrupted jobs was not tested."
         remedy = (
             "Choose a job that takes some seconds, or lower `every_s` under `background` in the profile. "
             "If the action `running` keeps `worker`, that must have the name of the pod in it."
@@ -79,7 +88,7 @@ def _attach_figures(jobs: Sequence[Job], fault: Interruption, limit: float) -> N
     rows = [
         ("accepted", str(len(jobs))),
         ("done", str(len(done))),
-        ("running at the fault", f"{len(fault.met)}: {_ids(fault.met)}" if fault.met else "0"),
+        ("running at the fault", f"{len(fault.met)}: {_first_ids(fault.met)}" if fault.met else "0"),
         ("the slowest took", f"{max(0.0, slowest.least_s):.1f} to {slowest.most_s:.1f} s" if slowest else "-"),
         ("promised", f"{limit:g} s"),
     ]
@@ -91,13 +100,15 @@ def _describe_late_jobs(late: Sequence[Job], fault: Interruption) -> list[str]:
     if never_done := [job for job in late if job.done == inf]:
         watched = max(job.least_s for job in never_done)
         observations.append(
-            f"accepted work was never done in up to {watched:.0f} s of watching: {_jobs(len(never_done))}"
+            f"accepted work was never done in up to {watched:.0f} s of watching: {_format_job_count(len(never_done))}"
         )
     if slow := [job for job in late if job.done < inf]:
         longest = max(job.least_s for job in slow)
-        observations.append(f"{_jobs(len(slow))} {_were(len(slow))} done late, one after more than {longest:.0f} s")
+        observations.append(
+            f"{_format_job_count(len(slow))} {_was_or_were(len(slow))} done late, one after more than {longest:.0f} s"
+        )
     if interrupted := sum(job in fault.met for job in late):
-        observations.append(f"{interrupted} of them {_were(interrupted)} running at the fault")
+        observations.append(f"{interrupted} of them {_was_or_were(interrupted)} running at the fault")
     return observations
 
 
@@ -124,13 +135,13 @@ def _remedies(late: Sequence[Job], fault: Interruption, usual_job_s: float) -> l
     return []
 
 
-def _ids(jobs: Sequence[Job]) -> str:
-    return ", ".join(job.id for job in jobs[:_NAMED])
+def _first_ids(jobs: Sequence[Job]) -> str:
+    return ", ".join(job.id for job in jobs[:_MAX_IDS_SHOWN])
 
 
-def _jobs(number: int) -> str:
+def _format_job_count(number: int) -> str:
     return f"{number} {'job' if number == 1 else 'jobs'}"
 
 
-def _were(number: int) -> str:
+def _was_or_were(number: int) -> str:
     return "was" if number == 1 else "were"

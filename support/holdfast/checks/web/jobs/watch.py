@@ -27,22 +27,22 @@ from holdfast.scenario.world import World
 from holdfast.verdicts.ledger import name_of
 
 NEEDED = 3  # jobs before a fault and after it: each costs the workers real work, so there is no sample of hundreds
-_LOOK_S = 0.5
+_POLL_INTERVAL_S = 0.5
 _TRIAL_S = 10.0  # of jobs that show whether the workers keep up
-_SLOWER, _SLACK_S = 2, 3.0  # a job is held up when it takes this multiple of the first one's time, plus so long
-_JOBS_PER_S = 20  # that are looked at, at most: a backlog must not turn into a load test
-_AT_ONCE = 8
+_BACKLOG_FACTOR, _SLACK_S = 2, 3.0  # a job is held up when it takes this multiple of the first one's time, plus so long
+_JOBS_PER_S = 20  # the most that are polled, so that a backlog does not turn into a load test
+_PARALLEL_REQUESTS = 8
 
 
 @dataclass(slots=True, eq=False)
 class Job:
-    """One that was accepted. Times are on the suite's clock; its result appeared between the last two."""
+    """A background job that the website has accepted. Times are on holdfast's clock."""
 
     session: Session
     accepted: float
-    undone: float = -inf  # when the last look that did not find its result began
-    done: float = inf  # when the look that found it ended
-    worker: str = ""  # what the action `running` has kept under that name
+    undone: float = -inf  # the start of the last poll that did not find its result
+    done: float = inf  # the end of the poll that found it
+    worker: str = ""  # the value `worker` that the action `running` has extracted
 
     @property
     def id(self) -> str:
@@ -50,81 +50,88 @@ class Job:
 
     @property
     def least_s(self) -> float:
+        """The lower bound of the job's duration in seconds."""
         return self.undone - self.accepted
 
     @property
     def most_s(self) -> float:
+        """The upper bound of the job's duration in seconds, or infinity if it is not done."""
         return self.done - self.accepted
 
 
 @dataclass(slots=True)
 class Jobs:
-    """Those of one scenario."""
+    """Tracks the background jobs of one scenario."""
 
     world: World
     traffic: Journeys
     background: Background
     known: dict[int, Job] = field(default_factory=dict)  # by the number of the attempt
-    trouble: str = ""  # why a look last failed
+    trouble: str = ""  # the error of the last failed poll
 
     @property
     def all(self) -> list[Job]:
+        """All accepted jobs, oldest first."""
         return sorted(self.known.values(), key=lambda job: job.accepted)
 
     @property
     def open(self) -> list[Job]:
+        """The jobs that have no result yet."""
         return [job for job in self.all if job.done == inf]
 
     def look(self, only: Sequence[Job] | None = None) -> None:
-        """Notes new jobs and new results. A look that fails leaves their times less exact."""
+        """Record newly accepted jobs, and check the pending jobs (or `only` these) for results.
+
+        If the poll fails, the error is stored, and the jobs' durations become less exact.
+        """
         try:
             for attempt, write in self.traffic.writes(0):
                 if attempt.outcome == "ok" and attempt.seq not in self.known:
                     self.known[attempt.seq] = Job(write["session"], self.traffic.run.to_suite_time(attempt.end))
             jobs, begun = [job for job in self.open if only is None or job in only], SYSTEM_CLOCK.now()
-            found = list(self.traffic.records[0].found([job.session for job in jobs])) if jobs else []
+            results = list(self.traffic.records[0].found([job.session for job in jobs])) if jobs else []
         except (ObserverError, Unknown) as error:
             self.trouble = str(error)
             return
-        for job, (times, right) in zip(jobs, found, strict=True):
-            if times > 1 or (times and right):
+        for job, (copies, is_correct) in zip(jobs, results, strict=True):
+            if copies > 1 or (copies and is_correct):
                 job.done = SYSTEM_CLOCK.now()
             else:
                 job.undone = begun
 
     def running(self, jobs: Sequence[Job]) -> list[Job]:
-        """Those of these that the website shows as running."""
+        """Return those of the jobs that the website reports as running, and record their workers."""
         customer = self.traffic.customer
         assert customer is not None
-        made = Script(customer.actions)
-        made.add(script.said_in(customer.actions, self.background.running), [("customer", customer.name)])
-        told = customer.told([{**step, "wait_s": 0} for step in made.steps])
+        status_script = Script(customer.actions)
+        status_script.add(script.said_in(customer.actions, self.background.running), [("customer", customer.name)])
+        request = customer.told([{**step, "wait_s": 0} for step in status_script.steps])
         try:
-            ends = customer.for_each(told, [job.session for job in jobs], _AT_ONCE, look=True)
+            results = customer.for_each(request, [job.session for job in jobs], _PARALLEL_REQUESTS, look=True)
         except ObserverError as error:
             self.trouble = str(error)
             return []
-        shown = [(job, end) for job, end in zip(jobs, ends, strict=True) if end.step < 0]
-        for job, end in shown:
-            job.worker = str(end.values.get("worker", ""))
-        return [job for job, _ in shown]
+        running = [(job, result) for job, result in zip(jobs, results, strict=True) if result.step < 0]
+        for job, result in running:
+            job.worker = str(result.values.get("worker", ""))
+        return [job for job, _ in running]
 
     def follow(self, until: Callable[[], bool], within: float) -> bool:
-        """Looks again and again; False when the time is over first."""
+        """Poll the jobs until `until` returns True. Return False if `within` seconds pass first."""
         deadline = Deadline(within)
         while True:
             self.world.suite.check_lease()
             self.look()
             if (reached := until()) or deadline.over:
                 return reached
-            SYSTEM_CLOCK.sleep(deadline.left(at_most=max(_LOOK_S, len(self.open) / _JOBS_PER_S)))
+            SYSTEM_CLOCK.sleep(deadline.left(at_most=max(_POLL_INTERVAL_S, len(self.open) / _JOBS_PER_S)))
 
     def demand_proof(self) -> None:
-        """Raises Unknown when the results that are missing may only be on another page of a list."""
+        """Raise Unknown if the missing results could merely be on another page of a paginated list."""
         self.traffic.demand_proof([name_of(repeated.WRITES, seq) for seq, job in self.known.items() if job.done == inf])
 
     def drain(self) -> None:
-        """Before the test data is removed: a result that comes after that would stay."""
+        """Stop submitting jobs and wait for the pending ones, so that no result appears after the clean-up."""
         self.traffic.stop_all()
         usual = self.traffic.shown_s
         with contextlib.suppress(Refusal):  # the run was halted
@@ -137,14 +144,14 @@ class Jobs:
 
 
 def background_of(system: Installation) -> Background:
-    """Raises Unknown unless the profile describes a job."""
-    if not (system.profile.web and (found := system.profile.site.background) and found.job):
+    """Return the website's `background` section of the profile. Raise Unknown if it describes no job."""
+    if not (system.profile.web and (background := system.profile.site.background) and background.job):
         raise Unknown("the profile names no `job` under `background` of the website")
-    return found
+    return background
 
 
 def begin(world: World) -> Jobs:
-    """Makes jobs the scenario's traffic. Raises Unknown unless they are seen to run, and the workers keep up."""
+    """Start submitting jobs as the scenario's traffic. Raise Unknown unless they run and the workers keep up."""
     system = world.installation
     background, site = background_of(system), system.profile.site
     if isinstance(system, SiteInstallation):
@@ -156,11 +163,11 @@ def begin(world: World) -> Jobs:
     jobs = Jobs(world, traffic, background)
     traffic.finished = lambda: {job.id for job in jobs.all if job.done < inf}
     world.register("let the workers finish the jobs", jobs.drain)
-    _try_out(jobs)
+    _run_trial_jobs(jobs)
     return jobs
 
 
-def _try_out(jobs: Jobs) -> None:
+def _run_trial_jobs(jobs: Jobs) -> None:
     """Raise Unknown unless the workers keep up with the first jobs, and the website shows which job is running.
 
     Without this, a backlog of holdfast's own making would be blamed on the fault.
@@ -170,7 +177,7 @@ def _try_out(jobs: Jobs) -> None:
     seen_running = False
 
     def has_backlog() -> bool:
-        return any(job.least_s > _SLOWER * jobs.all[0].most_s + _SLACK_S for job in jobs.all)
+        return any(job.least_s > _BACKLOG_FACTOR * jobs.all[0].most_s + _SLACK_S for job in jobs.all)
 
     def is_decided() -> bool:
         nonlocal seen_running
@@ -179,8 +186,11 @@ def _try_out(jobs: Jobs) -> None:
             seen_running = bool(jobs.running(jobs.open))
         return has_backlog() or sum(job.done < inf for job in jobs.all[:count]) == count
 
-    if not jobs.follow(is_decided, count * background.every_s + _SLOWER * jobs.traffic.shown_s) or has_backlog():
-        headline = f"The workers do not keep up with a job every {background.every_s:g} s, so nothing was broken."
+    if (
+        not jobs.follow(is_decided, count * background.every_s + _BACKLOG_FACTOR * jobs.traffic.shown_s)
+        or has_backlog()
+    ):
+        headline = f"The workers do not keep up with a job every {background.every_s:g} s, so no fault was injected."
         observations = [f"{len(jobs.all) - len(jobs.open)} of {len(jobs.all)} jobs are done"]
         if jobs.trouble:
             observations.append(jobs.trouble)
@@ -188,6 +198,10 @@ def _try_out(jobs: Jobs) -> None:
         raise Unknown(Explanation(headline, observations=observations, remedies=[remedy]))
     if not seen_running or jobs.running(jobs.all[:1]):
         flaw = "also succeeds for a job that is done" if seen_running else "never succeeded"
-        headline = f'It cannot be seen whether a job is running, so nothing was broken: "{background.running}" {flaw}.'
-        remedy = "Let it expect what only a running job shows, and choose a job that takes some seconds."
+        headline = (
+            f'holdfast cannot tell whether a job is running, so no fault was injected: "{background.running}" {flaw}.'
+        )
+        remedy = (
+            "Make that action expect something that only a running job shows, and choose a job that takes some seconds."
+        )
         raise Unknown(Explanation(headline, remedies=[remedy]))

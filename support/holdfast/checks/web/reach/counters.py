@@ -20,6 +20,7 @@ class TcpState:
     peers: frozenset[tuple[str, int]]
 
     def since(self, earlier: TcpState) -> TcpState:
+        """Return the segments and connections that were added since an earlier reading."""
         return TcpState(self.segments - earlier.segments, self.peers - earlier.peers)
 
 
@@ -28,7 +29,7 @@ def parse_tcp_state(output: str) -> TcpState | None:
     rows = [line.split() for line in output.splitlines() if line.startswith("Tcp:")]
     if len(rows) != 2 or "InSegs" not in rows[0]:
         return None
-    peers = frozenset((_address(address), int(port, 16)) for address, port in _PEER.findall(output))
+    peers = frozenset((_decode_address(address), int(port, 16)) for address, port in _PEER.findall(output))
     return TcpState(int(rows[1][rows[0].index("InSegs")]), peers)
 
 
@@ -53,7 +54,7 @@ def proven_receivers(activity: Mapping[str, TcpState], requests: int, observers:
     return receivers
 
 
-def _address(hexadecimal: str) -> str:
+def _decode_address(hexadecimal: str) -> str:
     """Decode an address that the kernel prints as little-endian 32-bit words."""
     raw = bytes.fromhex(hexadecimal)
     address = ipaddress.ip_address(b"".join(raw[start : start + 4][::-1] for start in range(0, len(raw), 4)))

@@ -22,7 +22,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod, Workload
 from holdfast.scenario.world import World
 
-_SAMPLE = 50  # requests between the two readings of the counters
+_SAMPLE_REQUESTS = 50  # requests between the two readings of the counters
 _PARALLEL_READS = 8
 
 
@@ -30,7 +30,7 @@ def pods_with_traffic(world: World, workload: Workload) -> list[Pod]:
     """Return the ready pods that receive the scenario's requests, and report how that is known.
 
     If the scenario sends no requests to a website that this workload serves, return all ready pods.
-    Raises Unknown if no pod can be shown to receive them.
+    Raise Unknown if no pod can be shown to receive them.
     """
     system, name = _website_under_traffic(world), workload.name
     if system is None or name not in system.profile.site.workloads:
@@ -46,7 +46,7 @@ def pods_with_traffic(world: World, workload: Workload) -> list[Pod]:
         raise Unknown(Explanation(headline, remedies=[remedy]))
     candidates = routing.candidates
     if routing.is_uneven and len(pods) > 1:
-        activity, requests = _measure(world, system, name, pods)
+        activity, requests = _measure_tcp_activity(world, system, name, pods)
         if receivers := proven_receivers(activity, requests, observers_on(system, [world.traffic.run.node])):
             attach_text("Pods that receive the test traffic", "\n".join(receivers.values()))
             return [pod for pod in pods if pod.name in receivers]
@@ -70,7 +70,10 @@ def has_website_traffic(world: World) -> bool:
 
 
 def _inferred_receivers(name: str, routing: Routing, activity: dict[str, TcpState], requests: int) -> list[Pod]:
-    """Return the candidates that the configuration and the counters still support. Raises Unknown if there is none."""
+    """Return the pods that probably receive the requests, judging by the routing and their TCP activity.
+
+    Raise Unknown if there is none.
+    """
     candidates = routing.candidates
     if len(candidates) > 1 and (routing.pinned_by or (routing.unclear and not activity)):
         candidates = []
@@ -89,26 +92,30 @@ def _inferred_receivers(name: str, routing: Routing, activity: dict[str, TcpStat
     raise Unknown(Explanation(headline, remedies=[remedy]))
 
 
-def _measure(world: World, system: Installation, name: str, pods: Sequence[Pod]) -> tuple[dict[str, TcpState], int]:
+def _measure_tcp_activity(
+    world: World, system: Installation, name: str, pods: Sequence[Pod]
+) -> tuple[dict[str, TcpState], int]:
     """Return each pod's TCP activity, and the requests confirmed meanwhile. It is empty unless all pods can be read."""
     if system.profile.lacks.exec:
         return {}, 0
-    before = _read_states(system, name)
+    before = _read_tcp_states(system, name)
     if any(pod.name not in before for pod in pods):
         return {}, 0
     traffic = world.traffic
     start = SYSTEM_CLOCK.now() + traffic.run.clock.offset + traffic.run.clock.uncertainty
     try:
-        requests = traffic.run.wait_confirmed(_SAMPLE, traffic.leading, world.suite.limits.warm_up, start)
+        requests = traffic.run.wait_confirmed(_SAMPLE_REQUESTS, traffic.leading, world.suite.limits.warm_up, start)
     except Unknown:  # slow traffic: the comparison holds for any number of requests
         requests = traffic.run.confirmed(traffic.leading, start)
-    after = _read_states(system, name)
+    after = _read_tcp_states(system, name)
     if not requests or any(pod.name not in after for pod in pods):
         return {}, 0
     return {pod.name: after[pod.name].since(before[pod.name]) for pod in pods}, requests
 
 
-def _read_states(system: Installation, name: str) -> dict[str, TcpState]:
+def _read_tcp_states(system: Installation, name: str) -> dict[str, TcpState]:
+    """Return the TCP counters of each pod of the named workload. Pods that cannot be read are left out."""
+
     def read(pod: Json) -> TcpState | None:
         for container in pod["spec"]["containers"]:  # they share one network, so any with `cat` will do
             output = output_in(system.cluster, system.namespace, pod, container["name"], COMMAND)
@@ -123,6 +130,7 @@ def _read_states(system: Installation, name: str) -> dict[str, TcpState]:
 
 
 def _website_under_traffic(world: World) -> Installation | None:
+    """Return the website that the scenario's traffic goes to, or None if it goes to none."""
     traffic = world.find_traffic()
     if isinstance(traffic, Journeys) and traffic.customer:
         return traffic.customer.system

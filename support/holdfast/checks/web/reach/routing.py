@@ -15,7 +15,7 @@ from holdfast.scenario.platform.installation import Installation
 from holdfast.scenario.platform.workloads import Pod
 
 _ROUTE_KINDS = ("ingresses", "httproutes", "ingressroutes", "routes")
-# These match the text that _settings returns.
+# These match the text that _routing_settings_text returns.
 _TRUE = r"(true|t|1)\b"  # as Go parses a boolean
 _HASHING = re.compile(
     r"(balance|balance-algorithm|lb-method)=(source|uri|url_param|ip_hash|hash|hdr|first)"
@@ -42,10 +42,10 @@ class Routing:
     is_uneven: bool = False
 
 
-def infer_routing(system: Installation, part: str, observer_node: str, *, sends_cookies: bool) -> Routing:
+def infer_routing(system: Installation, workload: str, observer_node: str, *, sends_cookies: bool) -> Routing:
     """Return which ready pods of a workload can receive requests that come from the observer's node."""
-    site, pods = system.profile.site, system.parts.ready_pods(part)
-    names = system.addresses.in_front_of(part)
+    site, pods = system.profile.site, system.parts.ready_pods(workload)
+    names = system.addresses.in_front_of(workload)
     all_routes = _routes_to(system, names)
     routes = serving(all_routes, site.hostname, site.page) or of_host(all_routes, site.hostname)
     addressed = {site.service, *(route.service for route in routes)}
@@ -56,30 +56,31 @@ def infer_routing(system: Installation, part: str, observer_node: str, *, sends_
     routing = Routing()
     for service in [service for service in services if not _is_headless(service)] or services:
         endpoints = _ready_endpoints(system, service)
-        favours_near_pods = _is_local(service) or any(endpoint.get("hints") for endpoint in endpoints)
+        favours_near_pods = _has_local_traffic_policy(service) or any(endpoint.get("hints") for endpoint in endpoints)
         if favours_near_pods:
-            sources = _source_nodes(system, part, observer_node, behind_ingress=bool(routes))
-            endpoints = _nearest(system, service, endpoints, sources) or endpoints
+            sources = _source_nodes(system, workload, observer_node, behind_ingress=bool(routes))
+            endpoints = _endpoints_used_from(system, service, endpoints, sources) or endpoints
             if not sources:
                 routing.unclear = "their Service favours nearby pods, and the ingress controller's node is not known"
         addresses = set[str]().union(*(endpoint["addresses"] for endpoint in endpoints))
         routing.candidates += [pod for pod in pods if pod.ip in addresses and pod not in routing.candidates]
-        routing.pinned_by = routing.pinned_by or _pinning(service, routes, sends_cookies=sends_cookies)
+        routing.pinned_by = routing.pinned_by or _sticky_setting(service, routes, sends_cookies=sends_cookies)
         if favours_near_pods or routing.pinned_by or _has_affinity(service) or _is_headless(service):
             routing.is_uneven = True
         # ingress-nginx shares one upstream among all Ingresses of a Service. Kong's algorithm is in another object.
-        if any(_MAY_HASH.search(_settings(service, route)) for route in all_routes):
+        if any(_MAY_HASH.search(_routing_settings_text(service, route)) for route in all_routes):
             routing.is_uneven = True
     return routing
 
 
-def _proxies_before(system: Installation, part: str) -> list[Pod]:
+def _proxies_before(system: Installation, workload: str) -> list[Pod]:
     """Return the pods of the workload that the profile lists in front of this one."""
-    position = system.serving.index(part)
+    position = system.serving.index(workload)
     return system.parts.ready_pods(system.serving[position - 1]) if position else []
 
 
 def _routes_to(system: Installation, services: Collection[str]) -> list[Route]:
+    """Return the Ingress and Gateway routes to these Services. A website with a Service URL uses none."""
     if system.profile.site.service:
         return []
     routes = routes_in({kind: try_list(system.cluster, kind, system.namespace) or [] for kind in _ROUTE_KINDS})
@@ -94,43 +95,52 @@ def _ready_endpoints(system: Installation, service: Json) -> list[Json]:
     return [endpoint for endpoint in endpoints if endpoint.get("conditions", {}).get("ready") is not False]
 
 
-def _source_nodes(system: Installation, part: str, observer_node: str, *, behind_ingress: bool) -> set[str]:
-    """Return the nodes on which an endpoint is chosen for the requests. The set is empty if they are not known."""
+def _source_nodes(system: Installation, workload: str, observer_node: str, *, behind_ingress: bool) -> set[str]:
+    """Return the nodes from which requests enter the workload's Service, or an empty set if they are not known."""
     site = system.profile.site
     if not behind_ingress:
-        if site.service in system.addresses.in_front_of(part):
+        if site.service in system.addresses.in_front_of(workload):
             return {observer_node}
-        return {pod.node for pod in _proxies_before(system, part)}
+        return {pod.node for pod in _proxies_before(system, workload)}
     nodes = {node["metadata"]["name"] for node in system.cluster.list("nodes")}
     return nodes.intersection(list(system.entrances)[:1])
 
 
-def _nearest(system: Installation, service: Json, endpoints: list[Json], sources: Collection[str]) -> list[Json]:
+def _endpoints_used_from(
+    system: Installation, service: Json, endpoints: list[Json], sources: Collection[str]
+) -> list[Json]:
     """Return the endpoints that kube-proxy uses on these nodes."""
-    if _is_local(service):
+    if _has_local_traffic_policy(service):
         return [endpoint for endpoint in endpoints if endpoint.get("nodeName") in sources]
     used: list[Json] = []
     for node in system.cluster.list("nodes"):
         name, zone = node["metadata"]["name"], node["metadata"].get("labels", {}).get(ZONE, "")
         if name in sources:
-            used += _hinted(endpoints, "forNodes", name) or _hinted(endpoints, "forZones", zone) or endpoints
+            used += (
+                _endpoints_with_hint(endpoints, "forNodes", name)
+                or _endpoints_with_hint(endpoints, "forZones", zone)
+                or endpoints
+            )
     return used
 
 
-def _hinted(endpoints: Sequence[Json], kind: str, place: str) -> list[Json]:
-    """Return the endpoints with a hint for this place. kube-proxy ignores hints unless every endpoint has one."""
+def _endpoints_with_hint(endpoints: Sequence[Json], kind: str, place: str) -> list[Json]:
+    """Return the endpoints with a topology hint ("forNodes" or "forZones") for this node or zone.
+
+    kube-proxy ignores hints unless every endpoint has one.
+    """
     if not all((endpoint.get("hints") or {}).get(kind) for endpoint in endpoints):
         return []
     return [endpoint for endpoint in endpoints if {"name": place} in endpoint["hints"][kind]]
 
 
-def _pinning(service: Json, routes: Sequence[Route], *, sends_cookies: bool) -> str:
+def _sticky_setting(service: Json, routes: Sequence[Route], *, sends_cookies: bool) -> str:
     """Return the setting that keeps the observer on one pod, or an empty string."""
     name = service["metadata"]["name"]
     # Ingress controllers connect to the pods directly, unless they are configured to use the cluster IP.
     uses_cluster_ip = not routes
     for route in routes:
-        settings = _settings(service, route)
+        settings = _routing_settings_text(service, route)
         # OpenShift's router cannot set a cookie in TLS that it passes through, and hashes the client's address.
         passes_through = '"termination": "passthrough"' in settings
         if _HASHING.search(settings) or (passes_through and "openshift.io/balance=" not in settings):
@@ -144,7 +154,7 @@ def _pinning(service: Json, routes: Sequence[Route], *, sends_cookies: bool) -> 
     return ""
 
 
-def _settings(service: Json, route: Route) -> str:
+def _routing_settings_text(service: Json, route: Route) -> str:
     """Return the annotations of both as lines of "key=value", and the route's spec as JSON, all in lower case."""
     annotations = (service["metadata"].get("annotations") or {}) | (route.body["metadata"].get("annotations") or {})
     lines = [f"{key}={value}" for key, value in annotations.items() if "last-applied" not in key]
@@ -155,7 +165,7 @@ def _has_affinity(service: Json) -> bool:
     return bool(service["spec"].get("sessionAffinity") == "ClientIP")
 
 
-def _is_local(service: Json) -> bool:
+def _has_local_traffic_policy(service: Json) -> bool:
     return bool(service["spec"].get("internalTrafficPolicy") == "Local")
 
 
