@@ -67,9 +67,7 @@ def _nothing_to_remember(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_an_unstable_store_is_refused_with_its_cause_before_any_fault() -> None:
     cluster = shop()
-    with pytest.raises(
-        Refusal, match=f'^"cache" is not at rest, and nothing was broken on purpose: {BLIND}'
-    ) as refused:
+    with pytest.raises(Refusal, match=f'^"cache" is not stable, even before any fault: {BLIND}') as refused:
         fault_injection.injector(world_of(cluster, Store("database"), Store("cache", [[BLIND]])))
     assert refused.value.exit_code == ExitCode.UNSAFE_TARGET
     assert cluster.mutations == []
@@ -191,7 +189,7 @@ def restarted(cluster: FakeCluster, clock: Clock) -> World:
 
 
 def test_a_crash_looping_pod_is_refused_even_while_it_is_ready() -> None:
-    with pytest.raises(Refusal, match="db-1 restarts again and again"):
+    with pytest.raises(Refusal, match="db-1 keeps restarting"):
         fault_injection.injector(restarted(shop(), Clock()))  # for the cluster no time passes: it has always just ended
 
 
@@ -227,12 +225,12 @@ def flapping(monkeypatch: pytest.MonkeyPatch) -> Any:
 
 def test_polls_do_not_synchronise_with_a_flapping_label(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
-    with raises_explained(Broken, headline="certain who leads"):
+    with raises_explained(Broken, headline="agree on a single primary"):
         health_checks.demand_one_leader(world, world.installation.database)
 
 
 def test_no_database_is_failed_over_while_its_label_flaps(monkeypatch: pytest.MonkeyPatch) -> None:
     world = flapping(monkeypatch)
     monkeypatch.setattr("holdfast.failover.failover.LedStore", type(world.installation.database))
-    with raises_explained(Broken, headline="certain who leads"):
+    with raises_explained(Broken, headline="agree on a single primary"):
         begin(world, "database")

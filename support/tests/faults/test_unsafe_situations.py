@@ -290,7 +290,7 @@ CASES = [
             ("a finished one", joined_by({"phase": "Succeeded"})),
             ("an evicted one", joined_by({"phase": "Failed", **AWAY})),
             ("one without a machine", joined_by({"phase": "Pending"})),
-            ("one on its way out", joined_by(READY, leaving=True)),
+            ("a terminating one", joined_by(READY, leaving=True)),
             ("one that is restarted again and again", joined_by({**READY, "containerStatuses": [RESTARTING]})),
             ("a job's", joined_by(READY, "Job/migrate")),
         )
