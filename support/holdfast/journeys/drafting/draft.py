@@ -1,4 +1,4 @@
-"""What every source of drafted actions shares: an action with its notes, and the refusal of a file."""
+"""Types and helpers shared by all sources of drafted actions: OpenAPI documents, HAR files and curl commands."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from holdfast.profiles.actions import PLACEHOLDER, Action
 Object = dict[str, Any]
 
 ID = "{id}"
-NAMES = ("name", "title", "reference", "username", "label", "subject")  # the fields that take {id} best
+NAMES = ("name", "title", "reference", "username", "label", "subject")  # the best fields to put {id} into
 TEXTS = ("text", "description", "comment", "note")
-RISKY = re.compile("admin|hook|key|token|password|mail", re.IGNORECASE)  # to create ten times a second
+RISKY = re.compile("admin|hook|key|token|password|mail", re.IGNORECASE)  # risky to create ten times a second
 CART = re.compile(r"\b(cart|basket|bag|checkout)\b")
 LOGIN = re.compile(r"(log|sign)[-_]?in|token|session|auth(enticate)?(/|$)|jwt", re.IGNORECASE)
 NO_LOGIN = re.compile(r"regist|sign[-_]?up|reset|change|forg|confirm|password", re.IGNORECASE)
@@ -25,51 +25,62 @@ TOKENS = ("accesstoken", "access", "token", "authtoken", "jwt", "idtoken", "key"
 
 
 class Unusable(Exception):
-    """Why a request gets no action, as the end of a sentence."""
+    """A request cannot be converted to an action. The message is the reason, to be printed after the
+    request's name.
+    """
 
 
 @dataclass(slots=True)
 class Draft:
-    """An action, and what its reader should check."""
+    """A drafted action, with notes on what the user should check."""
 
     action: Object
     notes: list[str] = field(default_factory=list)
     name: str = ""
-    asked: list[str] = field(default_factory=list)  # the values that its sentence gives
+    asked: list[str] = field(default_factory=list)  # the placeholders that the text of a step must supply
 
 
-def refusal(name: str, why: str, remedy: str) -> Refusal:
-    return Refusal(f"No actions can be drafted from {name}: {why}.", remedy, ExitCode.USAGE)
+def refusal(source_name: str, reason: str, remedy: str) -> Refusal:
+    """Return the usage error for an input file from which no actions can be drafted."""
+    return Refusal(f"No actions can be drafted from {source_name}: {reason}.", remedy, ExitCode.USAGE)
 
 
-def mapping(part: Any) -> Object:
-    """Documents in the wild have anything anywhere: what is no mapping counts as an empty one."""
-    return part if isinstance(part, dict) else {}
+def mapping(value: Any) -> Object:
+    """Return the value if it is a dict, or else {}. Real documents can have the wrong type in any place."""
+    return value if isinstance(value, dict) else {}
 
 
-def listed(part: Any) -> list[Any]:
-    return part if isinstance(part, list) else []
+def listed(value: Any) -> list[Any]:
+    """Return the value if it is a list, or else []."""
+    return value if isinstance(value, list) else []
 
 
-def text(part: Any) -> str:
-    return part if isinstance(part, str) else ""
+def text(value: Any) -> str:
+    """Return the value if it is a string, or else an empty string."""
+    return value if isinstance(value, str) else ""
 
 
 def literal(value: Any) -> Any:
-    """A value of the source as an action must write it. No source may name a secret or a variable of ours."""
+    """Escape a value from an input file so that an action sends it literally, without expanding placeholders.
+
+    This also stops the file from referring to the user's secrets or environment variables. Null fields are dropped, and
+    NaN and infinity become 0.
+    """
     if isinstance(value, dict):
-        return {literal(key): literal(one) for key, one in value.items() if one is not None}
+        return {literal(key): literal(item) for key, item in value.items() if item is not None}
     if isinstance(value, list):
-        return [literal(one) for one in value]
+        return [literal(item) for item in value]
     if isinstance(value, str):
         harmless = re.sub(r"\{(?=secret:|env:)", "{ ", value)
-        return PLACEHOLDER.sub(lambda one: f"{{{one[0]}}}", harmless)
+        return PLACEHOLDER.sub(lambda match: f"{{{match[0]}}}", harmless)
     return 0 if isinstance(value, float) and not math.isfinite(value) else value
 
 
 def demand_valid(action: Object) -> None:
+    """Raise Unusable if the drafted action does not match the profile's schema."""
     try:
         Action.model_validate(action)
     except ValidationError as error:
-        first = error.errors()[0]
-        raise Unusable(f"its {first['loc'][0] if first['loc'] else 'request'} does not fit an action") from error
+        location = error.errors()[0]["loc"]
+        invalid_part = location[0] if location else "request"
+        raise Unusable(f"its {invalid_part} cannot be expressed in an action") from error

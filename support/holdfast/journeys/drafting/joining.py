@@ -1,4 +1,4 @@
-"""Puts the journey of a recording below its website in a discovered profile."""
+"""Merges the journey of a recording into the matching website of a discovered profile."""
 
 from __future__ import annotations
 
@@ -17,42 +17,56 @@ from holdfast.profiles.stores import DATABASE, StoreSection
 
 @dataclass(frozen=True, slots=True)
 class Joined:
+    """A discovered profile with the recorded actions merged in."""
+
     profile: str
-    url: str  # of the discovered website: the recording may be of another installation
-    feature: str  # empty: the recording has no journey, or "the leading database" would not name one that can crash
+    url: str  # of the discovered website: the recording may come from another installation
+    feature: str  # a sample feature file; empty without a journey, or without one database whose primary can crash
 
 
 def joined(discovered: str, recorded: Website) -> Joined | None:
-    """None unless one website has the recorded host, or is the only one."""
+    """Insert the recorded actions into the YAML text of a discovered profile.
+
+    They go under the website with the recorded host, or else under the only website. Return None if that is ambiguous.
+    """
     profile = yaml.safe_load(discovered) or {}
     sites = profile.get("web", {})
-    named = [name for name, site in sites.items() if urlsplit(site["url"]).hostname == urlsplit(recorded.url).hostname]
-    if len(fitting := named or list(sites)) != 1:
+    same_host = [
+        name for name, site in sites.items() if urlsplit(site["url"]).hostname == urlsplit(recorded.url).hostname
+    ]
+    candidates = same_host or list(sites)
+    if len(candidates) != 1:
         return None
-    (name,) = fitting
-    entry = _below(_below(yaml.compose(discovered), "web"), name)
-    lines, first = discovered.splitlines(), entry.start_mark.line
+    (name,) = candidates
+    entry = _yaml_child(_yaml_child(yaml.compose(discovered), "web"), name)
+    lines = discovered.splitlines()
+    start = entry.start_mark.line
     if entry.flow_style:  # `name: {...}` on one line
-        key = lines[first][: entry.start_mark.column].rstrip()
-        own = yaml.safe_dump(sites[name], sort_keys=False).splitlines()
-        lines[first : first + 1] = [key, *(f"    {line}" for line in own)]
-        after = first + 1 + len(own)
+        key = lines[start][: entry.start_mark.column].rstrip()
+        block = yaml.safe_dump(sites[name], sort_keys=False).splitlines()
+        lines[start : start + 1] = [key, *(f"    {line}" for line in block)]
+        end = start + 1 + len(block)
     else:
-        after = entry.end_mark.line
-    lines[after:after] = actions_of(recorded)
-    sections = [(KINDS[key].section, profile[key]) for key in KINDS if profile.get(key)]
-    databases = [(kind, one) for kind, entries in sections if kind.noun == DATABASE for one in entries.values()]
-    has_scenario = recorded.scenario and len(databases) == 1 and _has_a_leading_pod(*databases[0])
+        end = entry.end_mark.line
+    lines[end:end] = actions_of(recorded)
+
+    databases = []
+    for kind in KINDS:
+        if profile.get(kind) and KINDS[kind].section.noun == DATABASE:
+            databases += [(KINDS[kind].section, database) for database in profile[kind].values()]
+    has_scenario = recorded.scenario and len(databases) == 1 and _has_primary_pod(*databases[0])
     feature = "\n".join([*recorded.scenario, ""]) if has_scenario else ""
     return Joined("\n".join([*lines, *left_out_of(recorded), ""]), sites[name]["url"], feature)
 
 
-def _has_a_leading_pod(section: type[StoreSection], entry: dict[str, Any]) -> bool:
-    with contextlib.suppress(ValidationError):  # a password is still to be filled in, say
+def _has_primary_pod(section: type[StoreSection], entry: dict[str, Any]) -> bool:
+    """Return whether a database in the profile has a primary that runs inside the cluster."""
+    with contextlib.suppress(ValidationError):  # for example, the user has yet to fill in a password
         if not section.model_validate(entry).has_leader:
             return False
     return "external" not in entry
 
 
-def _below(node: Any, key: str) -> Any:
+def _yaml_child(node: Any, key: str) -> Any:
+    """Return the node under `key` in a YAML mapping node."""
     return next(value for name, value in node.value if name.value == key)

@@ -1,9 +1,10 @@
-"""What a customer does with an operation, in the third person: "Create order" becomes "creates an order"."""
+"""Names actions in the third person: the operation "Create order" becomes "creates an order"."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import takewhile
 from typing import Protocol
 
 _VERBS = frozenset(
@@ -16,14 +17,17 @@ _VERBS = frozenset(
     send set show sign star start stop store submit subscribe sync test transfer trigger unblock unfollow unlink
     unlock unpin unstar unsubscribe update upload upsert validate verify view watch write""".split()  # noqa: SIM905
 )
-_OF_METHOD = {"get": "get", "post": "create", "put": "replace", "patch": "update", "delete": "delete"}
-_INSTEAD = {"return": "get", "destroy": "delete"}  # what the server does, or nobody says
-_NO_NOUN = frozenset(
+_VERB_BY_METHOD = {"get": "get", "post": "create", "put": "replace", "patch": "update", "delete": "delete"}
+_VERB_REPLACEMENTS = {
+    "return": "get",
+    "destroy": "delete",
+}  # verbs that describe the server, or that no customer would use
+_STOP_WORDS = frozenset(
     """a an the all any one my your me new data information about as at by for from in into of on out to up with if
     whether and or""".split()  # noqa: SIM905
 )
-_MOST_WORDS = 10
-_MOST_LETTERS = 80
+_MAX_WORDS = 10
+_MAX_LENGTH = 80
 
 
 class Nameable(Protocol):
@@ -40,79 +44,104 @@ class Nameable(Protocol):
 
 
 def words(name: str) -> list[str]:
-    """Of an identifier in any style."""
+    """Split an identifier in any style, such as camelCase or snake_case, into lowercase words."""
     return re.findall(r"[^\W_]+", re.sub(r"(?<=[a-z0-9])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z]{2})", " ", name).lower())
 
 
 def identifier(name: str) -> str:
+    """Convert a name to a short ASCII snake_case identifier that starts with a letter."""
     plain = re.sub(r"\W", "", "_".join(words(name)), flags=re.ASCII)[:40]
     return plain if re.match("[a-z]", plain) else f"item{plain}"
 
 
-def unused(wanted: Iterable[str], taken: Sequence[str]) -> str:
-    """The first that is free, else the first with a number."""
-    first, *others = wanted
+def unused(candidates: Iterable[str], taken: Sequence[str]) -> str:
+    """Return the first candidate name that is not taken. If all are, append a number to the first, as in order_2."""
+    first, *others = candidates
     numbered = (f"{first}_{number}" for number in range(2, len(taken) + 3))
-    return next(one for one in (first, *others, *numbered) if one not in taken)
+    return next(name for name in (first, *others, *numbered) if name not in taken)
 
 
 def singular(noun: str) -> str:
-    for end, instead in ((r"(?<=[^aeiou])(?<!mov)(?<!cook)ies", "y"), (r"(?:(?<=ss|sh|ch|ro)|(?<=x)|(?<=tus))es", "")):
-        if (found := re.sub(f"{end}$", instead, noun)) != noun:
-            return found
+    """Return the singular of an English noun, using simple suffix rules."""
+    for suffix, replacement in (
+        (r"(?<=[^aeiou])(?<!mov)(?<!cook)ies", "y"),
+        (r"(?:(?<=ss|sh|ch|ro)|(?<=x)|(?<=tus))es", ""),
+    ):
+        if (replaced := re.sub(f"{suffix}$", replacement, noun)) != noun:
+            return replaced
     return re.sub(r"(?<=\w[^sui])s$", "", noun)
 
 
 def nouns(operation: Nameable) -> list[str]:
-    """The words of each segment of its path that is no parameter, version or prefix."""
-    plain = (one for one in operation.segments if "{" not in one and not re.fullmatch(r"api|v\d[\w.]*", one))
-    return [" ".join(words(one))[:_MOST_LETTERS].strip() for one in plain if words(one)]
+    """Return the resource names in an operation's path, omitting parameters, versions and the "api" prefix."""
+    resources = (
+        segment for segment in operation.segments if "{" not in segment and not re.fullmatch(r"api|v\d[\w.]*", segment)
+    )
+    return [" ".join(words(segment))[:_MAX_LENGTH].strip() for segment in resources if words(segment)]
 
 
 def names(operation: Nameable) -> Iterator[str]:
-    """Ever more of them, the best first: by its summary, by its id, by its path."""
+    """Yield candidate names for an operation's action, best first: from its summary, id and path, then numbered."""
+    for phrase in _documented_phrases(operation):
+        if 1 < len(phrase) <= _MAX_WORDS and _base_verb(phrase[0]):
+            name = _to_action_name(phrase)
+            if len(name) <= _MAX_LENGTH:
+                yield name
+    *parents, noun = nouns(operation) or ["start page"]
+    is_single = operation.method == "post" or bool(re.search(r"(^|/)\{[^{}/]+\}$", "/".join(operation.segments)))
+    noun_phrase = singular(noun) if is_single else f"the {noun}"
+    name_from_path = _to_action_name([_VERB_BY_METHOD[operation.method], *noun_phrase.split()])
+    yield name_from_path
+    if parents:
+        yield f"{name_from_path} of the {singular(parents[-1])}"
+    for number in range(2, 1_000_000):
+        yield f"{name_from_path} variant {number}"
+
+
+def _documented_phrases(operation: Nameable) -> tuple[list[str], list[str]]:
+    """Return the words of an operation's summary and of its id, each reordered to start with the verb if possible."""
+    resources = {singular(word) for word in " ".join(nouns(operation)).split()}
     first_sentence = re.split(r"[.;:!?,](?:\s|$)|\n|\s-\s", operation.summary.strip())[0]
     summary = re.findall(r"[^\W_]+(?:['-][^\W_]+)*", re.sub(r"\([^()]*\)", "", first_sentence).lower())
-    own = words(operation.id)
-    if own[-1:] == [operation.method] and own[:1] == own[1:2]:  # FastAPI's: function, path and method
-        own = own[1:]
-    subjects = {singular(word) for one in nouns(operation) for word in one.split()}  # "order" is also a verb
-    verbs = [place for place, word in enumerate(own) if _verb(word)]
-    place = min(verbs, key=lambda place: singular(own[place]) in subjects, default=len(own))
-    if len(summary) == 2 and singular(summary[0]) in subjects and _verb(summary[1]):
+    if len(summary) == 2 and singular(summary[0]) in resources and _base_verb(summary[1]):
         summary.reverse()
-    # repoListTags is about tags; in orders_list the subject comes first.
-    said = [summary, [*own[place : place + 1], *(own[place + 1 :] or own[:place])]]
-    found = [_sentence(one) for one in said if one[1:] and _verb(one[0]) and len(one) <= _MOST_WORDS]
-    yield from (one for one in found if len(one) <= _MOST_LETTERS)
-    *above, noun = nouns(operation) or ["start page"]
-    single = operation.method == "post" or bool(re.search(r"(^|/)\{[^{}/]+\}$", "/".join(operation.segments)))
-    usual = _sentence([_OF_METHOD[operation.method], *(singular(noun) if single else f"the {noun}").split()])
-    yield usual
-    if above:
-        yield f"{usual} of the {singular(above[-1])}"
-    for number in range(2, 1_000_000):
-        yield f"{usual} variant {number}"
+
+    id_words = words(operation.id)
+    if id_words[-1:] == [operation.method] and id_words[:1] == id_words[1:2]:  # FastAPI joins function, path and method
+        id_words = id_words[1:]
+    verb_indexes = [index for index, word in enumerate(id_words) if _base_verb(word)]
+    if not verb_indexes:
+        return summary, id_words
+    # Prefer a verb that is not also the name of a resource, as "order" can be.
+    verb_index = min(verb_indexes, key=lambda index: singular(id_words[index]) in resources)
+    # The object follows the verb in repoListTags, but precedes it in orders_list.
+    object_words = id_words[verb_index + 1 :] or id_words[:verb_index]
+    return summary, [id_words[verb_index], *object_words]
 
 
-def _verb(word: str) -> str:
-    """Its plain form; empty if it is none that is known."""
+def _base_verb(word: str) -> str:
+    """Return the base form of a verb, such as "create" for "creates", or "" if the word is not a known verb."""
     forms = (word, word.removesuffix("s"), word.removesuffix("es"), re.sub("ies$", "y", word))
-    return next((_INSTEAD.get(one, one) for one in forms if one in _VERBS or one in _INSTEAD), "")
+    return next(
+        (_VERB_REPLACEMENTS.get(form, form) for form in forms if form in _VERBS or form in _VERB_REPLACEMENTS), ""
+    )
 
 
 def _third_person(verb: str) -> str:
+    """Conjugate a verb in the third person singular: "search" becomes "searches"."""
     return f"{verb}es" if re.search("(s|sh|ch|x)$", verb) else re.sub("(?<=[^aeiou])y$", "ie", verb) + "s"
 
 
-def _sentence(said: list[str]) -> str:
-    verb, *rest = said
-    start = [_third_person(_verb(verb))]
-    if rest[2:] and rest[0] in ("or", "and") and _verb(rest[1]):
-        start, rest = [*start, rest[0], _third_person(_verb(rest[1]))], rest[2:]
-    thing = rest[: next((place for place, word in enumerate(rest) if word in _NO_NOUN), len(rest))]
-    if rest[len(thing) :][:1] in (["data"], ["information"]):
-        thing = []
-    if thing and singular(thing[-1]) == thing[-1] and not any("'" in word for word in thing):
-        start.append("an" if re.match("[aeio]|u(?!s[ae]|ni|rl)", thing[0]) else "a")
+def _to_action_name(phrase: list[str]) -> str:
+    """Conjugate a phrase's verb, and add an article if needed: ["create", "order"] becomes "creates an order"."""
+    verb, *rest = phrase
+    start = [_third_person(_base_verb(verb))]
+    if rest[2:] and rest[0] in ("or", "and") and _base_verb(rest[1]):
+        start, rest = [*start, rest[0], _third_person(_base_verb(rest[1]))], rest[2:]
+    noun_words = list(takewhile(lambda word: word not in _STOP_WORDS, rest))
+    following = rest[len(noun_words) :]
+    is_uncountable = following[:1] in (["data"], ["information"])
+    is_possessive = any("'" in word for word in noun_words)
+    if noun_words and singular(noun_words[-1]) == noun_words[-1] and not (is_uncountable or is_possessive):
+        start.append("an" if re.match("[aeio]|u(?!s[ae]|ni|rl)", noun_words[0]) else "a")
     return " ".join([*start, *rest])

@@ -1,4 +1,4 @@
-"""Writes drafted actions as a profile, and says what is left to do."""
+"""Renders drafted actions as a YAML profile, with messages on what the user still has to do."""
 
 from __future__ import annotations
 
@@ -17,132 +17,152 @@ from holdfast.journeys.drafting.draft import Draft, Object, refusal
 from holdfast.profiles import InvalidProfile, load_profile
 from holdfast.profiles.actions import placeholders
 
-_BARE = re.compile(r"[A-Za-z_/$][\w/$.'-]*( [\w/$.'-]+)*", re.ASCII)
-_BARE_IN_A_BLOCK = re.compile(r"[A-Za-z_/][\w/.'{}-]*( [\w/.'{}-]+)*", re.ASCII)
-_NO_TEXT = ("true", "false", "null", "yes", "no", "on", "off")
-_LOCAL = re.compile(r"://(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\])(:|$)")
+_UNQUOTED_IN_FLOW = re.compile(r"[A-Za-z_/$][\w/$.'-]*( [\w/$.'-]+)*", re.ASCII)
+_UNQUOTED_IN_BLOCK = re.compile(r"[A-Za-z_/][\w/.'{}-]*( [\w/.'{}-]+)*", re.ASCII)
+_YAML_KEYWORDS = ("true", "false", "null", "yes", "no", "on", "off")
+_LOOPBACK_URL = re.compile(r"://(localhost|127\.[\d.]+|0\.0\.0\.0|\[::1\])(:|$)")
 _WIDTH = 120
 
 
 @dataclass(frozen=True, slots=True)
 class Drafted:
+    """The YAML text of a drafted profile, and the messages to print with it."""
+
     profile: str
-    lines: list[str]  # what its reader should know
+    lines: list[str]
     site: Website
-    unjoined: Sequence[str] = ()  # more lines, unless its actions go into a discovered profile
+    unjoined: Sequence[str] = ()  # further messages, unless the actions are merged into a discovered profile
 
 
 @dataclass(frozen=True, slots=True)
 class Source:
+    """The input file of a draft, and how messages describe it."""
+
     file: str
     kind: str  # as in "Drafted from ..."
-    remedy: str  # for a draft that is no valid profile
+    remedy: str  # the advice to give if the draft is not a valid profile
 
 
 @dataclass(frozen=True, slots=True)
 class Website:
+    """Everything that was drafted for one website."""
+
     name: str
     url: str
     about_url: str
-    page: str  # empty: none is known
+    page: str  # a path that needs no sign-in, or "" if none is known
     actions: Mapping[str, Draft]
     journey: Object
     left_out: Sequence[str]
-    scenario: Sequence[str] = ()  # the lines of one for the journey; without them the journey is only proposed
+    scenario: Sequence[str] = ()  # the lines of a sample feature; without them, the journey is commented out
 
 
 def is_reachable(origin: str) -> bool:
-    """Whether a pod could mean the same server by it."""
-    return not _LOCAL.search(origin)
+    """Return whether a pod could reach this origin, which is assumed unless it is localhost or a loopback address."""
+    return not _LOOPBACK_URL.search(origin)
 
 
-def written(site: Website, source: Source, lines: Sequence[str]) -> Drafted:
-    """Raises Refusal unless the draft is a valid profile."""
-    profile = "\n".join([*_profile(site, source), ""])
-    _demand_loadable(profile, source)
-    actions = [one.action for one in site.actions.values()]
-    writes = sum("confirmed_by" in one for one in actions)
-    told = [
+def written(site: Website, source: Source, messages: Sequence[str]) -> Drafted:
+    """Render a drafted website as a profile, and add a summary to the messages. Raises Refusal if it is invalid."""
+    profile = "\n".join([*_render_profile(site, source), ""])
+    _require_valid_profile(profile, source)
+    actions = [draft.action for draft in site.actions.values()]
+    writes = sum("confirmed_by" in action for action in actions)
+    summary = [
         f"Actions drafted: {len(actions)}; writes that are read back: {writes}. Delete those that you do not need.",
-        *lines,
+        *messages,
     ]
-    if variables := sorted({name[4:] for name in placeholders(actions) if name.startswith("env:")}):
-        told.append(f"Set {', '.join(variables)}, or write {{secret:<secret>/<key>}} in the place of each {{env:...}}.")
-    return Drafted(profile, told, site)
+    if variables := sorted({name.removeprefix("env:") for name in placeholders(actions) if name.startswith("env:")}):
+        summary.append(f"Set {', '.join(variables)}, or replace each {{env:...}} with {{secret:<secret>/<key>}}.")
+    return Drafted(profile, summary, site)
 
 
-def _profile(site: Website, source: Source) -> Iterator[str]:
-    yield f"# Drafted from {source.kind}, and not yet tried. `holdfast steps action` lists the sentences."
+def _render_profile(site: Website, source: Source) -> Iterator[str]:
+    """Yield the YAML lines of a complete profile for the drafted website."""
+    yield f"# Drafted from {source.kind}, and not yet tested. `holdfast steps action` lists the available steps."
     yield "promises: []   # [web] runs the shipped promises; `holdfast discover` finds the workloads that they need"
-    yield "cluster: {namespace: my-namespace}   # put in yours"
-    yield f"web:\n  {_flow(site.name)}:"
-    yield f"    url: {_flow(site.url)}   # {site.about_url}"
-    yield f"    page: {_value(site.page or '/')}" + ("" if site.page else "   # put in one that needs no sign-in")
+    yield "cluster: {namespace: my-namespace}   # replace with yours"
+    yield f"web:\n  {_render_flow_value(site.name)}:"
+    yield f"    url: {_render_flow_value(site.url)}   # {site.about_url}"
+    page_comment = "" if site.page else "   # replace with a page that needs no sign-in"
+    yield f"    page: {_render_block_value(site.page or '/')}{page_comment}"
     yield from actions_of(site)
-    yield from _comment("For a file in features/", site.scenario)
+    yield from _render_comment("For a file in features/", site.scenario)
     yield from left_out_of(site)
 
 
 def actions_of(site: Website) -> Iterator[str]:
-    """The lines of `journey` and `actions`, indented to stand below a website."""
+    """Yield the YAML lines of `journey` and `actions`, indented to go under a website in a profile."""
     if site.journey:
-        start = "" if site.scenario else "# "
-        yield f"    {start}journey: {_flow(site.journey)}   # the traffic of the shipped promises"
+        comment_prefix = "" if site.scenario else "# "
+        yield f"    {comment_prefix}journey: {_render_flow_value(site.journey)}   # the traffic of the shipped promises"
     yield "    actions:"
     for name, draft in site.actions.items():
-        yield f"      {_value(name)}:"
+        yield f"      {_render_block_value(name)}:"
         yield from (f"        # {one_line(note)}" for note in draft.notes)
         for key, value in draft.action.items():
-            yield from _entry(key, value, " " * 8)
+            yield from _render_entry(key, value, " " * 8)
 
 
 def left_out_of(site: Website) -> list[str]:
-    return _comment("Left out", site.left_out)
+    """Return YAML comment lines that list the requests for which no action was drafted."""
+    return _render_comment("Left out", site.left_out)
 
 
-def _comment(heading: str, lines: Sequence[str]) -> list[str]:
-    return [f"# {heading}:", *(f"#   {one_line(one)}" for one in lines)] if lines else []
+def _render_comment(heading: str, lines: Sequence[str]) -> list[str]:
+    """Return the lines as a YAML comment under a heading, or [] if there are none."""
+    return [f"# {heading}:", *(f"#   {one_line(line)}" for line in lines)] if lines else []
 
 
-def _entry(key: str, value: Any, indent: str) -> Iterator[str]:
-    whole = f"{indent}{_flow(key)}: {_value(value)}"
-    if len(whole) <= _WIDTH or not (isinstance(value, dict) and value):
-        yield whole
+def _render_entry(key: str, value: Any, indent: str) -> Iterator[str]:
+    """Yield a YAML key and its value on one line, or as a nested block if it is a mapping that is too long
+    for that.
+    """
+    line = f"{indent}{_render_flow_value(key)}: {_render_block_value(value)}"
+    if len(line) <= _WIDTH or not (isinstance(value, dict) and value):
+        yield line
         return
-    yield f"{indent}{_flow(key)}:"
-    for inner, one in value.items():
-        yield from _entry(inner, one, f"{indent}  ")
+    yield f"{indent}{_render_flow_value(key)}:"
+    for child_key, child in value.items():
+        yield from _render_entry(child_key, child, f"{indent}  ")
 
 
-def _value(value: Any) -> str:
-    """Outside of brackets, a path or a sentence needs no quotes for its placeholders."""
-    bare = isinstance(value, str) and _BARE_IN_A_BLOCK.fullmatch(value) and value.lower() not in _NO_TEXT
-    return value if bare else _flow(value)
+def _render_block_value(value: Any) -> str:
+    """Format a value for YAML's block style, in which a path or name with {placeholders} needs no quotes."""
+    bare = isinstance(value, str) and _UNQUOTED_IN_BLOCK.fullmatch(value) and value.lower() not in _YAML_KEYWORDS
+    return value if bare else _render_flow_value(value)
 
 
-def _flow(value: Any) -> str:
+def _render_flow_value(value: Any) -> str:
+    """Format a value on one line in YAML's flow style, quoting strings only where needed."""
     if isinstance(value, dict):
-        return "{" + ", ".join(f"{_flow(key)}: {_flow(one)}" for key, one in value.items()) + "}"
+        return (
+            "{"
+            + ", ".join(f"{_render_flow_value(key)}: {_render_flow_value(item)}" for key, item in value.items())
+            + "}"
+        )
     if isinstance(value, list):
-        return f"[{', '.join(map(_flow, value))}]"
-    if isinstance(value, str) and _BARE.fullmatch(value) and value.lower() not in _NO_TEXT:
+        return f"[{', '.join(map(_render_flow_value, value))}]"
+    if isinstance(value, str) and _UNQUOTED_IN_FLOW.fullmatch(value) and value.lower() not in _YAML_KEYWORDS:
         return value
     if isinstance(value, Decimal):  # with all its digits
-        return str(value) if re.fullmatch(r"-?\d+\.\d+", str(value)) else _flow(float(value))
+        return str(value) if re.fullmatch(r"-?\d+\.\d+", str(value)) else _render_flow_value(float(value))
     style = '"' if isinstance(value, str) else None
     return yaml.safe_dump(value, default_style=style, allow_unicode=True, width=sys.maxsize).partition("\n")[0]
 
 
-def one_line(words: str) -> str:
-    """Whatever the source has in it, it stays one line of a comment."""
-    return "".join(one if one.isprintable() else " " for one in words[:300])
+def one_line(text: str) -> str:
+    """Make untrusted text safe for a one-line comment: cut it to 300 characters, and blank out unprintable ones."""
+    return "".join(character if character.isprintable() else " " for character in text[:300])
 
 
-def _demand_loadable(profile: str, source: Source) -> None:
+def _require_valid_profile(profile: str, source: Source) -> None:
+    """Raise Refusal if the drafted YAML does not load as a profile."""
     with TemporaryDirectory() as folder:
-        (trial := Path(folder) / "draft.yaml").write_text(profile, encoding="utf-8")
+        file = Path(folder) / "draft.yaml"
+        file.write_text(profile, encoding="utf-8")
         try:
-            load_profile(str(trial))
+            load_profile(str(file))
         except InvalidProfile as error:
             mistakes = " ".join(error.mistakes.split()).rstrip(".")
             raise refusal(source.file, f"the draft has {mistakes}", source.remedy) from error

@@ -1,4 +1,4 @@
-"""One action for each operation of a document."""
+"""Drafts one action for each operation of an OpenAPI document."""
 
 from __future__ import annotations
 
@@ -16,168 +16,210 @@ from holdfast.journeys.drafting.openapi.sign_in import SignIn, is_plain
 from holdfast.profiles.actions import placeholders
 from holdfast.profiles.sentences import BUILT_IN
 
-_SET_BY_US = ("accept", "content-type", "authorization")  # OpenAPI says to ignore parameters of these names
+_IGNORED_HEADERS = ("accept", "content-type", "authorization")  # OpenAPI says to ignore parameters of these names
 
 
 class Drafts:
-    """The actions of a document, and the operations that got none."""
+    """The actions drafted from an OpenAPI document, and the operations that were skipped."""
 
     def __init__(self, document: Document) -> None:
         self._document = document
         self.left_out: list[str] = []
         self._operations = list(operations(document, self.left_out))
         self._sign_in = SignIn(document, self._operations)
-        self._kinds = records.kinds(document, self._operations)
-        self.page = self._page()
+        self._record_kinds = records.kinds(document, self._operations)
+        self.page = self._find_public_page()
         self.actions: dict[str, Draft] = {}
-        self._of: dict[ApiOperation, Draft] = {}
+        self._draft_by_operation: dict[ApiOperation, Draft] = {}
         logins = self._add_sign_ins()
-        self._add_all([one for one in self._operations if one not in logins])
-        for kind in self._kinds.values():
-            self._pair(kind)
+        self._add_operations([operation for operation in self._operations if operation not in logins])
+        for kind in self._record_kinds.values():
+            self._link_read_and_delete(kind)
 
-    def _page(self) -> str:
-        """One that anybody may ask for; empty if there is none."""
-        public = [one for one in self._operations if is_plain(one) and not any(one.security) and "//" not in one.base]
-        best = min(public, key=lambda one: not re.search("health|ping|status|heartbeat|^/$", one.path), default=None)
+    def _find_public_page(self) -> str:
+        """Return a path that needs no authentication or parameters, preferably a health check, or "" if
+        there is none.
+        """
+        public = [
+            operation
+            for operation in self._operations
+            if is_plain(operation) and not any(operation.security) and "//" not in operation.base
+        ]
+        best = min(
+            public,
+            key=lambda operation: not re.search("health|ping|status|heartbeat|^/$", operation.path),
+            default=None,
+        )
         return best.base + escaped(best.path) if best else ""
 
     def _add_sign_ins(self) -> list[ApiOperation | None]:
+        """Draft the sign-in actions. Return the login operation that each one uses, or None if it uses none."""
         logins = []
         for name, action, login in self._sign_in.actions(self.page or "/"):
             try:
                 demand_valid(action)
-            except Unusable as why:
-                self.left_out.append(f"{name}: {why}")
+            except Unusable as error:
+                self.left_out.append(f"{name}: {error}")
             else:
                 self.actions.setdefault(name, Draft(action, name=name))
                 logins.append(login)
         return logins
 
-    def _add_all(self, wanted: list[ApiOperation]) -> None:
-        """Creations first: an action can use only what another one keeps."""
-        creations = {kind.created_by: shape for shape, kind in self._kinds.items()}
-        for one in sorted(wanted, key=lambda one: (one not in creations, len(one.shape))):
+    def _add_operations(self, api_operations: list[ApiOperation]) -> None:
+        """Draft and name an action for each operation. Those that create records go first, as others use their keys."""
+        creations = {kind.created_by for kind in self._record_kinds.values()}
+        for operation in sorted(
+            api_operations, key=lambda operation: (operation not in creations, len(operation.shape))
+        ):
             try:
-                self._of[one] = self._draft(one)
-            except Unusable as why:
-                self.left_out.append(f"{one}: {why}")
+                self._draft_by_operation[operation] = self._draft_operation(operation)
+            except Unusable as error:
+                self.left_out.append(f"{operation}: {error}")
         taken = set(self.actions)
-        for one in (one for one in wanted if one in self._of):
-            draft = self._of[one]
-            plain = next(name for name in wording.names(one) if name not in taken)
-            taken.add(plain)
-            given = " and ".join(f"{name.replace('_', ' ').strip()} {{{name}}}" for name in draft.asked)
-            draft.name = f"{plain} for {given}" if given else plain
+        for operation in api_operations:
+            if operation not in self._draft_by_operation:
+                continue
+            draft = self._draft_by_operation[operation]
+            base_name = next(name for name in wording.names(operation) if name not in taken)
+            taken.add(base_name)
+            parameters = " and ".join(f"{name.replace('_', ' ').strip()} {{{name}}}" for name in draft.asked)
+            draft.name = f"{base_name} for {parameters}" if parameters else base_name
             self.actions[draft.name] = draft
 
-    def _draft(self, operation: ApiOperation) -> Draft:
+    def _draft_operation(self, operation: ApiOperation) -> Draft:
+        """Convert one API operation to an action with example values. Raises Unusable if that is not possible."""
         draft, examples = Draft({}), Examples(self._document)
         action = draft.action
-        action[operation.method] = operation.base + self._path(operation, draft)
-        query, headers = (self._needed(operation, place, draft, examples) for place in ("query", "header"))
-        if cookies := self._needed(operation, "cookie", draft, examples):
+        action[operation.method] = operation.base + self._path_template(operation, draft)
+        query = self._required_parameters(operation, "query", draft, examples)
+        headers = self._required_parameters(operation, "header", draft, examples)
+        if cookies := self._required_parameters(operation, "cookie", draft, examples):
             headers["Cookie"] = "; ".join(f"{name}={value}" for name, value in cookies.items())
         if operation.media not in ("", JSON, FORM, TEXT):
             headers["Content-Type"] = literal(operation.media)
         query |= self._sign_in.query(operation)
-        action |= {key: one for key, one in (("query", query), ("headers", headers)) if one}
-        kind = self._kinds.get((*operation.shape, "{}")) if operation.method == "post" else None
+        action |= {key: fields for key, fields in (("query", query), ("headers", headers)) if fields}
+        kind = self._record_kinds.get((*operation.shape, "{}")) if operation.method == "post" else None
         if operation.media:
             body = examples.made(operation.body)
             if operation.method == "post":
                 body = examples.marked(body, operation.body.get("schema"), kind.field if kind else "")
-            action |= _sent(operation.media, body)
-        statuses = [int(one) for one in operation.responses if re.fullmatch("[23][0-9][0-9]", one) and one != "304"]
+            action |= _body_fields(operation.media, body)
+        statuses = [
+            int(status) for status in operation.responses if re.fullmatch("[23][0-9][0-9]", status) and status != "304"
+        ]
         if statuses and min(statuses) >= 300:
             action["expect"] = {"status": statuses}
         if kind and kind.keep:
             action["keep"] = {kind.value: kind.keep}
-            draft.notes += ["check `keep`: the document does not say where the answer has the id"] * kind.guessed
-        if guessed := [one for one in dict.fromkeys(examples.guessed) if one]:
-            draft.notes.append(f"put in a real value for {', '.join(guessed)}")
+            if kind.guessed:
+                draft.notes.append("check `keep`: the document does not say where the id is in the response")
+        if guessed := [name for name in dict.fromkeys(examples.guessed) if name]:
+            draft.notes.append(f"set a real value for {', '.join(guessed)}")
         demand_valid(action)
         return draft
 
-    def _path(self, operation: ApiOperation, draft: Draft) -> str:
-        """A parameter is the value that the creation of its item has kept, or else a part of the sentence."""
-        path, place = [], 0
-        for segment in operation.path.split("/"):
-            place += bool(segment)
-            kind = self._kinds.get(operation.shape[:place]) if segment else None
-            # {id} changes with the next creation, so it cannot name the parent of one.
-            if kind and kind.created_by in self._of and (kind.keep or place == len(operation.shape)):
-                path.append(f"{{{kind.value}}}")
-                continue
-            noun = wording.singular(operation.shape[place - 2]) if place > 1 else ""
-            pieces = enumerate(PARAMETER.split(segment))
-            path.append("".join(self._asked(one, noun, draft) if odd % 2 else escaped(one) for odd, one in pieces))
-        return "/".join(path)
+    def _path_template(self, operation: ApiOperation, draft: Draft) -> str:
+        """Return the operation's path with a placeholder for each parameter.
 
-    def _asked(self, parameter: str, noun: str, draft: Draft) -> str:
-        taken = [*BUILT_IN, "token", *(kind.value for kind in self._kinds.values()), *draft.asked]
-        wanted = (parameter, f"{noun} {parameter}", f"given {parameter}")
-        draft.asked.append(wording.unused(map(wording.identifier, wanted), taken))
+        A parameter gets the key of a record that another action creates, or else a value from the step's text.
+        """
+        segments = []
+        depth = 0
+        for segment in operation.path.split("/"):
+            kind = None
+            if segment:
+                depth += 1
+                kind = self._record_kinds.get(operation.shape[:depth])
+            # {id} changes with each new record, so it cannot identify the parent of a new record.
+            if kind and kind.created_by in self._draft_by_operation and (kind.keep or depth == len(operation.shape)):
+                segments.append(f"{{{kind.value}}}")
+                continue
+            noun = wording.singular(operation.shape[depth - 2]) if depth > 1 else ""
+            template = ""
+            for index, piece in enumerate(PARAMETER.split(segment)):
+                is_parameter = index % 2 == 1
+                template += self._add_step_parameter(piece, noun, draft) if is_parameter else escaped(piece)
+            segments.append(template)
+        return "/".join(segments)
+
+    def _add_step_parameter(self, parameter: str, noun: str, draft: Draft) -> str:
+        """Make an API parameter a value that the step's text must supply, and return its unique placeholder."""
+        taken = [*BUILT_IN, "token", *(kind.value for kind in self._record_kinds.values()), *draft.asked]
+        candidates = (parameter, f"{noun} {parameter}", f"given {parameter}")
+        draft.asked.append(wording.unused(map(wording.identifier, candidates), taken))
         return f"{{{draft.asked[-1]}}}"
 
-    def _needed(self, operation: ApiOperation, place: str, draft: Draft, examples: Examples) -> Object:
-        """The required parameters of that place: with their example, or as a part of the sentence."""
-        found: Object = {}
-        for one in operation.parameters:
-            ignored = place == "header" and one["name"].lower() in _SET_BY_US
-            if one["in"] != place or one.get("required") is not True or ignored:
+    def _required_parameters(self, operation: ApiOperation, location: str, draft: Draft, examples: Examples) -> Object:
+        """Return the required query, header or cookie parameters, each with its example value or else a placeholder."""
+        values: Object = {}
+        for parameter in operation.parameters:
+            ignored = location == "header" and parameter["name"].lower() in _IGNORED_HEADERS
+            if parameter["in"] != location or parameter.get("required") is not True or ignored:
                 continue
-            given = examples.given(one)
-            value = _field(self._asked(one["name"], "", draft) if given is None else given)
-            joined = isinstance(value, list) and (place != "query" or not _repeats(one))
-            found[literal(one["name"])] = ",".join(map(str, value)) if joined else value
-        return found
+            example = examples.given(parameter)
+            value = _to_field_value(
+                self._add_step_parameter(parameter["name"], "", draft) if example is None else example
+            )
+            if isinstance(value, list) and (location != "query" or not _is_exploded(parameter)):
+                value = ",".join(map(str, value))
+            values[literal(parameter["name"])] = value
+        return values
 
-    def _pair(self, kind: records.RecordKind) -> None:
-        if not (created := self._of.get(kind.created_by)):
+    def _link_read_and_delete(self, kind: records.RecordKind) -> None:
+        """Set `confirmed_by` and `undone_by` on the action that creates this kind of record, where that is safe."""
+        if not (created := self._draft_by_operation.get(kind.created_by)):
             return
         body = mapping(created.action.get("json", created.action.get("form")))
         if kind.field in body and not {"id", "uuid"} & set(placeholders(body[kind.field])):
-            created.notes.append(f"no confirmed_by or undone_by: its fixed {kind.field} may be that of a real record")
+            created.notes.append(f"no confirmed_by or undone_by: its fixed {kind.field} could match a real record")
             return
         for key, method in (("confirmed_by", "get"), ("undone_by", "delete")):
-            other = self._of.get(kind.items[method]) if method in kind.items else None
+            other = self._draft_by_operation.get(kind.items[method]) if method in kind.items else None
             if other and set(other.asked) <= set(created.asked) and (kind.keep or body.get(kind.field) == ID):
                 created.action[key] = other.name
         if "undone_by" not in created.action:
             created.notes.append("nothing removes what this creates")
 
     def journey(self) -> Object:
-        """A write that needs nothing but a sign-in, and is best removed again; empty if there is none."""
-        kept = {kind.value for kind in self._kinds.values()} - {"id"}
-        writes = [one for one in self.actions.values() if "confirmed_by" in one.action and not one.asked]
-        alone = [one for one in writes if kept.isdisjoint(placeholders(one.action["post"]))]
+        """Return the profile's `journey`, built on the safest write that can be read back and needs only a sign-in.
 
-        def risk(one: Draft) -> tuple[bool, ...]:
-            """It is sent ten times a second."""
-            lasting = RISKY.search(one.action["post"])
-            return bool(lasting), "undone_by" not in one.action, "id" not in placeholders(one.action)
+        Return {} if there is no such write.
+        """
+        record_keys = {kind.value for kind in self._record_kinds.values()} - {"id"}
+        writes = [draft for draft in self.actions.values() if "confirmed_by" in draft.action and not draft.asked]
+        standalone = [draft for draft in writes if record_keys.isdisjoint(placeholders(draft.action["post"]))]
 
-        best = min(alone, key=risk, default=None)
-        first = {"first": "signs in"} if "signs in" in self.actions else {}
-        return first | {"again": best.name} if best else {}
+        def risk(draft: Draft) -> tuple[bool, ...]:
+            """Return a sort key that is lowest for the action that is safest to send ten times a second."""
+            is_sensitive = bool(RISKY.search(draft.action["post"]))
+            return is_sensitive, "undone_by" not in draft.action, "id" not in placeholders(draft.action)
 
-
-def _repeats(parameter: Object) -> bool:
-    """Whether a list in a query is name=a&name=b. Swagger 2, whose parameters have a type, has commas by default."""
-    return (
-        parameter.get("collectionFormat") == "multi" if "type" in parameter else parameter.get("explode") is not False
-    )
+        if not standalone:
+            return {}
+        setup = {"first": "signs in"} if "signs in" in self.actions else {}
+        return setup | {"again": min(standalone, key=risk).name}
 
 
-def _field(value: Any, inside: bool = False) -> Any:
-    """As a form, a query or a header takes it."""
-    if isinstance(value, list) and not inside:
-        return [_field(one, inside=True) for one in value]
+def _is_exploded(parameter: Object) -> bool:
+    """Return whether a list parameter is sent as name=a&name=b rather than name=a,b."""
+    if "type" in parameter:  # Swagger 2, which uses commas by default
+        return parameter.get("collectionFormat") == "multi"
+    return parameter.get("explode") is not False
+
+
+def _to_field_value(value: Any, as_scalar: bool = False) -> Any:
+    """Convert a value for use in a form, query or header: anything but a string or number is encoded as JSON.
+
+    A list is converted item by item, unless `as_scalar` is set.
+    """
+    if isinstance(value, list) and not as_scalar:
+        return [_to_field_value(item, as_scalar=True) for item in value]
     return value if type(value) in (str, int, float) else json.dumps(value)
 
 
-def _sent(media: str, body: Any) -> Object:
-    if media == FORM:
-        return {"form": {name: _field(one) for name, one in mapping(body).items() if one is not None}}
-    return {"text": _field(body, inside=True)} if media == TEXT else {"json": body}
+def _body_fields(media_type: str, body: Any) -> Object:
+    """Return the `form`, `text` or `json` entry with which an action sends a body of this media type."""
+    if media_type == FORM:
+        return {"form": {name: _to_field_value(value) for name, value in mapping(body).items() if value is not None}}
+    return {"text": _to_field_value(body, as_scalar=True)} if media_type == TEXT else {"json": body}

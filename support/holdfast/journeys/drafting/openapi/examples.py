@@ -1,4 +1,4 @@
-"""Values for a request: the document's examples and defaults, else the least that its schema allows."""
+"""Builds example values for a request, from the document's examples and defaults or else from its schema."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from holdfast.journeys.drafting.draft import ID, NAMES, TEXTS, Object, Unusable,
 from holdfast.journeys.drafting.openapi.files import Document
 from holdfast.observer.agent.journeys import exact
 
-_ID_LETTERS = 19
-_MOST_LEVELS = 8
-_MOST_VALUES = 300  # of one request: a schema that branches and refers to itself has no end
-_FORMATS = {
+_ID_LENGTH = 19
+_MAX_DEPTH = 8
+_MAX_VALUES = 300  # per request, because a recursive schema can branch without end
+_EXAMPLE_BY_FORMAT = {
     "uuid": "{uuid}",
     "email": "{id}@example.org",
     "uri": "https://example.org/{id}",
@@ -34,146 +34,205 @@ _FORMATS = {
 }
 
 
-def flat(document: Document, given: Any, merged: list[Any] | None = None) -> Object:
-    """A schema with its `allOf` merged in, and of `oneOf` and `anyOf` the first that is not null. Raises Unusable."""
-    merged = [] if merged is None else merged
-    if any(given is one for one in merged):
+def flat(document: Document, raw_schema: Any, visited: list[Any] | None = None) -> Object:
+    """Return a schema with `$ref` resolved, and with `allOf` and the first non-null `oneOf` or `anyOf` merged in.
+
+    The result always has `type`, `properties` and `required`. Raises Unusable for a broken reference.
+    """
+    if visited is None:
+        visited = []
+    if any(raw_schema is other for other in visited):
         return {}
-    merged.append(given)
-    schema = document.at(given)
-    choices = (one for key in ("oneOf", "anyOf") for one in listed(schema.get(key)))
-    chosen = next(([one] for one in choices if mapping(one).get("type", "") not in ("null", None)), [])
-    found: Object = {"properties": {}, "required": []}
-    parts = [*listed(schema.get("allOf")), *chosen] if len(merged) < _MOST_VALUES else []
-    for part in (*(flat(document, one, merged) for one in parts), schema):
-        properties = found["properties"] | mapping(part.get("properties"))
-        required = [*found["required"], *map(text, listed(part.get("required")))]
-        found |= {**part, "properties": properties, "required": required}
-    kinds = [one for one in listed(found.get("type")) or [found.get("type")] if text(one) not in ("", "null")]
-    guessed = "object" if found["properties"] else "array" if "items" in found else ""
-    return found | {"type": kinds[0] if kinds else guessed}
+    visited.append(raw_schema)
+    schema = document.at(raw_schema)
+    choices = [choice for choice in _alternatives(schema) if mapping(choice).get("type", "") not in ("null", None)]
+    subschemas = [*listed(schema.get("allOf")), *choices[:1]] if len(visited) < _MAX_VALUES else []
+    flattened = [flat(document, subschema, visited) for subschema in subschemas]
+    merged: Object = {"properties": {}, "required": []}
+    for part in (*flattened, schema):
+        properties = merged["properties"] | mapping(part.get("properties"))
+        required = [*merged["required"], *map(text, listed(part.get("required")))]
+        merged |= {**part, "properties": properties, "required": required}
+    return merged | {"type": _infer_type(merged)}
+
+
+def _alternatives(schema: Object) -> list[Any]:
+    """Return the subschemas under `oneOf` and `anyOf`."""
+    return [*listed(schema.get("oneOf")), *listed(schema.get("anyOf"))]
+
+
+def _infer_type(schema: Object) -> str:
+    """Return the schema's first non-null type. If it declares none, guess from its other keys, or return ""."""
+    for declared in listed(schema.get("type")) or [schema.get("type")]:
+        if text(declared) not in ("", "null"):
+            return text(declared)
+    if schema["properties"]:
+        return "object"
+    return "array" if "items" in schema else ""
 
 
 def properties(document: Document, schema: Any) -> dict[str, Object]:
-    """Those that can be understood."""
-    found = {}
+    """Return the flattened schema of each property of an object schema, skipping those with broken references."""
+    schemas = {}
     with suppress(Unusable):
-        for name, one in flat(document, schema)["properties"].items():
+        for name, property_schema in flat(document, schema)["properties"].items():
             with suppress(Unusable):
-                found[name] = flat(document, one)
-    return found
+                schemas[name] = flat(document, property_schema)
+    return schemas
 
 
 def takes_id(schema: Object) -> bool:
-    """Whether a field is a free text with room for {id}."""
-    bound = any(key in schema for key in ("enum", "const", "pattern", "format")) or schema.get("readOnly") is True
-    fits = _number(schema, "minLength", 0) <= _ID_LETTERS <= _number(schema, "maxLength", _ID_LETTERS)
-    return schema["type"] == "string" and fits and not bound
+    """Return whether a field is a writable, free-form string whose length limits allow a generated {id}."""
+    constrained = any(key in schema for key in ("enum", "const", "pattern", "format")) or schema.get("readOnly") is True
+    fits = (
+        _numeric_constraint(schema, "minLength", 0)
+        <= _ID_LENGTH
+        <= _numeric_constraint(schema, "maxLength", _ID_LENGTH)
+    )
+    return schema["type"] == "string" and fits and not constrained
 
 
-def _as_number(given: Any) -> Any:
-    """Some generators write every number as a text."""
-    return json.loads(given) if isinstance(given, str) and exact.NUMBER.fullmatch(given) else given
+def _as_number(value: Any) -> Any:
+    """Convert a numeric string to a number, and return other values unchanged. Some generators quote every number."""
+    return json.loads(value) if isinstance(value, str) and exact.NUMBER.fullmatch(value) else value
 
 
-def _number(schema: Object, key: str, usual: float) -> Any:
-    given = _as_number(schema.get(key))
-    return given if isinstance(given, int | float) and not isinstance(given, bool) and abs(given) < 1e15 else usual
+def _numeric_constraint(schema: Object, key: str, default: float) -> Any:
+    """Return a schema's numeric keyword, such as `minLength`, or `default` if it is missing, invalid or huge."""
+    value = _as_number(schema.get(key))
+    return value if isinstance(value, int | float) and not isinstance(value, bool) and abs(value) < 1e15 else default
 
 
 @dataclass(slots=True)
 class Examples:
-    """The values of one request."""
+    """Generates the example values for one request."""
 
     document: Document
     guessed: list[str] = field(default_factory=list)  # fields whose value is unlikely to be accepted
-    _made: int = 0
+    _generated_count: int = 0
 
-    def given(self, holder: Object) -> Any:
-        """What the document itself offers for a parameter or a body; None if nothing."""
-        schema = flat(self.document, holder.get("schema"))
-        for part in (holder, schema):
-            if (found := next((one for one in self._offered(part) if one is not None), None)) is not None:
-                return literal(_as_number(found) if schema["type"] in ("integer", "number") else found)
+    def given(self, definition: Object) -> Any:
+        """Return the example or default that the document gives for a parameter or body, or None if it has none."""
+        schema = flat(self.document, definition.get("schema"))
+        for source in (definition, schema):
+            for value in self._documented_values(source):
+                if value is not None:
+                    return literal(_as_number(value) if schema["type"] in ("integer", "number") else value)
         return None
 
-    def _offered(self, part: Object) -> Iterator[Any]:
-        yield from (part.get(key) for key in ("const", "example", "x-example"))
-        yield from (self.document.at(one).get("value") for one in mapping(part.get("examples")).values())
-        yield from (*listed(part.get("examples")), part.get("default"), *listed(part.get("enum")))
+    def _documented_values(self, definition: Object) -> Iterator[Any]:
+        """Yield a definition's constant, examples, default and enum values, best first. Missing ones are None."""
+        for key in ("const", "example", "x-example"):
+            yield definition.get(key)
+        for example in mapping(definition.get("examples")).values():
+            yield self.document.at(example).get("value")
+        yield from listed(definition.get("examples"))
+        yield definition.get("default")
+        yield from listed(definition.get("enum"))
 
-    def made(self, holder: Object, name: str = "", level: int = 0) -> Any:
-        """The given value, else one with the required fields; where none is required, those with an example."""
-        self._made += 1
-        if (found := self.given(holder)) is not None:
-            return found
-        schema = flat(self.document, holder.get("schema"))
-        deeper = level < _MOST_LEVELS and self._made < _MOST_VALUES
+    def made(self, definition: Object, name: str = "", depth: int = 0) -> Any:
+        """Return the documented example for a parameter or body, or else generate a minimal value from its schema."""
+        self._generated_count += 1
+        if (example := self.given(definition)) is not None:
+            return example
+        schema = flat(self.document, definition.get("schema"))
+        may_recurse = depth < _MAX_DEPTH and self._generated_count < _MAX_VALUES
         match schema["type"]:
             case "array":
                 items = flat(self.document, schema.get("items"))
-                least = int(_number(schema, "minItems", int(level < 3 or items["type"] != "object")))
-                return [self.made({"schema": items}, name, level + 1) for _ in range(min(least, 10) if deeper else 0)]
+                default_length = 1 if depth < 3 or items["type"] != "object" else 0
+                min_length = int(_numeric_constraint(schema, "minItems", default_length))
+                length = min(min_length, 10) if may_recurse else 0
+                return [self.made({"schema": items}, name, depth + 1) for _ in range(length)]
             case "integer" | "number":
-                self.guessed += [name] * bool(re.search(r"(^|_)ids?$|Ids?$", name))
-                return _least(schema)
+                if re.search(r"(^|_)ids?$|Ids?$", name):
+                    self.guessed.append(name)
+                return _generate_number(schema)
             case "boolean":
                 return False
             case "string":
-                return self._string(schema, name)
-            case "" if level and not schema["required"]:
+                return self._generate_string(schema, name)
+            case "" if depth and not schema["required"]:
                 return ID
-        return self._fields(schema, level) if deeper else {}
+        return self._generate_object(schema, depth) if may_recurse else {}
 
-    def _fields(self, schema: Object, level: int) -> Object:
-        found = {}
-        shown = [name for name, one in properties(self.document, schema).items() if {"example", "examples"} & set(one)]
-        for name in dict.fromkeys(schema["required"] or shown):
-            given = schema["properties"].get(name)
-            if not name or flat(self.document, given).get("readOnly") is True:
+    def _generate_object(self, schema: Object, depth: int) -> Object:
+        """Generate an object with the schema's required fields or, if none is required, those that have an example."""
+        values = {}
+        fields = properties(self.document, schema)
+        with_example = [name for name in fields if {"example", "examples"} & set(fields[name])]
+        for name in dict.fromkeys(schema["required"] or with_example):
+            field_schema = schema["properties"].get(name)
+            if not name or flat(self.document, field_schema).get("readOnly") is True:
                 continue
-            found[literal(name)] = None if self._ends(given) else self.made({"schema": given}, name, level + 1)
-        return {name: {} if one is None else one for name, one in found.items()} if len(found) == 1 else found
+            is_null = self._is_nullable_object(field_schema)
+            values[literal(name)] = None if is_null else self.made({"schema": field_schema}, name, depth + 1)
+        if len(values) == 1:
+            return {name: {} if value is None else value for name, value in values.items()}
+        return values
 
-    def _ends(self, given: Any) -> bool:
-        """Whether a field is an object that may be null, as is the way out of a schema that requires itself."""
-        schema = self.document.at(given)
-        kinds = [mapping(one).get("type") for key in ("oneOf", "anyOf") for one in listed(schema.get(key))]
-        nullable = schema.get("nullable") is True or "null" in (*kinds, *listed(schema.get("type")))
-        return nullable and flat(self.document, given)["type"] == "object"
+    def _is_nullable_object(self, raw_schema: Any) -> bool:
+        """Return whether a field is an object that may be null. Using null there ends a recursive schema."""
+        schema = self.document.at(raw_schema)
+        types = [mapping(choice).get("type") for choice in _alternatives(schema)]
+        nullable = schema.get("nullable") is True or "null" in (*types, *listed(schema.get("type")))
+        return nullable and flat(self.document, raw_schema)["type"] == "object"
 
-    def _string(self, schema: Object, name: str) -> str:
+    def _generate_string(self, schema: Object, name: str) -> str:
+        """Generate a string of the schema's format and length, with {id} if it fits. Raises Unusable for a file."""
         if schema.get("format") == "binary":
-            raise Unusable("it takes a file, which an action cannot send")
-        self.guessed += [name] * ("pattern" in schema or bool(re.search(r"_ids?$|Ids?$", name)))
-        if known := _FORMATS.get(text(schema.get("format"))):
-            return known
-        least, most = int(_number(schema, "minLength", 1)), int(_number(schema, "maxLength", 1000))
-        return ID + "x" * (min(least, 1000) - _ID_LETTERS) if most >= _ID_LETTERS else "x" * min(max(least, 1), most)
+            raise Unusable("it takes a file upload, which cannot be drafted from OpenAPI")
+        if "pattern" in schema or re.search(r"_ids?$|Ids?$", name):
+            self.guessed.append(name)
+        if example := _EXAMPLE_BY_FORMAT.get(text(schema.get("format"))):
+            return example
+        min_length = int(_numeric_constraint(schema, "minLength", 1))
+        max_length = int(_numeric_constraint(schema, "maxLength", 1000))
+        if max_length >= _ID_LENGTH:
+            return ID + "x" * (min(min_length, 1000) - _ID_LENGTH)
+        return "x" * min(max(min_length, 1), max_length)
 
-    def marked(self, body: Any, schema: Any, key: str = "") -> Any:
-        """A new record's body: with {id} in the field `key` or in one that names it, and without an example's id."""
+    def marked(self, body: Any, schema: Any, key_field: str = "") -> Any:
+        """Return the body for a new record, with {id} in `key_field` or else in a name or text field.
+
+        Fields that the server assigns, such as the example's `id`, are removed.
+        """
         if not isinstance(body, dict):
             return body
-        fields, required = properties(self.document, schema), flat(self.document, schema)["required"]
-        ours = {name for name, one in fields.items() if one.get("readOnly") is True} | ({"id"} - set(required))
-        body = {name: one for name, one in body.items() if name not in ours}
-        free = [name for name, one in fields.items() if takes_id(one) and name not in ours]
-        free += [name for name, one in body.items() if name not in fields and isinstance(one, str)]
-        named = [name for name in (key, *NAMES, *TEXTS) if name and name in free]
-        chosen = [name for name in named if name == key or name in body] or ([] if ID in str(body) else named)
-        return body | {literal(name): ID for name in chosen[:1]}
+        fields = properties(self.document, schema)
+        server_assigned = {name for name in fields if fields[name].get("readOnly") is True}
+        if "id" not in flat(self.document, schema)["required"]:
+            server_assigned.add("id")
+        body = {name: value for name, value in body.items() if name not in server_assigned}
+        free_text = [name for name in fields if takes_id(fields[name]) and name not in server_assigned]
+        free_text += [name for name, value in body.items() if name not in fields and isinstance(value, str)]
+        candidates = [name for name in (key_field, *NAMES, *TEXTS) if name and name in free_text]
+        preferred = [name for name in candidates if name == key_field or name in body]
+        if preferred:
+            body[literal(preferred[0])] = ID
+        elif candidates and ID not in str(body):
+            body[literal(candidates[0])] = ID
+        return body
 
 
-def _least(schema: Object) -> float:
-    """1, if the bounds allow it. `exclusiveMinimum` is a switch until OpenAPI 3.0, and a number since 3.1."""
-    whole = schema["type"] == "integer"
-    low = max(_number(schema, "minimum", -math.inf), _number(schema, "exclusiveMinimum", -math.inf))
-    high = min(_number(schema, "maximum", math.inf), _number(schema, "exclusiveMaximum", math.inf))
-    step = 1 if whole else min(1, (high - low) / 2)
-    low += step * (schema.get("exclusiveMinimum", False) is not False)
-    high -= step * (schema.get("exclusiveMaximum", False) is not False)
-    value = min(max(1, low), high)
-    if (factor := _number(schema, "multipleOf", 0)) >= 1:
+def _generate_number(schema: Object) -> float:
+    """Return 1, or a nearby number if the schema's bounds or `multipleOf` do not allow 1."""
+    is_integer = schema["type"] == "integer"
+    low = max(
+        _numeric_constraint(schema, "minimum", -math.inf), _numeric_constraint(schema, "exclusiveMinimum", -math.inf)
+    )
+    high = min(
+        _numeric_constraint(schema, "maximum", math.inf), _numeric_constraint(schema, "exclusiveMaximum", math.inf)
+    )
+    step = 1 if is_integer else min(1, (high - low) / 2)
+    # These keywords are booleans up to OpenAPI 3.0, and numbers since 3.1.
+    steps_up = 0 if schema.get("exclusiveMinimum", False) is False else 1
+    steps_down = 0 if schema.get("exclusiveMaximum", False) is False else 1
+    low += step * steps_up
+    high -= step * steps_down
+    value: float = min(max(1, low), high)
+    if (factor := _numeric_constraint(schema, "multipleOf", 0)) >= 1:
         value = math.ceil(value / factor) * factor
-    return 1 if not math.isfinite(value) else math.ceil(value) if whole else value
+    if not math.isfinite(value):
+        return 1
+    return math.ceil(value) if is_integer else value

@@ -13,40 +13,48 @@ from holdfast.base import yaml_files
 from holdfast.base.yaml_files import MEGABYTE, Unreadable
 from holdfast.journeys.drafting.draft import Object, Unusable, mapping, refusal, text
 
-_MOST_BYTES = 50 * MEGABYTE
-_MOST_HOPS = 50  # of references that only lead to references
+_MAX_BYTES = 50 * MEGABYTE
+_MAX_REFERENCE_HOPS = 50
 _URL = re.compile(r"[a-z][a-z0-9+.-]*://", re.IGNORECASE)
-_WANTED = "Give the JSON or YAML of OpenAPI 3 or Swagger 2, which an API often serves at /openapi.json."
+_FORMAT_HINT = "Give the JSON or YAML of OpenAPI 3 or Swagger 2, which an API often serves at /openapi.json."
 
 
 class Document:
-    """The file that was named. Raises Refusal unless it is OpenAPI 3 or Swagger 2."""
+    """An OpenAPI document, loaded from a file. Raises Refusal unless it is OpenAPI 3 or Swagger 2."""
 
     def __init__(self, name: str) -> None:
         if _URL.match(name):
-            raise refusal("a URL", "holdfast downloads nothing", "Save it first: curl -o openapi.json URL.")
+            raise refusal("a URL", "holdfast reads only local files", "Save it first: curl -o openapi.json URL.")
         self._file = Path(name).expanduser().absolute()
-        self._read: dict[Path, Any] = {}
+        self._loaded_files: dict[Path, Any] = {}
         try:
-            self.top = mapping(self._body(self._file))
+            self.top = mapping(self._load_file(self._file))
         except Unreadable as error:
-            raise refusal(name, str(error), _WANTED) from error
+            raise refusal(name, str(error), _FORMAT_HINT) from error
         version = str(self.top.get("openapi") or self.top.get("swagger") or self.top.get("swaggerVersion") or "")
         if not version:
-            raise refusal(name, "it has neither `openapi` nor `swagger` at its top", _WANTED)
+            raise refusal(name, "it has neither `openapi` nor `swagger` at its top level", _FORMAT_HINT)
         if not re.match(r"[23](\.|$)", version.strip()):
-            raise refusal(name, f"it is of version {version[:20]!r}", "Convert it to OpenAPI 3 or Swagger 2.")
+            raise refusal(name, f"version {version[:20]!r} is not supported", "Convert it to OpenAPI 3 or Swagger 2.")
 
-    def at(self, part: Any) -> Object:
-        """The mapping that it is or refers to; keys beside a `$ref` win. Raises Unusable."""
-        found = mapping(part)
-        for _ in range(_MOST_HOPS):
-            if not isinstance(reference := found.get("$ref"), str):
-                return found
-            found = mapping(self._target(reference)) | {key: one for key, one in found.items() if key != "$ref"}
-        raise Unusable("its references go round in a circle")
+    def at(self, node: Any) -> Object:
+        """Return a node of the document as a dict, following any `$ref`. Keys next to a `$ref` override its target's.
 
-    def _target(self, reference: str) -> Any:
+        Raises Unusable for a broken or circular reference.
+        """
+        resolved = mapping(node)
+        for _ in range(_MAX_REFERENCE_HOPS):
+            if not isinstance(reference := resolved.get("$ref"), str):
+                return resolved
+            resolved = mapping(self._look_up_reference(reference)) | {
+                key: value for key, value in resolved.items() if key != "$ref"
+            }
+        raise Unusable("its `$ref` references are circular")
+
+    def _look_up_reference(self, reference: str) -> Any:
+        """Return the node that a `$ref` points to. Raises Unusable if it is missing or outside the
+        document's folder.
+        """
         name, _, pointer = reference.partition("#")
         if _URL.match(name):
             raise Unusable("it refers to a URL; bundle the document into one file")
@@ -54,66 +62,76 @@ class Document:
             file = (self._file.parent / unquote(name)).resolve() if name else self._file
             if name and not file.is_relative_to(self._file.parent.resolve()):
                 raise Unusable(f"it refers to {name}, outside the document's folder; bundle the document into one file")
-            found = self._body(file)
+            node = self._load_file(file)
         except (Unreadable, ValueError, OSError) as error:
             raise Unusable(f"it refers to {name}, and {error}") from error
         try:
             if pointer[:1] not in ("", "/"):
                 raise KeyError(pointer)
             for key in unquote(pointer).split("/")[1:]:
-                found = found[int(key) if isinstance(found, list) else key.replace("~1", "/").replace("~0", "~")]
+                node = node[int(key) if isinstance(node, list) else key.replace("~1", "/").replace("~0", "~")]
         except (LookupError, ValueError, TypeError) as error:
             raise Unusable(f"it refers to {reference}, which does not exist") from error
-        return found
+        return node
 
-    def _body(self, file: Path) -> Any:
-        if file not in self._read:
-            home = "" if file == self._file else file.relative_to(self._file.parent.resolve()).as_posix()
-            self._read[file] = _rooted(_parsed(file), home, 0)
-        return self._read[file]
+    def _load_file(self, file: Path) -> Any:
+        """Return the parsed content of the main document or of a file that it refers to. Each file is read once."""
+        if file not in self._loaded_files:
+            relative_path = "" if file == self._file else file.relative_to(self._file.parent.resolve()).as_posix()
+            self._loaded_files[file] = _normalise(_parse_file(file), relative_path, 0)
+        return self._loaded_files[file]
 
 
-def _parsed(file: Path) -> Any:
-    """JSON has a parser of its own, which takes the largest documents in a moment."""
-    data = yaml_files.head_of(file, _MOST_BYTES + 1)
+def _parse_file(file: Path) -> Any:
+    """Parse a JSON or YAML file, or raise Unreadable. The JSON parser is preferred, because it is much faster."""
+    data = yaml_files.head_of(file, _MAX_BYTES + 1)
     start = data[:2000].decode(json.detect_encoding(data), errors="replace").lstrip()
     if start.startswith("<"):
-        raise Unreadable("it is a web page or XML; a page of Swagger UI links to the document below its title")
+        raise Unreadable("it is a web page or XML; on a Swagger UI page, the link to the document is below the title")
     if start.startswith(("//", "/*")):
         raise Unreadable("it begins with a comment, which JSON does not allow: remove it")
-    if len(data) > _MOST_BYTES or not start.startswith("{"):
-        return _yaml(file)
+    if len(data) > _MAX_BYTES or not start.startswith("{"):
+        return _parse_yaml(file)
     try:
         return json.loads(data)
     except json.JSONDecodeError as error:
-        with suppress(Unreadable):  # which forgives a trailing comma, and needs no quotes
-            if not re.search(rb"(?m)(^|[\s,{\[])/[/*]", data):  # but would take a comment for a part of a key
-                return _yaml(file)
-        raise Unreadable(f"it is not JSON in line {error.lineno}, column {error.colno}: {error.msg}") from error
+        # YAML tolerates trailing commas and missing quotes, but would read a comment as part of a key.
+        with suppress(Unreadable):
+            if not re.search(rb"(?m)(^|[\s,{\[])/[/*]", data):
+                return _parse_yaml(file)
+        raise Unreadable(f"it has invalid JSON in line {error.lineno}, column {error.colno}: {error.msg}") from error
     except (ValueError, RecursionError):
-        return _yaml(file)  # which names the line
+        return _parse_yaml(file)  # the YAML parser's error has a line number
 
 
-def _yaml(file: Path) -> Any:
+def _parse_yaml(file: Path) -> Any:
+    """Parse a file with a single YAML document. Raises Unreadable if it is invalid or too large."""
     try:
-        read = yaml_files.read(file, _MOST_BYTES)
+        parsed = yaml_files.read(file, _MAX_BYTES)
     except yaml_files.TooManyValues as error:
-        raise Unreadable(f"{error}; as JSON it may be larger") from error
-    if read.second:
-        raise Unreadable(f"a second document begins in line {read.second}")
-    return read.body
+        raise Unreadable(f"{error}; convert it to JSON, which has no such limit") from error
+    if parsed.second:
+        raise Unreadable(f"a second document begins in line {parsed.second}")
+    return parsed.body
 
 
-def _rooted(part: Any, home: str, level: int) -> Any:
-    """With every reference as seen from the named file, and without halves of surrogate pairs."""
-    if level > 2 * yaml_files.MOST_LEVELS:
+def _normalise(node: Any, relative_path: str, depth: int) -> Any:
+    """Return a copy of the node with each `$ref` made relative to the main document, and invalid Unicode replaced.
+
+    `relative_path` is the file that contains the node, or "" for the main document.
+    """
+    if depth > 2 * yaml_files.MOST_LEVELS:
         raise Unreadable(f"it is nested deeper than the limit of {2 * yaml_files.MOST_LEVELS} levels")
-    if isinstance(part, list):
-        return [_rooted(one, home, level + 1) for one in part]
-    if not isinstance(part, dict):
-        return part.encode(errors="replace").decode() if isinstance(part, str) else part
-    found = {_rooted(key, home, level): _rooted(one, home, level + 1) for key, one in part.items()}
-    if home and (reference := text(found.get("$ref"))) and not _URL.match(reference):
+    if isinstance(node, list):
+        return [_normalise(child, relative_path, depth + 1) for child in node]
+    if not isinstance(node, dict):
+        return node.encode(errors="replace").decode() if isinstance(node, str) else node
+    normalised = {
+        _normalise(key, relative_path, depth): _normalise(child, relative_path, depth + 1)
+        for key, child in node.items()
+    }
+    if relative_path and (reference := text(normalised.get("$ref"))) and not _URL.match(reference):
         name, _, pointer = reference.partition("#")
-        found["$ref"] = f"{(Path(home).parent / name).as_posix() if name else home}#{pointer}"
-    return found
+        target = (Path(relative_path).parent / name).as_posix() if name else relative_path
+        normalised["$ref"] = f"{target}#{pointer}"
+    return normalised

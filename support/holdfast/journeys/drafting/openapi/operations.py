@@ -1,4 +1,4 @@
-"""The operations of a document, in one form for OpenAPI 3 and Swagger 2."""
+"""Parses the operations of an OpenAPI 3 or Swagger 2 document into a common form."""
 
 from __future__ import annotations
 
@@ -19,131 +19,167 @@ _METHODS = ("get", "post", "put", "patch", "delete")
 
 @dataclass(frozen=True, slots=True, eq=False)
 class ApiOperation:
+    """One HTTP method on one path of the API."""
+
     method: str
-    path: str  # as the document has it
-    base: str  # what stands before it in an action: a path, or the URL of another host
+    path: str  # as written in the document
+    base: str  # the prefix of `path` in an action: a base path, or the URL of another host
     summary: str
     id: str
     parameters: list[Object]  # each with its `schema`
-    media: str  # the Content-Type of its body; empty: it has none
+    media: str  # the Content-Type of the request body, or "" if there is no body
     body: Object  # with `schema`, `example` or `examples`
     responses: Object
-    security: list[Object]  # alternatives
+    security: list[Object]  # any one of these requirements is enough
 
     def __str__(self) -> str:
         return f"{self.method.upper()} {self.path}"
 
     @property
     def segments(self) -> list[str]:
-        return [one for one in self.path.split("/") if one]
+        """The non-empty segments of the URL path."""
+        return [segment for segment in self.path.split("/") if segment]
 
     @property
     def shape(self) -> tuple[str, ...]:
-        """Its segments without the names of parameters, which differ from one path to the next."""
-        return tuple(PARAMETER.sub("{}", one) for one in self.segments)
+        """The path's segments with each parameter replaced by {}, so that paths compare equal whatever it is named."""
+        return tuple(PARAMETER.sub("{}", segment) for segment in self.segments)
 
 
-def server(document: Document, *nearer: Object) -> tuple[str, str]:
-    """Scheme and host, which are empty where the document names none, and the path before every other."""
-    top = document.top
-    servers = next((found for one in (*nearer, top) if (found := listed(one.get("servers")))), [])
-    if servers:
-        first = mapping(servers[0])
-        variables = mapping(first.get("variables"))
-        url = PARAMETER.sub(lambda one: str(mapping(variables.get(one[1])).get("default", "")), text(first.get("url")))
-    else:
-        schemes = listed(top.get("schemes"))
-        host = text(top.get("host")).rpartition("://")[2].strip("/")
-        url = f"{'http' if schemes and 'https' not in schemes else 'https'}://{host}" if host else ""
-        url += "/" + text(top.get("basePath")).strip("/")
-    return split(url)
+def server(document: Document, *overrides: Object) -> tuple[str, str]:
+    """Return the API server's origin ("" if the document names no host) and its base path.
+
+    `overrides` are operation or path definitions, whose `servers` take priority over the document's.
+    """
+    root = document.top
+    for definition in (*overrides, root):
+        if servers := listed(definition.get("servers")):
+            return split(_expand_server_url(mapping(servers[0])))
+    schemes = listed(root.get("schemes"))
+    scheme = "http" if schemes and "https" not in schemes else "https"
+    host = text(root.get("host")).rpartition("://")[2].strip("/")
+    origin = f"{scheme}://{host}" if host else ""
+    return split(origin + "/" + text(root.get("basePath")).strip("/"))
+
+
+def _expand_server_url(definition: Object) -> str:
+    """Return the URL of an OpenAPI server object, with each variable replaced by its default."""
+    variables = mapping(definition.get("variables"))
+    url = text(definition.get("url"))
+    return PARAMETER.sub(lambda match: str(mapping(variables.get(match[1])).get("default", "")), url)
 
 
 def split(url: str) -> tuple[str, str]:
-    """The origin without credentials, and the path without a slash at its end."""
+    """Split a URL into its origin, without credentials, and its path, without a trailing slash. Either may
+    be empty.
+    """
     try:
         parts = urlsplit(url.strip())
         host = parts.netloc.rpartition("@")[2]
         usable = re.fullmatch(r"[\w.:\[\]-]+", host) and parts.hostname and parts.port != 0
     except ValueError:
         return "", ""
-    origin = f"{'http' if parts.scheme == 'http' else 'https'}://{host}" if usable else ""
-    return origin, "".join(f"/{escaped(one)}" for one in parts.path.split("/") if one not in ("", "."))
+    scheme = "http" if parts.scheme == "http" else "https"
+    origin = f"{scheme}://{host}" if usable else ""
+    return origin, "".join(f"/{escaped(segment)}" for segment in parts.path.split("/") if segment not in ("", "."))
 
 
 def escaped(path: str) -> str:
+    """Percent-encode a URL path, keeping its delimiters and existing escapes."""
     return quote(path, safe="/%:@!$&'()*+,;=?")
 
 
 def operations(document: Document, left_out: list[str]) -> Iterator[ApiOperation]:
-    """In the document's order. Those that no action could do are added to `left_out`, each with the reason."""
-    for path, given in mapping(document.top.get("paths")).items():
+    """Yield the document's operations in order. Unsupported ones are appended to `left_out`, with the reason."""
+    for path, definition in mapping(document.top.get("paths")).items():
         if path.startswith("x-"):
             continue
         try:
-            item = document.at(given)
-        except Unusable as why:
-            left_out.append(f"{path}: {why}")
+            path_item = document.at(definition)
+        except Unusable as error:
+            left_out.append(f"{path}: {error}")
             continue
-        for method in (one for one in item if one.lower() in _METHODS):
+        for method in (key for key in path_item if key.lower() in _METHODS):
             try:
-                yield _operation(document, method.lower(), path, item, document.at(item[method]))
-            except Unusable as why:
-                left_out.append(f"{method.upper()} {path}: {why}")
+                yield _parse_operation(document, method.lower(), path, path_item, document.at(path_item[method]))
+            except Unusable as error:
+                left_out.append(f"{method.upper()} {path}: {error}")
 
 
-def _operation(document: Document, method: str, path: str, item: Object, own: Object) -> ApiOperation:
-    if own.get("deprecated") is True:
+def _parse_operation(document: Document, method: str, path: str, path_item: Object, definition: Object) -> ApiOperation:
+    """Build an operation from its definition and the settings that it inherits. Raises Unusable if it is
+    unsupported.
+    """
+    if definition.get("deprecated") is True:
         raise Unusable("it is deprecated")
-    given = map(document.at, (*listed(item.get("parameters")), *listed(own.get("parameters"))))
-    named = {(text(one.get("in")), text(one.get("name"))): one for one in given}  # its own win
+    declared = map(document.at, (*listed(path_item.get("parameters")), *listed(definition.get("parameters"))))
+    # The operation's parameters override those of its path.
+    by_location_and_name = {
+        (text(parameter.get("in")), text(parameter.get("name"))): parameter for parameter in declared
+    }
     parameters = [
-        {"schema": one, **one, "name": name, "in": place}  # Swagger 2 has the type in the parameter itself
-        for (place, name), one in named.items()
-        if name or place == "body"
+        {
+            "schema": parameter,
+            **parameter,
+            "name": name,
+            "in": location,
+        }  # Swagger 2 has the type in the parameter itself
+        for (location, name), parameter in by_location_and_name.items()
+        if name or location == "body"
     ]
-    origin, base = server(document, own, item)
-    media, body = _body(document, own, parameters)
+    origin, base = server(document, definition, path_item)
+    media, body = _choose_request_body(document, definition, parameters)
     return ApiOperation(
         method=method,
         path="/" + path.partition("#")[0].removeprefix("/"),
         base=base if origin == server(document)[0] else origin + base,
-        summary=text(own.get("summary")),
-        id=text(own.get("operationId")),
+        summary=text(definition.get("summary")),
+        id=text(definition.get("operationId")),
         parameters=parameters,
         media=media,
         body=body,
-        responses=mapping(own.get("responses")),
-        security=[mapping(one) for one in listed(own.get("security", document.top.get("security")))],
+        responses=mapping(definition.get("responses")),
+        security=[
+            mapping(requirement) for requirement in listed(definition.get("security", document.top.get("security")))
+        ],
     )
 
 
-def _body(document: Document, own: Object, parameters: list[Object]) -> tuple[str, Object]:
-    content = mapping(document.at(own.get("requestBody")).get("content"))
-    consumes = [text(one) for one in listed(own.get("consumes", document.top.get("consumes")))]
-    if whole := next((one for one in parameters if one["in"] == "body"), None):
-        content = {media: {"schema": whole["schema"]} for media in consumes or [JSON]}
-    elif fields := [one for one in parameters if one["in"] == "formData"]:
-        needed = [one["name"] for one in fields if one.get("required") is True]
-        schema = {"properties": {one["name"]: one for one in fields}, "required": needed}
-        upload = any(one.get("type") == "file" for one in fields) or consumes == ["multipart/form-data"]
-        content = {"multipart/form-data" if upload else FORM: {"schema": schema}}
-    plain = {media.partition(";")[0].strip().lower(): mapping(one) for media, one in content.items()}
-    plain = {JSON if "*" in media else media: one for media, one in plain.items()}
-    for media in (JSON, *(one for one in plain if one.endswith("json")), FORM, TEXT):
-        if media in plain:
-            return media, plain[media]
-    if plain:
-        raise Unusable(f"it takes {next(iter(plain))}, which an action cannot send")
+def _choose_request_body(document: Document, definition: Object, parameters: list[Object]) -> tuple[str, Object]:
+    """Return the media type and definition of an operation's request body, or ("", {}) if it has none.
+
+    JSON is preferred, then a form, then plain text. Raises Unusable if the operation accepts none of these.
+    """
+    content = mapping(document.at(definition.get("requestBody")).get("content"))
+    consumes = [text(media) for media in listed(definition.get("consumes", document.top.get("consumes")))]
+    body_parameters = [parameter for parameter in parameters if parameter["in"] == "body"]
+    form_fields = [parameter for parameter in parameters if parameter["in"] == "formData"]
+    if body_parameters:
+        content = {media: {"schema": body_parameters[0]["schema"]} for media in consumes or [JSON]}
+    elif form_fields:
+        required = [field["name"] for field in form_fields if field.get("required") is True]
+        schema = {"properties": {field["name"]: field for field in form_fields}, "required": required}
+        is_upload = any(field.get("type") == "file" for field in form_fields) or consumes == ["multipart/form-data"]
+        content = {"multipart/form-data" if is_upload else FORM: {"schema": schema}}
+    bodies = {media.partition(";")[0].strip().lower(): mapping(body) for media, body in content.items()}
+    bodies = {JSON if "*" in media else media: body for media, body in bodies.items()}
+    json_types = [media for media in bodies if media.endswith("json")]
+    for media in (JSON, *json_types, FORM, TEXT):
+        if media in bodies:
+            return media, bodies[media]
+    if bodies:
+        raise Unusable(f"it takes {next(iter(bodies))}, which cannot be drafted from OpenAPI")
     return "", {}
 
 
 def answers(document: Document, operation: ApiOperation) -> Iterator[Object]:
-    """Its documented successes, each with its `schema` and its `headers`."""
-    statuses = sorted(one for one in operation.responses if one.startswith("2")) or ["default"]
+    """Yield the `schema` and `headers` of each documented success response of an operation."""
+    statuses = sorted(status for status in operation.responses if status.startswith("2")) or ["default"]
     for status in statuses:
         with suppress(Unusable):
-            answer = document.at(operation.responses.get(status))
-            content = [one for media, one in mapping(answer.get("content")).items() if "json" in media or "*" in media]
-            schema = mapping(content[0] if content else answer).get("schema")
-            yield {"schema": schema, "headers": mapping(answer.get("headers"))}
+            response = document.at(operation.responses.get(status))
+            content = [
+                body for media, body in mapping(response.get("content")).items() if "json" in media or "*" in media
+            ]
+            schema = mapping(content[0] if content else response).get("schema")
+            yield {"schema": schema, "headers": mapping(response.get("headers"))}

@@ -1,4 +1,4 @@
-"""Finds the kinds of records: a POST to a collection, and the paths below it that name one of its items."""
+"""Finds an API's resources: a POST to a collection, together with the operations on one item of that collection."""
 
 from __future__ import annotations
 
@@ -16,62 +16,86 @@ from holdfast.profiles.sentences import BUILT_IN
 
 @dataclass(frozen=True, slots=True)
 class RecordKind:
+    """A type of record that the API can create, and then read or delete by its key."""
+
     created_by: ApiOperation
-    items: dict[str, ApiOperation]  # by method
-    value: str  # the name of the value that names the newest one; `id` where the customer chooses it
-    keep: str | Object  # where that stands in the answer; empty for `id`
-    field: str  # the field of the request that is its key, if it has one
-    guessed: bool  # whether the document is silent on the answer
+    items: dict[str, ApiOperation]  # the operations on one record, by HTTP method
+    value: str  # the placeholder for the newest record's key; "id" if the client chooses the key
+    keep: str | Object  # where the key is in the response; empty if the client chooses it
+    field: str  # the request field that holds the key, if any
+    guessed: bool  # whether `keep` is a guess, because the response is not documented
 
 
 def kinds(document: Document, operations: Sequence[ApiOperation]) -> dict[tuple[str, ...], RecordKind]:
-    """By the shape of an item's path."""
+    """Return the API's record types, keyed by the path segments of one record, such as ("orders", "{}")."""
     by_shape: dict[tuple[str, ...], dict[str, ApiOperation]] = {}
-    for one in operations:
-        by_shape.setdefault(one.shape, {})[one.method] = one
-    found: dict[tuple[str, ...], RecordKind] = {}
-    for post in (one for one in operations if one.method == "post" and one.shape[-1:] != ("{}",)):
-        items = by_shape.get((*post.shape, "{}"), {})
-        taken = [*BUILT_IN, "token", *(one.value for one in found.values())]
-        if {"get", "delete"} & items.keys() and (kind := _kind(document, post, items, taken)):
-            found[(*post.shape, "{}")] = kind
-    return found
+    for operation in operations:
+        by_shape.setdefault(operation.shape, {})[operation.method] = operation
+    record_kinds: dict[tuple[str, ...], RecordKind] = {}
+    for operation in operations:
+        if operation.method != "post" or operation.shape[-1:] == ("{}",):
+            continue
+        item_shape = (*operation.shape, "{}")
+        items = by_shape.get(item_shape, {})
+        taken = [*BUILT_IN, "token", *(other.value for other in record_kinds.values())]
+        if {"get", "delete"} & items.keys() and (kind := _infer_record_kind(document, operation, items, taken)):
+            record_kinds[item_shape] = kind
+    return record_kinds
 
 
-def _kind(
-    document: Document, post: ApiOperation, items: dict[str, ApiOperation], taken: Sequence[str]
+def _infer_record_kind(
+    document: Document, post: ApiOperation, items: dict[str, ApiOperation], taken_names: Sequence[str]
 ) -> RecordKind | None:
-    """None unless the key is known: with another field's value, the clean-up could delete somebody's record."""
-    nouns = [wording.singular(one) for one in wording.nouns(post)] or ["item"]
-    value = wording.unused(map(wording.identifier, (nouns[-1], " ".join(nouns[-2:]))), taken)
-    own, noun = _plain((items.get("delete") or items["get"]).segments[-1]), _plain(nouns[-1])
-    is_id = own in ("id", "pk", f"{noun}id") or wording.words(next(iter(items.values())).segments[-1])[-1:] == ["id"]
-    keys = [own, own.removeprefix(noun), *(("id", f"{noun}id") if is_id else ())]
-    sent = properties(document, post.body.get("schema"))
-    field = _named(sent, keys)
-    told = list(answers(document, post))
-    shown = [properties(document, one["schema"]) for one in told]
-    for fields in shown:
-        wrappers = [name for name in fields if _plain(name) in ("data", "result", noun)]
-        for path, inner in [("$", fields), *((f"$.{one}", properties(document, fields[one])) for one in wrappers)]:
-            if key := _named(inner, keys):
-                return RecordKind(
-                    post, items, value, f"{path}.{key}" if key.isidentifier() else f"{path}['{key}']", field, False
-                )
-    if any(name.lower() == "location" for one in told for name in one["headers"]):
-        return RecordKind(post, items, value, {"header": "Location", "regex": r"([^/?]+)/?(?:\?|$)"}, field, False)
-    if field and field != "id" and takes_id(sent[field]):
-        return RecordKind(post, items, "id", "", field, False)
-    wrapped = any("data" in fields for fields in shown)
-    if is_id and (wrapped or not any(shown)):
-        return RecordKind(post, items, value, "$.data.id" if wrapped else "$.id", field, True)
+    """Work out how to get the key of a record that `post` creates, for use in the `items` operations.
+
+    Return None if that is unclear: with the value of a wrong field, clean-up could delete a real user's record.
+    """
+    nouns = [wording.singular(noun) for noun in wording.nouns(post)] or ["item"]
+    placeholder = wording.unused(map(wording.identifier, (nouns[-1], " ".join(nouns[-2:]))), taken_names)
+    parameter = _normalise_name((items.get("delete") or items["get"]).segments[-1])
+    noun = _normalise_name(nouns[-1])
+    first_item = next(iter(items.values()))
+    is_id = parameter in ("id", "pk", f"{noun}id") or wording.words(first_item.segments[-1])[-1:] == ["id"]
+    key_names = [parameter, parameter.removeprefix(noun)]
+    if is_id:
+        key_names += ["id", f"{noun}id"]
+    request_fields = properties(document, post.body.get("schema"))
+    key_field = _find_field(request_fields, key_names)
+    responses = list(answers(document, post))
+    response_fields = [properties(document, response["schema"]) for response in responses]
+    for fields in response_fields:
+        if path := _find_key_path(document, fields, key_names, noun):
+            return RecordKind(post, items, placeholder, path, key_field, guessed=False)
+    for response in responses:
+        if any(name.lower() == "location" for name in response["headers"]):
+            selector = {"header": "Location", "regex": r"([^/?]+)/?(?:\?|$)"}
+            return RecordKind(post, items, placeholder, selector, key_field, guessed=False)
+    if key_field and key_field != "id" and takes_id(request_fields[key_field]):
+        return RecordKind(post, items, "id", "", key_field, guessed=False)
+    wrapped = any("data" in fields for fields in response_fields)
+    if is_id and (wrapped or not any(response_fields)):
+        return RecordKind(post, items, placeholder, "$.data.id" if wrapped else "$.id", key_field, guessed=True)
     return None
 
 
-def _plain(name: str) -> str:
+def _find_key_path(document: Document, fields: dict[str, Object], key_names: Sequence[str], noun: str) -> str:
+    """Return the JSONPath of a record's key among a response's fields or inside a wrapper such as `data`, or ""."""
+    fields_by_path = {"$": fields}
+    for name, schema in fields.items():
+        if _normalise_name(name) in ("data", "result", noun):
+            fields_by_path[f"$.{name}"] = properties(document, schema)
+    for path, candidates in fields_by_path.items():
+        if key := _find_field(candidates, key_names):
+            return f"{path}.{key}" if key.isidentifier() else f"{path}['{key}']"
+    return ""
+
+
+def _normalise_name(name: str) -> str:
+    """Return the name in lowercase without separators, so that orderId and order_id compare equal."""
     return "".join(wording.words(name))
 
 
-def _named(fields: Iterable[str], keys: Iterable[str]) -> str:
-    known = {_plain(name): name for name in fields if re.fullmatch(r"[\w-]+", name, re.ASCII)}
-    return next((known[key] for key in keys if key in known), "")
+def _find_field(fields: Iterable[str], normalised_names: Iterable[str]) -> str:
+    """Return the field that matches the earliest of the names, ignoring case and separators, or "" if none does."""
+    by_name = {_normalise_name(name): name for name in fields if re.fullmatch(r"[\w-]+", name, re.ASCII)}
+    return next((by_name[name] for name in normalised_names if name in by_name), "")

@@ -1,4 +1,4 @@
-"""The sign-in actions for a document's security schemes. Credentials come from environment variables."""
+"""Drafts sign-in actions for an OpenAPI document's security schemes. Credentials come from environment variables."""
 
 from __future__ import annotations
 
@@ -15,148 +15,223 @@ from holdfast.journeys.drafting.openapi.files import Document
 from holdfast.journeys.drafting.openapi.operations import FORM, PARAMETER, ApiOperation, answers, escaped, server, split
 
 _USER, _PASSWORD = "{env:API_USER}", "{env:API_PASSWORD}"
-_BEST_FIRST = ("password", "bearer", "basic", "client", "header", "cookie", "query")
+_PREFERRED_MECHANISMS = ("password", "bearer", "basic", "client", "header", "cookie", "query")
 
 
 @dataclass(slots=True)
 class SignIn:
-    """What the operations of a document need."""
+    """Works out how to authenticate for the operations of an OpenAPI document."""
 
     document: Document
     operations: Sequence[ApiOperation]
     _schemes: dict[str, Object] = field(init=False, default_factory=dict)
 
     def __post_init__(self) -> None:
-        top = self.document.top
-        given = mapping(mapping(top.get("components")).get("securitySchemes") or top.get("securityDefinitions"))
-        for name, one in given.items():
+        """Collect the document's security schemes that holdfast supports."""
+        root = self.document.top
+        definitions = mapping(mapping(root.get("components")).get("securitySchemes") or root.get("securityDefinitions"))
+        for name, definition in definitions.items():
             with suppress(Unusable):
-                if (scheme := _understood(self.document.at(one)))["way"]:
+                if (scheme := _parse_scheme(self.document.at(definition)))["mechanism"]:
                     self._schemes[name] = scheme
 
     def needed(self, operation: ApiOperation) -> tuple[str, ...]:
-        """The schemes of its easiest alternative."""
-        known = [tuple(one) for one in operation.security if one and one.keys() <= self._schemes.keys()]
-        return min(known, key=self._effort, default=())
+        """Return the scheme names of the operation's simplest supported security requirement, or () if
+        there is none.
+        """
+        supported = [
+            tuple(requirement)
+            for requirement in operation.security
+            if requirement and requirement.keys() <= self._schemes.keys()
+        ]
+        return min(supported, key=self._rank_schemes, default=())
 
-    def _effort(self, names: tuple[str, ...]) -> tuple[int, int]:
-        return len(names), max(_BEST_FIRST.index(self._schemes[name]["way"]) for name in names)
+    def _rank_schemes(self, names: tuple[str, ...]) -> tuple[int, int]:
+        """Return a sort key for a combination of security schemes: fewer schemes first, then preferred mechanisms."""
+        return len(names), max(_PREFERRED_MECHANISMS.index(self._schemes[name]["mechanism"]) for name in names)
 
     def query(self, operation: ApiOperation) -> dict[str, str]:
-        """An API key in the query belongs to each request."""
+        """Return the API key query parameters that must be sent with every request of this operation."""
         used = {name: self._schemes[name] for name in self.needed(operation)}
-        return {literal(one["name"]): _variable(name) for name, one in used.items() if one["way"] == "query"}
+        return {
+            literal(scheme["name"]): _env_placeholder(name)
+            for name, scheme in used.items()
+            if scheme["mechanism"] == "query"
+        }
 
-    def actions(self, page: str) -> Iterator[tuple[str, Object, ApiOperation | None]]:
-        """Name, action and the operation that it stands for; the most used first. `page` needs no parameter."""
-        used = [one for one, _ in Counter(filter(None, map(self.needed, self.operations))).most_common()]
-        each: list[tuple[str, ...]] = [(name,) for name in self._schemes]
-        used = used or sorted(each, key=self._effort)[:1]
-        used = [one for one in used if any(self._schemes[name]["way"] != "query" for name in one)]
-        for place, names in enumerate(used or [()]):
-            action, login = self._action(names, page)
-            said = " ".join(["signs in with", *wording.words(" ".join(names))[:8]]) if place else "signs in"
+    def actions(self, public_page: str) -> Iterator[tuple[str, Object, ApiOperation | None]]:
+        """Yield (action name, action, login operation or None) for each way to sign in, the most used first.
+
+        `public_page` is the path to request if the API has no better operation for checking credentials.
+        """
+        usage = Counter(self.needed(operation) for operation in self.operations)
+        combinations = [names for names, _ in usage.most_common() if names]
+        if not combinations:
+            single_schemes: list[tuple[str, ...]] = [(name,) for name in self._schemes]
+            combinations = sorted(single_schemes, key=self._rank_schemes)[:1]
+        combinations = [
+            names for names in combinations if any(self._schemes[name]["mechanism"] != "query" for name in names)
+        ]
+        for index, names in enumerate(combinations or [()]):
+            action, login = self._build_action(names, public_page)
+            action_name = " ".join(["signs in with", *wording.words(" ".join(names))[:8]]) if index else "signs in"
             if action:
-                yield said, action, login
+                yield action_name, action, login
 
-    def _action(self, names: tuple[str, ...], page: str) -> tuple[Object, ApiOperation | None]:
-        login, request, token = self._login()
+    def _build_action(self, scheme_names: tuple[str, ...], public_page: str) -> tuple[Object, ApiOperation | None]:
+        """Return a sign-in action that satisfies these security schemes, and the login operation that it
+        calls, if any.
+        """
+        login, request, token_path = self._find_login()
         action: Object = {}
-        fixed: dict[str, str] = {}  # headers that are known before the first request
-        lasting: dict[str, str] = {}
-        for name in names:
+        static_headers: dict[str, str] = {}  # headers that are known before the first request
+        token_headers: dict[str, str] = {}
+        for name in scheme_names:
             scheme = self._schemes[name]
-            way, header = scheme["way"], scheme["name"]
-            if way in ("password", "client"):
+            mechanism, header = scheme["mechanism"], scheme["name"]
+            if mechanism in ("password", "client"):
                 action |= self._token_request(scheme)
-                lasting["Authorization"] = "Bearer {token}"
-            elif token and (way == "bearer" or (way == "header" and header.lower() == "authorization")):
-                word = "Token" if way == "header" and re.search(r'["\'`]Token\b', scheme["about"]) else "Bearer"
-                action |= {**request, "keep": {"token": token}}
-                lasting["Authorization"] = f"{word} {{token}}"
-            elif way == "basic":
+                token_headers["Authorization"] = "Bearer {token}"
+            elif token_path and (
+                mechanism == "bearer" or (mechanism == "header" and header.lower() == "authorization")
+            ):
+                prefix = (
+                    "Token"
+                    if mechanism == "header" and re.search(r'["\'`]Token\b', scheme["description"])
+                    else "Bearer"
+                )
+                action |= {**request, "keep": {"token": token_path}}
+                token_headers["Authorization"] = f"{prefix} {{token}}"
+            elif mechanism == "basic":
                 action["basic"] = f"{_USER}:{_PASSWORD}"
-            elif way == "bearer":
-                fixed["Authorization"] = "Bearer {env:API_TOKEN}"
-            elif way == "header":
-                fixed[header] = _variable(name)
-            elif way == "cookie" and login:
+            elif mechanism == "bearer":
+                static_headers["Authorization"] = "Bearer {env:API_TOKEN}"
+            elif mechanism == "header":
+                static_headers[header] = _env_placeholder(name)
+            elif mechanism == "cookie" and login:
                 action |= request
-            elif way == "cookie":
-                fixed["Cookie"] = f"{literal(header)}={_variable(name)}"
-        if not names:  # the document names no scheme, but may have a form for signing in
-            action = request | ({"keep": {"token": token}} if token else {})
-            lasting = {"Authorization": "Bearer {token}"} if token else {}
+            elif mechanism == "cookie":
+                static_headers["Cookie"] = f"{literal(header)}={_env_placeholder(name)}"
+        if not scheme_names:  # the document names no scheme, but may have a form for signing in
+            action = request | ({"keep": {"token": token_path}} if token_path else {})
+            token_headers = {"Authorization": "Bearer {token}"} if token_path else {}
         elif "post" not in action:
-            action = self._trial(names, page) | action
-        action |= ({"headers": fixed} if fixed else {}) | ({"then_send": fixed | lasting} if fixed | lasting else {})
-        return action, login if login and action.get("post") == request["post"] else None
+            action = self._credentials_check_request(scheme_names, public_page) | action
+        action |= _header_entries(static_headers, token_headers)
+        calls_login = login and action.get("post") == request["post"]
+        return action, login if calls_login else None
 
-    def _trial(self, names: tuple[str, ...], page: str) -> Object:
-        """A harmless request that needs these credentials, so that wrong ones are told at the sign-in."""
-        fitting = [one for one in self.operations if is_plain(one) and self.needed(one) == names]
-        best = min(fitting, key=lambda one: not re.search(r"/(me|user|whoami|profile)/?$", one.path), default=None)
-        query = self.query(best) if best else {}
-        return {"get": best.base + escaped(best.path) if best else page} | ({"query": query} if query else {})
+    def _credentials_check_request(self, scheme_names: tuple[str, ...], public_page: str) -> Object:
+        """Return a harmless GET that requires these credentials, so that wrong ones already fail the sign-in."""
+        candidates = [
+            operation for operation in self.operations if is_plain(operation) and self.needed(operation) == scheme_names
+        ]
+        if not candidates:
+            return {"get": public_page}
+        best = min(candidates, key=lambda operation: not re.search(r"/(me|user|whoami|profile)/?$", operation.path))
+        request: Object = {"get": best.base + escaped(best.path)}
+        if query := self.query(best):
+            request["query"] = query
+        return request
 
     def _token_request(self, scheme: Object) -> Object:
-        home, base = server(self.document)
-        origin, path = split(url := scheme["url"])
-        start = origin * (origin != home) if origin else "" if url.startswith("/") else base
+        """Return the action that gets an OAuth 2 token with the password or client credentials flow."""
+        api_origin, base_path = server(self.document)
+        url = scheme["url"]
+        origin, target = split(url)
+        if origin and origin != api_origin:
+            target = origin + target
+        elif not origin and not url.startswith("/"):
+            target = base_path + target
+        if url.endswith("/"):
+            target += "/"
         form = {"grant_type": "password", "username": _USER, "password": _PASSWORD}
-        if scheme["way"] == "client":
+        if scheme["mechanism"] == "client":
             form = {"grant_type": "client_credentials"}
             form |= {"client_id": "{env:API_CLIENT_ID}", "client_secret": "{env:API_CLIENT_SECRET}"}
-        form |= {"scope": literal(" ".join(scheme["scopes"]))} if scheme["scopes"] else {}
-        return {"post": start + path + "/" * url.endswith("/"), "form": form, "keep": {"token": "$.access_token"}}
+        if scheme["scopes"]:
+            form["scope"] = literal(" ".join(scheme["scopes"]))
+        return {"post": target, "form": form, "keep": {"token": "$.access_token"}}
 
-    def _login(self) -> tuple[ApiOperation | None, Object, str]:
-        """The operation that takes a password, its request, and the JSONPath of the token in its answer."""
-        for one in self.operations:
-            if one.method != "post" or "{" in one.path or not LOGIN.search(one.path) or NO_LOGIN.search(one.path):
+    def _find_login(self) -> tuple[ApiOperation | None, Object, str]:
+        """Return the operation that takes a user and password, a request for it, and the JSONPath of its token.
+
+        Return (None, {}, "") if the API has no such operation.
+        """
+        for operation in self.operations:
+            path = operation.path
+            if operation.method != "post" or "{" in path or not LOGIN.search(path) or NO_LOGIN.search(path):
                 continue
-            fields = [name for name in properties(self.document, one.body.get("schema")) if name.isidentifier()]
+            fields = [name for name in properties(self.document, operation.body.get("schema")) if name.isidentifier()]
             user = next((name for name in fields if re.search("user|mail|login|identi", name.lower())), "")
             password = next((name for name in fields if name.lower() in ("password", "passwd", "pass")), "")
             if user and password:
                 with suppress(Unusable):
-                    body = mapping(Examples(self.document).made(one.body)) | {user: _USER, password: _PASSWORD}
-                    request = {"post": one.base + escaped(one.path), "form" if one.media == FORM else "json": body}
-                    return one, request, self._token(one)
+                    body = mapping(Examples(self.document).made(operation.body)) | {user: _USER, password: _PASSWORD}
+                    body_key = "form" if operation.media == FORM else "json"
+                    request = {"post": operation.base + escaped(path), body_key: body}
+                    return operation, request, self._find_token_path(operation)
         return None, {}, ""
 
-    def _token(self, login: ApiOperation) -> str:
-        for answer in answers(self.document, login):
-            top = properties(self.document, answer["schema"])
-            inner = [f"{name}.{key}" for name, one in top.items() for key in one["properties"]]
-            paths = [one for one in (*top, *inner) if re.fullmatch(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)?", one, re.ASCII)]
-            for wanted in TOKENS:
-                if found := [one for one in paths if "".join(wording.words(one.rpartition(".")[2])) == wanted]:
-                    return f"$.{found[0]}"
+    def _find_token_path(self, login: ApiOperation) -> str:
+        """Return the JSONPath of the token in the login's response, or "" if none is documented."""
+        for response in answers(self.document, login):
+            fields = properties(self.document, response["schema"])
+            paths = list(fields)
+            for name, schema in fields.items():
+                paths.extend(f"{name}.{key}" for key in schema["properties"])
+            paths = [path for path in paths if re.fullmatch(r"[A-Za-z_]\w*(\.[A-Za-z_]\w*)?", path, re.ASCII)]
+            for token_name in TOKENS:
+                for path in paths:
+                    if "".join(wording.words(path.rpartition(".")[2])) == token_name:
+                        return f"$.{path}"
         return ""
 
 
+def _header_entries(static_headers: dict[str, str], token_headers: dict[str, str]) -> Object:
+    """Return a sign-in action's `headers` (for the sign-in itself) and `then_send` (for later requests), if any."""
+    entries: Object = {}
+    if static_headers:
+        entries["headers"] = static_headers
+    if static_headers or token_headers:
+        entries["then_send"] = static_headers | token_headers
+    return entries
+
+
 def is_plain(operation: ApiOperation) -> bool:
-    """Whether it is a GET that needs no value."""
-    needs = PARAMETER.search(operation.path) or any(one.get("required") is True for one in operation.parameters)
-    return operation.method == "get" and not needs and not re.search("log[-_]?(out|in)|sign[-_]?out", operation.path)
+    """Return whether the operation is a GET without required parameters, other than a login or logout."""
+    needs_value = PARAMETER.search(operation.path) or any(
+        parameter.get("required") is True for parameter in operation.parameters
+    )
+    return (
+        operation.method == "get" and not needs_value and not re.search("log[-_]?(out|in)|sign[-_]?out", operation.path)
+    )
 
 
-def _variable(scheme: str) -> str:
+def _env_placeholder(scheme: str) -> str:
+    """Return the placeholder for the environment variable that holds a scheme's API key, such as {env:API_KEY}."""
     name = wording.identifier(scheme).upper()
-    return f"{{env:{name if name.startswith('API_') else f'API_{name}'}}}"
+    if not name.startswith("API_"):
+        name = f"API_{name}"
+    return f"{{env:{name}}}"
 
 
-def _understood(scheme: Object) -> Object:
-    """With its `way` among _BEST_FIRST; that is empty for one that no action can satisfy, such as mutual TLS."""
-    kind, name = text(scheme.get("type")).lower(), text(scheme.get("name"))
-    found = {"name": name, "about": text(scheme.get("description")), "way": ""}
-    if kind in ("oauth2", "openidconnect"):
+def _parse_scheme(scheme: Object) -> Object:
+    """Convert a security scheme to a common form. Its `mechanism` is "" if it is unsupported, as mutual TLS is."""
+    scheme_type, name = text(scheme.get("type")).lower(), text(scheme.get("name"))
+    parsed = {"name": name, "description": text(scheme.get("description")), "mechanism": ""}
+    if scheme_type in ("oauth2", "openidconnect"):
         flows = mapping(scheme.get("flows")) or {text(scheme.get("flow")): scheme}
-        for key, way in (("password", "password"), ("clientCredentials", "client"), ("application", "client")):
-            if url := text((flow := mapping(flows.get(key))).get("tokenUrl")):
-                return found | {"way": way, "url": url, "scopes": list(mapping(flow.get("scopes")))}
-        return found | {"way": "bearer"}  # the other flows need a browser
-    way = text(scheme.get("scheme" if kind == "http" else "in")).lower() if kind in ("http", "apikey") else kind
-    named = way in ("header", "cookie", "query") and re.fullmatch(r"[\w.-]+", name, re.ASCII)
-    return found | {"way": way if named or way in ("basic", "bearer") else ""}
+        for key, mechanism in (("password", "password"), ("clientCredentials", "client"), ("application", "client")):
+            flow = mapping(flows.get(key))
+            if url := text(flow.get("tokenUrl")):
+                return parsed | {"mechanism": mechanism, "url": url, "scopes": list(mapping(flow.get("scopes")))}
+        return parsed | {"mechanism": "bearer"}  # the other flows need a browser
+    if scheme_type == "http":
+        mechanism = text(scheme.get("scheme")).lower()
+    elif scheme_type == "apikey":
+        mechanism = text(scheme.get("in")).lower()
+    else:
+        mechanism = scheme_type
+    is_api_key = mechanism in ("header", "cookie", "query") and re.fullmatch(r"[\w.-]+", name, re.ASCII)
+    return parsed | {"mechanism": mechanism if is_api_key or mechanism in ("basic", "bearer") else ""}

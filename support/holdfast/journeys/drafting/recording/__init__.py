@@ -1,4 +1,11 @@
-"""`holdfast init --har FILE` and `--curl FILE`: a profile with the actions and the journey of a recording."""
+"""Implements `holdfast init --har FILE` and `--curl FILE`, which draft actions and a journey from recorded requests.
+
+`har.py` and `curl.py` parse the input into exchanges, each a request with its response. `selection.py` drops the
+irrelevant ones, and `drafts.py` converts the rest to actions with the help of the other modules.
+
+A selector is the value of a `keep` entry. It says where to find a value in a response: a JSONPath, header, cookie, form
+field or regular expression.
+"""
 
 from __future__ import annotations
 
@@ -17,71 +24,93 @@ from holdfast.journeys.drafting.recording.files import TooLarge
 from holdfast.journeys.drafting.recording.selection import Selection, selected
 from holdfast.journeys.drafting.writer import Drafted, Source, Website, is_reachable, one_line, written
 
-_MOST_REQUESTS = 500  # that are no images or scripts
-_MOST_HOSTS = 5  # that are named
-_SHORTER = "Record one short journey: sign in, create something, look at it, and delete it."
+_MAX_REQUESTS = 500  # not counting images or scripts
+_MAX_LISTED_HOSTS = 5
+_RECORDING_HINT = "Record one short journey: sign in, create something, look at it, and delete it."
 
 
 def from_har(file: str) -> Drafted:
-    """Reads only that file. Raises Refusal when nothing can be drafted."""
-    return _drafted(Source(file, "a browser's recording", _SHORTER), har.read, har.WANTED)
+    """Draft a profile from a HAR file, reading no other file. Raises Refusal if no action can be drafted."""
+    return _draft_profile(Source(file, "a browser's recording", _RECORDING_HINT), har.read, har.WANTED)
 
 
 def from_curl(file: str) -> Drafted:
-    """Reads that file, and those of its folder that a command sends. Raises Refusal when nothing can be drafted."""
-    return _drafted(Source(file, "curl commands", _SHORTER), curl.read, curl.WANTED)
+    """Draft a profile from a file of curl commands. Raises Refusal if no action can be drafted.
+
+    Files that a command sends are read too, but only from the same folder.
+    """
+    return _draft_profile(Source(file, "curl commands", _RECORDING_HINT), curl.read, curl.WANTED)
 
 
-def _drafted(source: Source, read: Callable[[Path], Recording], wanted: str) -> Drafted:
-    if re.match(r"\s*(curl\s|\w+://)", source.file):  # never shown: it may have a credential
-        raise refusal("that text", "it is no file's name", f"Save it as a file. {wanted}")
+def _draft_profile(source: Source, read: Callable[[Path], Recording], format_hint: str) -> Drafted:
+    """Parse the source file with `read`, and draft a profile. Raises Refusal, with `format_hint` for a wrong format."""
+    if re.match(r"\s*(curl\s|\w+://)", source.file):  # do not print it: it may contain a credential
+        raise refusal("that argument", "it is a command or URL, not a file name", f"Save it as a file. {format_hint}")
     try:
-        selection = selected(recording := read(Path(source.file).expanduser()), _MOST_REQUESTS)
+        recording = read(Path(source.file).expanduser())
+        selection = selected(recording, _MAX_REQUESTS)
         if not selection.exchanges:
-            why = "".join(f"; {one_line(one)}" for one in selection.left_out[:1])
-            raise Unreadable(f"it has no request that fits an action{why}")
-        drafts = Drafts(recording, selection, site := _site(selection.origin))
+            example = f"; {one_line(selection.left_out[0])}" if selection.left_out else ""
+            raise Unreadable(f"it has no request that can be converted to an action{example}")
+        site = _site_name(selection.origin)
+        drafts = Drafts(recording, selection, site)
     except TooLarge as error:
-        raise refusal(source.file, str(error), _SHORTER) from error
+        raise refusal(source.file, str(error), _RECORDING_HINT) from error
     except (Unreadable, Unusable) as error:
-        raise refusal(source.file, str(error), wanted) from error
+        raise refusal(source.file, str(error), format_hint) from error
     url = selection.origin
-    about = "as recorded" if is_reachable(url) else "put in one that the cluster can reach"
+    url_comment = "as recorded" if is_reachable(url) else "replace with a URL that the cluster can reach"
     website = Website(
-        site, url, about, drafts.page, drafts.actions, drafts.journey, selection.left_out, _scenario(drafts)
+        site, url, url_comment, drafts.page, drafts.actions, drafts.journey, selection.left_out, _sample_feature(drafts)
     )
-    return replace(written(website, source, list(_told(drafts, selection))), unjoined=list(_left_to_do(website)))
+    return replace(
+        written(website, source, list(_summary_messages(drafts, selection))), unjoined=list(_standalone_advice(website))
+    )
 
 
-def _site(origin: str) -> str:
+def _site_name(origin: str) -> str:
+    """Derive the website's name in the profile from its host name, such as "shop" from www.shop.example."""
     labels = (urlsplit(origin).hostname or "").split(".")
-    named = [one for one in labels if re.fullmatch("[a-z][a-z0-9-]*", one) and one not in ("www", "api", "localhost")]
-    return named[0][:40].rstrip("-") if named else "site"
+    candidates = [
+        label for label in labels if re.fullmatch("[a-z][a-z0-9-]*", label) and label not in ("www", "api", "localhost")
+    ]
+    return candidates[0][:40].rstrip("-") if candidates else "site"
 
 
-def _scenario(drafts: Drafts) -> list[str]:
+def _sample_feature(drafts: Drafts) -> list[str]:
+    """Return the lines of a feature that crashes the database under the journey, or [] if there is no safe journey."""
     if not drafts.journey or drafts.grave:
         return []
     again = drafts.journey["again"]
-    return [
+    repeated = again if isinstance(again, str) else ", ".join(again)
+    lines = [
         "Feature: A recorded journey",
         "  @journey @disruptive",
         "  Scenario: The journey goes on when the database crashes",
-        *(f"    Given a customer {first}" for first in [drafts.journey.get("first")] if first),
-        f"    Given again and again the customer {again if isinstance(again, str) else ', '.join(again)}",
+    ]
+    if first := drafts.journey.get("first"):
+        lines.append(f"    Given a customer {first}")
+    lines += [
+        f"    Given again and again the customer {repeated}",
         "    When the leading database crashes",
         "    Then customers are served again within 60 seconds",
-        *["    And everything that was confirmed to them is there exactly once"] * drafts.write,
     ]
+    if drafts.write:
+        lines.append("    And everything that was confirmed to them is there exactly once")
+    return lines
 
 
-def _told(drafts: Drafts, selection: Selection) -> Iterator[str]:
+def _summary_messages(drafts: Drafts, selection: Selection) -> Iterator[str]:
+    """Yield the messages that tell the user what the draft lacks, and what to check."""
     if hosts := selection.other_hosts:
-        yield f"Other hosts left out: {', '.join(hosts[:_MOST_HOSTS])}{', ...' * bool(hosts[_MOST_HOSTS:])}."
+        listed_hosts = ", ".join(hosts[:_MAX_LISTED_HOSTS])
+        if len(hosts) > _MAX_LISTED_HOSTS:
+            listed_hosts += ", ..."
+        yield f"Other hosts left out: {listed_hosts}."
     if not drafts.sign_in:
-        yield "It has no sign-in. If the website needs one, begin the recording at its sign-in page."
+        yield "The recording has no sign-in. If the website needs one, begin the recording at its sign-in page."
     if not drafts.write:
-        yield f"No write is read back, so a lost one would not be found. {_SHORTER}"
+        yield f"No write is read back, so holdfast could not detect lost data. {_RECORDING_HINT}"
     if drafts.grave:
         yield (
             f'The `journey` is commented out: "{drafts.grave}" may pay, send or remove something, '
@@ -91,10 +120,11 @@ def _told(drafts: Drafts, selection: Selection) -> Iterator[str]:
         yield "Check the `journey`. It is sent 10 to 100 times a second; `most_per_second` at the top level caps that."
 
 
-def _left_to_do(site: Website) -> Iterator[str]:
+def _standalone_advice(site: Website) -> Iterator[str]:
+    """Yield the user's next steps for a draft that is not merged into a discovered profile."""
     if is_reachable(site.url):
-        yield f"Its url is the recorded one, {site.url}: make sure that this is the installation to test."
+        yield f"The `url` {site.url} comes from the recording: make sure that this is the installation to test."
     else:
-        yield f"Put in the url: the cluster cannot reach {site.url}."
+        yield f"Set `url` in the draft: the cluster cannot reach {site.url}."
     if site.scenario:
         yield "The draft ends with a scenario for features/. It needs your database, which `holdfast discover` finds."

@@ -1,4 +1,4 @@
-"""Finds where a value that a request sends stands in an earlier answer."""
+"""Traces a value in a request, such as an id or a token, back to the earlier response that provided it."""
 
 from __future__ import annotations
 
@@ -12,97 +12,134 @@ from holdfast.journeys.drafting.draft import NAMES, literal
 from holdfast.journeys.drafting.recording import credentials
 from holdfast.journeys.drafting.recording.exchange import VERBS, Exchange, Leaf, Steps, json_path, looks_like_id
 
-_IDS = ("id", "ids", "pk", "uuid", "guid", "key", "slug", "number", "selected")
-_UNIQUE = 8  # characters from which equal values are no accident
-_NOT_KEPT = ("date", "content-length", "location", "link", "referer")
+_ID_WORDS = ("id", "ids", "pk", "uuid", "guid", "key", "slug", "number", "selected")
+_GENERIC_WORDS = {*VERBS, "data", "result", "item", "node", "input", "variable", "action", "value"}
+_MIN_UNIQUE_LENGTH = 8  # from this length on, equal values are not a coincidence
+_IGNORED_HEADERS = ("date", "content-length", "location", "link", "referer")
 
 
-def is_id(key: str) -> bool:
-    words = wording.words(key)
-    return bool(words) and (words[-1] in _IDS or words[0] == "selected")
+def is_id(field_name: str) -> bool:
+    """Return whether a field's name suggests that it holds an identifier, as order_id and slug do."""
+    words = wording.words(field_name)
+    return bool(words) and (words[-1] in _ID_WORDS or words[0] == "selected")
 
 
 def is_unique(value: str) -> bool:
-    return credentials.is_random(value) or (len(value) >= _UNIQUE and looks_like_id(value) and " " not in value)
+    """Return whether a value is so random or long that it would not occur twice by coincidence."""
+    return credentials.is_random(value) or (
+        len(value) >= _MIN_UNIQUE_LENGTH and looks_like_id(value) and " " not in value
+    )
 
 
-def nouns_of(one: Exchange, leaf: Leaf) -> set[str]:
-    """What a value of a request or its answer may be the id of; empty if it is none."""
+def nouns_of(exchange: Exchange, leaf: Leaf) -> set[str]:
+    """Return the kinds of record that a value may identify, such as {"order"} for order_id. Empty if it is no id."""
     if leaf.place != "path" and not is_id(leaf.key) and (leaf.key or leaf.steps):
         return set()
-    parents = [each for each in leaf.steps if isinstance(each, str)][-2:-1]
-    for told in (leaf.key, *parents):
-        words = {wording.singular(word) for word in wording.words(told) if word not in _IDS}
-        if words := words - {*VERBS, "data", "result", "item", "node", "input", "variable", "action", "value"}:
-            return words
-    return set(" ".join(one.nouns if one.operation[1] else one.nouns[-1:]).split())
+    parent_keys = [step for step in leaf.steps if isinstance(step, str)][-2:-1]
+    for key in (leaf.key, *parent_keys):
+        nouns = {wording.singular(word) for word in wording.words(key) if word not in _ID_WORDS} - _GENERIC_WORDS
+        if nouns:
+            return nouns
+    return set(" ".join(exchange.nouns if exchange.operation[1] else exchange.nouns[-1:]).split())
 
 
-def source_of(one: Exchange, leaf: Leaf, earlier: Sequence[Exchange]) -> tuple[Exchange, Any] | None:
-    """The answer that has given it, and the `keep` for that. A short id counts only if it is of the same thing."""
-    is_token = len(leaf.value) >= _UNIQUE and credentials.is_credential(leaf.key, leaf.value)
-    nouns = nouns_of(one, leaf) if leaf.place != "path" or looks_like_id(leaf.value) else set()
+def source_of(exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange]) -> tuple[Exchange, Any] | None:
+    """Return the earlier exchange whose response provided a request's value, and a selector to extract it, or None.
+
+    A short id such as 7 matches only an id of the same kind of record.
+    """
+    is_token = len(leaf.value) >= _MIN_UNIQUE_LENGTH and credentials.is_credential(leaf.key, leaf.value)
+    nouns = nouns_of(exchange, leaf) if leaf.place != "path" or looks_like_id(leaf.value) else set()
     if credentials.is_password(leaf.key, leaf.value) or not (is_token or nouns or credentials.is_random(leaf.value)):
         return None
     unique = is_token or is_unique(leaf.value)
-    latest = earlier[::-1]  # an id is best taken from the write that has made it
-    for giver in [*(each for each in latest if each.writes and not is_token), *latest]:
-        echo = any(each.value == leaf.value for each in giver.leaves) or leaf.value in str(giver.headers) * unique
-        if not echo and (where := place_in(giver, leaf.value, None if unique else nouns)):
-            return giver, where
+    candidates = list(reversed(earlier))
+    if not is_token:  # an id is best taken from the write that created it
+        candidates.sort(key=lambda candidate: not candidate.writes)
+    for source in candidates:
+        sent_headers = str(source.headers) if unique else ""
+        is_echo = any(sent.value == leaf.value for sent in source.leaves) or leaf.value in sent_headers
+        if not is_echo and (selector := place_in(source, leaf.value, None if unique else nouns)):
+            return source, selector
     return None
 
 
-def place_in(giver: Exchange, value: str, nouns: set[str] | None) -> Any:
-    """The `keep` that finds it, or None. With `nouns`, only as the id of one of these."""
-    found = [one for one in giver.answered if one.value == value and (nouns is None or nouns & nouns_of(giver, one))]
-    if found:
-        return literal(json_path(min(found, key=lambda one: len(one.steps)).steps))
-    before, there, _ = f"{unquote(giver.location)}/".partition(f"/{value}/")
-    last = before.rpartition("/")[2]
-    if there and (nouns is None or nouns & {wording.singular(word) for word in wording.words(last)}):
-        return {"header": "Location", "regex": rf"/{escaped(last)}/([^/?#]+)" if last else r"([^/?#]+)/?$"}
-    return None if nouns is not None else _token_in(giver, value)
+def place_in(source: Exchange, value: str, nouns: set[str] | None) -> Any:
+    """Return a selector (for `keep`) that extracts the value from the exchange's response, or None if it is not there.
+
+    With `nouns`, the value must appear as the id of one of these kinds of record.
+    """
+    matches = [
+        leaf for leaf in source.answered if leaf.value == value and (nouns is None or nouns & nouns_of(source, leaf))
+    ]
+    if matches:
+        return literal(json_path(min(matches, key=lambda leaf: len(leaf.steps)).steps))
+    prefix, in_location, _ = f"{unquote(source.location)}/".partition(f"/{value}/")
+    collection = prefix.rpartition("/")[2]
+    if in_location and (nouns is None or nouns & {wording.singular(word) for word in wording.words(collection)}):
+        return {"header": "Location", "regex": rf"/{escaped(collection)}/([^/?#]+)" if collection else r"([^/?#]+)/?$"}
+    return _find_token_selector(source, value) if nouns is None else None
 
 
-def row_by_name(giver: Exchange, value: str, where: str) -> str:
-    """The JSONPath `where`, with a row's name for its place, which another row may take; empty if it has none."""
-    steps = next((one.steps for one in giver.answered if one.value == value and _path(one.steps) == where), ())
-    row = max((place for place, each in enumerate(steps) if isinstance(each, int)), default=-1)
-    for key in ("slug", *NAMES) if row >= 0 else ():
-        names = {one.steps: one.value for one in giver.answered if key in one.steps[row + 1 :][-1:]}
-        name = names.get(way := (*steps[:-1], key), "")
+def row_by_name(source: Exchange, value: str, path: str) -> str:
+    """Rewrite a JSONPath to select a list's row by its name instead of its index, which may change.
+
+    For example, $[2].id becomes $[?@.name == 'Books'].id. Return "" if the row has no simple, unique name.
+    """
+    steps = next(
+        (leaf.steps for leaf in source.answered if leaf.value == value and _escaped_json_path(leaf.steps) == path), ()
+    )
+    row_depth = max((depth for depth, step in enumerate(steps) if isinstance(step, int)), default=-1)
+    if row_depth < 0:
+        return ""
+    for key in ("slug", *NAMES):
+        names = {leaf.steps: leaf.value for leaf in source.answered if key in leaf.steps[row_depth + 1 :][-1:]}
+        name_steps = (*steps[:-1], key)
+        name = names.get(name_steps, "")
         is_plain = re.fullmatch(r"[\w .,:()/&+-]+", name) and not (name.isdecimal() or credentials.is_random(name))
         if is_plain and list(names.values()).count(name) == 1:
-            rows = re.sub(r"\[\d+\]", "[*]", _path(steps[:row]))
-            return f"{rows}[?{_path(way[row + 1 :], '@')} == '{name}']{_path(steps[row + 1 :], '')}"
+            list_path = re.sub(r"\[\d+\]", "[*]", _escaped_json_path(steps[:row_depth]))
+            name_path = _escaped_json_path(name_steps[row_depth + 1 :], "@")
+            value_path = _escaped_json_path(steps[row_depth + 1 :], "")
+            return f"{list_path}[?{name_path} == '{name}']{value_path}"
     return ""
 
 
-def _path(steps: Steps, start: str = "$") -> str:
+def _escaped_json_path(steps: Steps, start: str = "$") -> str:
+    """Return the JSONPath for these keys and indexes, escaped so that no part of it is read as a placeholder."""
     return str(literal(json_path(steps, start)))
 
 
-def _token_in(giver: Exchange, value: str) -> Any:
-    for name, given in giver.set_cookies.items():
-        if value in (given, unquote(given)):
+def _find_token_selector(source: Exchange, token: str) -> Any:
+    """Return a selector that extracts a token from a response's cookies, headers, HTML fields or text, or None."""
+    for name, value in source.set_cookies.items():
+        if token in (value, unquote(value)):
             return {"cookie": literal(name)}
-    for name, given in giver.answer_headers.items():
-        if name not in _NOT_KEPT and value in (given, given.partition(" ")[2]):
-            return {"header": name} | ({} if given == value else {"regex": r" (\S+)"})
-    if value in giver.answer or not value.isalnum():
-        for name, given in giver.page.named.items():
-            if name and given == value:
+    for name, value in source.answer_headers.items():
+        if name not in _IGNORED_HEADERS and token in (value, value.partition(" ")[2]):
+            return {"header": name} if value == token else {"header": name, "regex": r" (\S+)"}
+    if token in source.answer or not token.isalnum():
+        for name, value in source.page.named.items():
+            if name and value == token:
                 return {"field": literal(name)}
-    for where, text in (({"header": "Location"}, giver.answer_headers.get("location", "")), ({}, giver.answer)):
-        start = text.find(value)
-        if start > 0 and (label := re.search(r"[A-Za-z_-]{3,30}\W{1,8}\Z", text[max(0, start - 40) : start])):
-            regex = rf"{escaped(label[0])}([\w.~%+=-]+)"
-            if (first := re.search(regex, text)) and first[1] == value:
-                return where | {"regex": regex}
+    if regex := _build_token_regex(source.answer_headers.get("location", ""), token):
+        return {"header": "Location", "regex": regex}
+    if regex := _build_token_regex(source.answer, token):
+        return {"regex": regex}
     return None
 
 
+def _build_token_regex(text: str, token: str) -> str:
+    """Return a regular expression that finds the token in the text by the label before it, or "" if none does."""
+    start = text.find(token)
+    if start > 0 and (label := re.search(r"[A-Za-z_-]{3,30}\W{1,8}\Z", text[max(0, start - 40) : start])):
+        regex = rf"{escaped(label[0])}([\w.~%+=-]+)"
+        match = re.search(regex, text)
+        if match and match[1] == token:
+            return regex
+    return ""
+
+
 def escaped(text: str) -> str:
-    """For a regular expression that people will read."""
+    """Escape text for a regular expression. This escapes fewer characters than `re.escape`, to stay readable."""
     return re.sub(r"[.^$*+?{}\[\]\\|()]", r"\\\g<0>", text)

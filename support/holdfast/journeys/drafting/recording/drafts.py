@@ -1,4 +1,6 @@
-"""Names the actions of a recording, ties them together, and chooses the journey."""
+"""Converts recorded requests to named actions, links each write to its read-back and deletion, and picks
+the journey.
+"""
 
 from __future__ import annotations
 
@@ -21,12 +23,16 @@ from holdfast.profiles.actions import placeholders
 
 SIGNS_IN = "signs in"
 
-_BOUGHT = re.compile(r"\b(cart|basket|bag|checkout|order|purchase|booking|reservation)")
-_GRAVE = re.compile(r"\b(pay(ment|out)?|refund|transfer|charge|withdraw(al)?|invit(e|ation)|send|sm?s|(e ?)?mail)\b")
+_PURCHASE = re.compile(r"\b(cart|basket|bag|checkout|order|purchase|booking|reservation)")
+_DANGEROUS = re.compile(
+    r"\b(pay(ment|out)?|refund|transfer|charge|withdraw(al)?|invit(e|ation)|send|sm?s|(e ?)?mail)\b"
+)
 
 
 @dataclass(frozen=True, slots=True)
-class _Nameable:
+class _NamingHints:
+    """The parts of a recorded request from which `wording` derives an action's name."""
+
     method: str
     segments: Sequence[str]
     summary: str
@@ -34,194 +40,283 @@ class _Nameable:
 
 
 class Drafts:
-    """The actions of a recording."""
+    """The actions and the journey drafted from a recording."""
 
     def __init__(self, recording: Recording, selection: Selection, site: str) -> None:
-        self._all = list(selection.exchanges)
-        self.sign_in = sign_in_of(self._all)
-        note = restore_session(self._all, self.sign_in, recording)
-        self._records = records_in(self._all, self.sign_in)
+        self._exchanges = list(selection.exchanges)
+        self.sign_in = sign_in_of(self._exchanges)
+        note = restore_session(self._exchanges, self.sign_in, recording)
+        self._records = records_in(self._exchanges, self.sign_in)
         variables = credentials.Variables(site, dict(recording.stand_ins))
-        self._values = Values(self._all, self.sign_in, self._records, variables)
-        requests = Requests(selection.origin, self._all, self.sign_in, self._values)
-        self._of = {one: requests.draft(one) for one in self._all}
+        self._values = Values(self._exchanges, self.sign_in, self._records, variables)
+        requests = Requests(selection.origin, self._exchanges, self.sign_in, self._values)
+        self._drafts = {exchange: requests.draft(exchange) for exchange in self._exchanges}
         self.actions: dict[str, Draft] = {}
-        self.page = self._page()
+        self.page = self._find_public_page()
         self._share_credentials()
-        self._name_all({page for one in self._all if (page := requests.form_page(one))})
-        self._signing = self._add_sign_in(note)
+        self._name_actions({page for exchange in self._exchanges if (page := requests.form_page(exchange))})
+        self._sign_in_exchanges = self._add_sign_in(note)
         for record in self._records:
-            self._pair(record)
-        self.grave = ""  # an action of the journey that nobody should repeat without thinking
-        self.journey, self.write = self._journey()
+            self._link_read_and_delete(record)
+        self.grave = ""  # the name of an action in the journey that is dangerous to repeat, if any
+        self.journey, self.write = self._choose_journey()
         for draft in self.actions.values():
             demand_valid(draft.action)
 
-    def _page(self) -> str:
-        before = self._all[: self._all.index(self.sign_in)] if self.sign_in else self._all
-        public = (self._of[one].action for one in before if one.status in (0, 200) and (self.sign_in or one.cookies))
-        plain = (one["get"] for one in public if one.keys() <= {"get", "query"} and "{" not in one["get"])
-        return next((one for one in plain if one.startswith("/")), "")
+    def _find_public_page(self) -> str:
+        """Return a recorded path that can be fetched without credentials or placeholders, or "" if there is none."""
+        before_sign_in = self._exchanges[: self._exchanges.index(self.sign_in)] if self.sign_in else self._exchanges
+        for exchange in before_sign_in:
+            action = self._drafts[exchange].action
+            is_public = exchange.status in (0, 200) and (self.sign_in or exchange.cookies)
+            if is_public and action.keys() <= {"get", "query"}:
+                path: str = action["get"]
+                if "{" not in path and path.startswith("/"):
+                    return path
+        return ""
 
     def _share_credentials(self) -> None:
-        """A header with a credential is sent from the action on that gets or first shows it."""
-        for one, draft in list(self._of.items()):
+        """Move credential headers out of individual actions, into `then_send` of the action that obtains them."""
+        for exchange, draft in list(self._drafts.items()):
             headers = draft.action.get("headers", {})
-            lasting = {name: value for name, value in headers.items() if _is_lasting(name, value)}
-            if not self.sign_in and (lasting or "basic" in draft.action) and not self._values.needs[one]:
-                self._sign_in_by(one, draft)
-            signed = self.sign_in and self._all.index(self.sign_in) <= self._all.index(one)
-            for name, value in lasting.items():
-                givers = (
-                    each for each in self._values.needs[one] if self._values.keeps[each].keys() & {*placeholders(value)}
-                )
-                holder = next(givers, self.sign_in if signed else None)
-                if holder and self._of[holder].action.setdefault("then_send", {}).setdefault(name, value) == value:
-                    headers.pop(name if holder is not one else "", None)
-            account = self._of[self.sign_in].action.get("basic") if self.sign_in and signed else None
-            if account and one is not self.sign_in and draft.action.get("basic") == account:
+            session_headers = {name: value for name, value in headers.items() if _is_session_header(name, value)}
+            if not self.sign_in and (session_headers or "basic" in draft.action) and not self._values.needs[exchange]:
+                self._use_as_sign_in(exchange, draft)
+            active_sign_in = None
+            if self.sign_in and self._exchanges.index(self.sign_in) <= self._exchanges.index(exchange):
+                active_sign_in = self.sign_in
+            for name, value in session_headers.items():
+                provider = self._find_provider(exchange, value) or active_sign_in
+                if provider:
+                    then_send = self._drafts[provider].action.setdefault("then_send", {})
+                    if then_send.setdefault(name, value) == value and provider is not exchange:
+                        headers.pop(name, None)
+            account = self._drafts[active_sign_in].action.get("basic") if active_sign_in else None
+            if account and exchange is not self.sign_in and draft.action.get("basic") == account:
                 del draft.action["basic"]
             if not headers:
                 draft.action.pop("headers", None)
 
-    def _sign_in_by(self, one: Exchange, draft: Draft) -> None:
-        """Without a form for it, a harmless request with the credentials is the sign-in."""
-        if one.method == "GET" and not any(":" not in name for name in placeholders(draft.action)):
-            self.sign_in = Exchange("GET", one.url)
-            self._all.insert(0, self.sign_in)
-            self._of[self.sign_in] = Draft({key: _copy(part) for key, part in draft.action.items()})
+    def _find_provider(self, exchange: Exchange, header_value: str) -> Exchange | None:
+        """Return the earlier exchange whose response fills a placeholder in this header value, or None."""
+        for dependency in self._values.needs[exchange]:
+            if self._values.keeps[dependency].keys() & set(placeholders(header_value)):
+                return dependency
+        return None
 
-    def _name_all(self, form_pages: set[Exchange]) -> None:
-        """A page that `submit` gets by itself, and a request that was made before, get no action."""
-        reads = {record.read: record for record in self._records}
-        wanted = {self.sign_in, *reads, *(one for one in self._all if self._values.keeps[one])}
-        seen = {repr(self._of[one].action): self._of[one] for one in self._all if one in wanted}
-        for one in self._all:
-            draft = self._of[one]
-            if one not in wanted and (one in form_pages or seen.setdefault(repr(draft.action), draft) is not draft):
-                self._of[one] = seen.get(repr(draft.action), draft)
-                continue
-            if one is self.sign_in:
-                draft.name = "sends the password" if self._values.needs[one] else SIGNS_IN
-            elif one in reads:
-                draft.name = self._free(f"finds the {reads[one].noun}")
+    def _use_as_sign_in(self, exchange: Exchange, draft: Draft) -> None:
+        """For a recording without a login, use a copy of this authenticated request as the sign-in, if it is a simple
+        GET.
+        """
+        if exchange.method == "GET" and all(":" in name for name in placeholders(draft.action)):
+            self.sign_in = Exchange("GET", exchange.url)
+            self._exchanges.insert(0, self.sign_in)
+            self._drafts[self.sign_in] = Draft({key: _copy_if_dict(part) for key, part in draft.action.items()})
+
+    def _name_actions(self, form_pages: set[Exchange]) -> None:
+        """Name each draft and add it to `actions`, skipping duplicates and the pages that `submit` fetches itself."""
+        record_by_read = {record.read: record for record in self._records}
+        essential = {
+            self.sign_in,
+            *record_by_read,
+            *(exchange for exchange in self._exchanges if self._values.keeps[exchange]),
+        }
+        by_content = {
+            repr(self._drafts[exchange].action): self._drafts[exchange]
+            for exchange in self._exchanges
+            if exchange in essential
+        }
+        for exchange in self._exchanges:
+            draft = self._drafts[exchange]
+            if exchange not in essential:
+                content = repr(draft.action)
+                if exchange in form_pages or by_content.setdefault(content, draft) is not draft:
+                    self._drafts[exchange] = by_content.get(content, draft)
+                    continue
+            if exchange is self.sign_in:
+                draft.name = "sends the password" if self._values.needs[exchange] else SIGNS_IN
+            elif exchange in record_by_read:
+                draft.name = self._unique_name(f"finds the {record_by_read[exchange].noun}")
             else:
-                names = wording.names(_nameable(one, draft))
+                names = wording.names(_naming_hints(exchange, draft))
                 draft.name = next(name for name in names if name not in (*self.actions, SIGNS_IN))
             self.actions[draft.name] = draft
-            draft.notes += dict.fromkeys(self._values.notes[one])
-            draft.action |= {"keep": self._values.keeps[one]} if self._values.keeps[one] else {}
-            draft.action |= {"then_send": draft.action.pop("then_send")} if "then_send" in draft.action else {}
-            sent = placeholders(
-                [draft.action.get(key) for key in ("json", "variables", "graphql", "form", "text", "basic")]
-            )
-            if one is not self.sign_in and ("then_send" in draft.action or any(":" in name for name in sent)):
-                draft.action["sign_in"] = False
+            self._complete_draft(exchange, draft)
 
-    def _free(self, name: str) -> str:
-        more = (f"{name} variant {number}" for number in range(2, len(self.actions) + 3))
-        return next(one for one in (name, *more) if one not in self.actions)
+    def _complete_draft(self, exchange: Exchange, draft: Draft) -> None:
+        """Add a draft's notes and `keep`, and set `sign_in: false` if it could be mistaken for the sign-in."""
+        action = draft.action
+        draft.notes += dict.fromkeys(self._values.notes[exchange])
+        if self._values.keeps[exchange]:
+            action["keep"] = self._values.keeps[exchange]
+        if "then_send" in action:
+            action["then_send"] = action.pop("then_send")  # so that it is written after `keep`
+        sent = placeholders([action.get(key) for key in ("json", "variables", "graphql", "form", "text", "basic")])
+        if exchange is not self.sign_in and ("then_send" in action or any(":" in name for name in sent)):
+            action["sign_in"] = False
 
-    def _with_needs(self, last: Sequence[Exchange], done: Sequence[Exchange] = ()) -> list[Exchange]:
-        """With the requests whose answers they need, in the order of the recording."""
-        found = list(last)
-        for one in found:
-            found += [each for each in self._values.needs[one] if each not in (*found, *done)]
-        return sorted(found, key=self._all.index)
+    def _unique_name(self, name: str) -> str:
+        """Return the name, with "variant 2" or a higher number appended if an action already has it."""
+        variants = (f"{name} variant {number}" for number in range(2, len(self.actions) + 3))
+        return next(candidate for candidate in (name, *variants) if candidate not in self.actions)
 
-    def _together(self, name: str, steps: Sequence[Exchange]) -> Draft:
-        if not steps[1:]:
-            return self._of[steps[0]]
-        draft = Draft({"steps": [self._of[one].name for one in steps]}, name=self._free(name))
+    def _with_dependencies(
+        self, exchanges: Sequence[Exchange], already_sent: Sequence[Exchange] = ()
+    ) -> list[Exchange]:
+        """Return the exchanges and all whose responses they depend on, except `already_sent`, in recorded order."""
+        required = list(exchanges)
+        for exchange in required:  # the list grows, so indirect dependencies are visited too
+            required += [other for other in self._values.needs[exchange] if other not in (*required, *already_sent)]
+        return sorted(required, key=self._exchanges.index)
+
+    def _combine_actions(self, name: str, steps: Sequence[Exchange]) -> Draft:
+        """Return an action that sends these requests in order. For more than one, add a composite action
+        called `name`.
+        """
+        if len(steps) == 1:
+            return self._drafts[steps[0]]
+        draft = Draft({"steps": [self._drafts[exchange].name for exchange in steps]}, name=self._unique_name(name))
         return self.actions.setdefault(draft.name, draft)
 
     def _add_sign_in(self, note: str) -> list[Exchange]:
+        """Add the "signs in" action, with an optional note for the user. Return its requests, or [] if there is no
+        sign-in.
+        """
         if not self.sign_in:
             return []
-        self._of[self.sign_in].notes += [note] * bool(note)
-        steps = self._with_needs([self.sign_in])
-        self._together(SIGNS_IN, steps).action["sign_in"] = True
+        if note:
+            self._drafts[self.sign_in].notes.append(note)
+        steps = self._with_dependencies([self.sign_in])
+        self._combine_actions(SIGNS_IN, steps).action["sign_in"] = True
         return steps
 
-    def _pair(self, record: Record) -> None:
-        write = self._of[record.write]
+    def _link_read_and_delete(self, record: Record) -> None:
+        """Set `confirmed_by` and `undone_by` on the action that creates a record, or add a note if either
+        is missing.
+        """
+        write = self._drafts[record.write]
         if self.actions.get(write.name) is not write or "confirmed_by" in write.action:
             return
-        done = [*self._signing, *self._with_needs([record.write]), *(one for one in self._all if one.writes)]
+        already_sent = [
+            *self._sign_in_exchanges,
+            *self._with_dependencies([record.write]),
+            *(exchange for exchange in self._exchanges if exchange.writes),
+        ]
         write.notes += record.notes
         if record.read:
-            read = self._of[record.read].action
-            read |= {"expect": read.get("expect", {}) | record.expect} if record.expect else {}
-            write.action["confirmed_by"] = self._together(
-                f"reads back the {record.noun}", self._with_needs([record.read], done)
+            read = self._drafts[record.read].action
+            if record.expect:
+                read["expect"] = read.get("expect", {}) | record.expect
+            write.action["confirmed_by"] = self._combine_actions(
+                f"reads back the {record.noun}", self._with_dependencies([record.read], already_sent)
             ).name
         else:
             write.notes.append("no confirmed_by: nothing in the recording shows what this writes")
         if record.undo:
-            narrow(self._of[record.undo], record.noun)
-            steps = self._with_needs([record.undo], done)
-            write.action["undone_by"] = self._together(f"removes the {record.noun}", steps).name
+            narrow(self._drafts[record.undo], record.noun)
+            steps = self._with_dependencies([record.undo], already_sent)
+            write.action["undone_by"] = self._combine_actions(f"removes the {record.noun}", steps).name
         elif record.read:
             write.notes.append("nothing removes what this creates: record its deletion, too")
 
-    def _journey(self) -> tuple[Object, bool]:
-        """Also whether it writes. A cart belongs to a session, so each attempt then signs in."""
-        written = [one for one in self._records if "confirmed_by" in self._of[one.write].action]
+    def _choose_journey(self) -> tuple[Object, bool]:
+        """Return the profile's `journey` and whether it writes. The safest write that can be read back is preferred."""
+        verifiable = [record for record in self._records if "confirmed_by" in self._drafts[record.write].action]
 
-        def risk(one: Record) -> tuple[bool, ...]:
-            grave = any(map(_is_grave, self._with_needs([one.write], self._signing)))
-            return grave, bool(RISKY.search(one.noun)), bool(CART.search(one.noun)), not one.undo, not one.marks
+        def risk(record: Record) -> tuple[bool, ...]:
+            """Return a sort key that is lowest for the record that is safest to create repeatedly."""
+            dangerous = any(map(_is_dangerous, self._with_dependencies([record.write], self._sign_in_exchanges)))
+            return (
+                dangerous,
+                bool(RISKY.search(record.noun)),
+                bool(CART.search(record.noun)),
+                not record.undo,
+                not record.marks,
+            )
 
-        first = {"first": SIGNS_IN} if self.sign_in else {}
-        if not (best := min(written, key=risk, default=None)):
-            reads = [one for one in self._all if not one.writes and self._of[one].name and one not in self._signing]
-            alone = [one for one in reads if not any(each.writes for each in self._with_needs([one], self._signing))]
-            alone = [one for one in alone if "id" not in placeholders(self._of[one].action)]
-            alone = [one for one in alone if set(one.segments).isdisjoint(VERBS) and not one.may_remove]
-            steps = self._with_needs(alone[-1:], self._signing)
-            return (first | {"again": _one_or_all([self._of[one].name for one in steps])} if steps else {}), False
-        before = self._all[: self._all.index(best.write)] if _BOUGHT.search(" ".join(best.write.nouns)) else []
-        cart = [one for one in before if one.writes and not one.removes and CART.search(" ".join(one.nouns))]
-        steps = self._with_needs([*cart, best.write], self._signing)
-        again = [self._of[one].name for one in steps]
-        self.grave = next((self._of[one].name for one in steps if _is_grave(one)), "")
-        return ({"again": [*first.values(), *again]} if cart else first | {"again": _one_or_all(again)}), True
+        setup = {"first": SIGNS_IN} if self.sign_in else {}
+        if not verifiable:
+            safe_reads = [exchange for exchange in self._exchanges if self._is_safe_read(exchange)]
+            if not safe_reads:
+                return {}, False
+            steps = self._with_dependencies(safe_reads[-1:], self._sign_in_exchanges)
+            return setup | {"again": _unwrap_single([self._drafts[step].name for step in steps])}, False
+
+        write = min(verifiable, key=risk).write
+        cart_writes = []
+        if _PURCHASE.search(" ".join(write.nouns)):
+            for exchange in self._exchanges[: self._exchanges.index(write)]:
+                if exchange.writes and not exchange.removes and CART.search(" ".join(exchange.nouns)):
+                    cart_writes.append(exchange)
+        steps = self._with_dependencies([*cart_writes, write], self._sign_in_exchanges)
+        names = [self._drafts[step].name for step in steps]
+        self.grave = next((self._drafts[step].name for step in steps if _is_dangerous(step)), "")
+        if cart_writes:  # a cart belongs to a session, so each attempt must sign in
+            return {"again": [*setup.values(), *names]}, True
+        return setup | {"again": _unwrap_single(names)}, True
+
+    def _is_safe_read(self, exchange: Exchange) -> bool:
+        """Return whether a request can be a read-only journey: it changes nothing, and depends on no write."""
+        draft = self._drafts[exchange]
+        if exchange.writes or not draft.name or exchange in self._sign_in_exchanges:
+            return False
+        if any(dependency.writes for dependency in self._with_dependencies([exchange], self._sign_in_exchanges)):
+            return False
+        if "id" in placeholders(draft.action):
+            return False
+        return set(exchange.segments).isdisjoint(VERBS) and not exchange.may_remove
 
 
-def _is_grave(one: Exchange) -> bool:
-    """Whether it seems to move money, send a message or remove something."""
-    about = " ".join(one.nouns if one.operation[1] else one.nouns[-1:])
-    return one.may_remove or (one.writes and bool(_GRAVE.search(about)))
+def _is_dangerous(exchange: Exchange) -> bool:
+    """Return whether a request seems to move money, send a message or delete something."""
+    resource = " ".join(exchange.nouns if exchange.operation[1] else exchange.nouns[-1:])
+    return exchange.may_remove or (exchange.writes and bool(_DANGEROUS.search(resource)))
 
 
-def _is_lasting(name: str, value: str) -> bool:
+def _is_session_header(name: str, value: str) -> bool:
+    """Return whether a header carries a credential to send with all later requests. A CSRF token does not count."""
     names = list(placeholders(value))
-    is_credential = credentials.is_credential(name, value) or any(":" in one for one in names)
+    is_credential = credentials.is_credential(name, value) or any(":" in placeholder for placeholder in names)
     return bool(names) and is_credential and not credentials.is_csrf(name)
 
 
-def _copy(part: Any) -> Any:
-    return dict(part) if isinstance(part, dict) else part
+def _copy_if_dict(value: Any) -> Any:
+    return dict(value) if isinstance(value, dict) else value
 
 
-def _one_or_all(names: list[str]) -> str | list[str]:
-    return names if names[1:] else names[0]
+def _unwrap_single(names: list[str]) -> str | list[str]:
+    """Return the only name in the list, or the whole list if it has several."""
+    return names if len(names) > 1 else names[0]
 
 
-def _nameable(one: Exchange, draft: Draft) -> _Nameable:
-    filled = str(next(iter(draft.action.values()))).split("/")  # what has become a placeholder may be a credential
-    segments = ["{x}" if looks_like_id(each) or each not in (*filled, *VERBS) else each for each in one.segments]
-    verb = segments.pop() if segments[-1:] and segments[-1] in VERBS else ""
-    noun = next(reversed(wording.nouns(_Nameable("", segments, "", ""))), "record")
-    verb = {"new": "create"}.get(verb, verb) or ("delete" if one.removes else "")
-    verb = verb or ("update" if one.writes and (segments[-1:] == ["{x}"] or "_method" in one.form) else "")
-    if one.writes:
-        summary = f"{verb} {wording.singular(noun)}" if verb and one.method == "POST" else ""
-    else:
-        summary = (
-            f"view {wording.singular(noun)}" if verb in EDITING else f"open the page to {verb} {noun}" * bool(verb)
-        )
-    method = one.method.lower() if one.method in ("POST", "PUT", "PATCH", "DELETE") else "get"
-    if one.operation[1]:
-        return _Nameable("post" if one.writes else "get", [one.operation[1]], "", one.operation[1])
-    return _Nameable(method, segments, summary, "")
+def _naming_hints(exchange: Exchange, draft: Draft) -> _NamingHints:
+    """Return the method, path and summary from which to derive an action's name, with ids and credentials removed."""
+    if graphql_field := exchange.operation[1]:
+        return _NamingHints("post" if exchange.writes else "get", [graphql_field], "", graphql_field)
+    # A segment that the draft has replaced with a placeholder may be a credential.
+    drafted_segments = str(next(iter(draft.action.values()))).split("/")
+    segments = []
+    for segment in exchange.segments:
+        is_variable = looks_like_id(segment) or segment not in (*drafted_segments, *VERBS)
+        segments.append("{x}" if is_variable else segment)
+
+    verb = ""
+    if segments and segments[-1] in VERBS:
+        last_segment = segments.pop()
+        verb = "create" if last_segment == "new" else last_segment
+    elif exchange.removes:
+        verb = "delete"
+    elif exchange.writes and (segments[-1:] == ["{x}"] or "_method" in exchange.form):
+        verb = "update"
+    noun = next(reversed(wording.nouns(_NamingHints("", segments, "", ""))), "record")
+
+    summary = ""
+    if exchange.writes:
+        if verb and exchange.method == "POST":
+            summary = f"{verb} {wording.singular(noun)}"
+    elif verb in EDITING:
+        summary = f"view {wording.singular(noun)}"
+    elif verb:
+        summary = f"open the page to {verb} {noun}"
+    method = exchange.method.lower() if exchange.method in ("POST", "PUT", "PATCH", "DELETE") else "get"
+    return _NamingHints(method, segments, summary, "")

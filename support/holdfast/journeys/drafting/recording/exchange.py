@@ -1,4 +1,4 @@
-"""One recorded request with its answer, in one form for a HAR file and for curl commands."""
+"""The model of a recorded request and its response, shared by the HAR and curl readers."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from email import policy
 from email.parser import BytesParser
 from functools import cached_property
+from itertools import pairwise
 from typing import Any
 from urllib.parse import parse_qs, unquote, urljoin, urlsplit
 
@@ -20,32 +21,35 @@ from holdfast.observer.agent.journeys import exact
 from holdfast.observer.agent.journeys.pages import Page
 
 Fields = dict[str, list[str]]
-Steps = tuple[str | int, ...]  # the way to a value in JSON
+Steps = tuple[str | int, ...]  # the keys and indexes that lead to a value in JSON
 
 FORM = "application/x-www-form-urlencoded"
 REMOVING = ("delete", "remove", "destroy", "cancel")
 EDITING = ("edit", "change", "update")
 VERBS = (*REMOVING, *EDITING, "add", "new", "create", "save", "submit")
 
-_MOST_LEVELS = 30
-_MOST_BODY = 100_000  # characters
-_VAGUE = ("value", "number", "code", "new", "old", "current")  # keys that say something only with their parent's
-_HIDING = re.compile(r"(?i)(password|secret|credential)s?$")  # keys below which everything is a credential
+_MAX_DEPTH = 30
+_MAX_BODY_CHARS = 100_000
+_GENERIC_KEYS = ("value", "number", "code", "new", "old", "current")  # meaningful only together with the parent's key
+_SECRET_PARENT_KEY = re.compile(r"(?i)(password|secret|credential)s?$")  # keys below which everything is a credential
 
 
 @dataclass(frozen=True, slots=True)
 class Leaf:
-    """One value of a request."""
+    """One scalar value in a request or in a JSON response, and where it occurs."""
 
     place: str  # path, query, body or header
-    key: str  # of a path's segment: the segment before it
+    key: str  # the field's name; for a path segment, the previous segment
     value: str
     steps: Steps = ()
 
 
 @dataclass(eq=False)
 class Exchange:
-    """What the source does not tell stays empty: a command has no answer, and an export may lack bodies."""
+    """A recorded HTTP request and its response.
+
+    Fields that were not recorded stay empty: a curl command has no response, and a HAR export may lack bodies.
+    """
 
     method: str
     url: str
@@ -60,11 +64,12 @@ class Exchange:
     answer_headers: dict[str, str] = field(default_factory=dict)
     set_cookies: dict[str, str] = field(default_factory=dict)
     answer: str = ""
-    gives: dict[str, tuple[str, str]] = field(default_factory=dict)  # a stand-in -> its name, and its JSONPath
-    unusable: str = ""  # why it can be no action
+    # The values that a shell script extracts from the response: dummy value -> (variable name, JSONPath).
+    gives: dict[str, tuple[str, str]] = field(default_factory=dict)
+    unusable: str = ""  # why it cannot be converted to an action; empty if it can
 
     def __post_init__(self) -> None:
-        """Raises Unusable."""
+        """Split the URL into origin, host, path and query. Raises Unusable unless it is a valid HTTP or HTTPS URL."""
         try:
             parts = urlsplit(self.url)
             host = parts.netloc.rpartition("@")[2].lower()
@@ -72,29 +77,33 @@ class Exchange:
         except ValueError:
             usable = False
         if not usable or not re.fullmatch(r"[\w.:\[\]-]+", host):
-            raise Unusable("its URL is no valid one of HTTP")
-        self.origin = f"{parts.scheme}://{host.removesuffix(':443' if parts.scheme == 'https' else ':80')}"
+            raise Unusable("its URL is not a valid HTTP URL")
+        default_port = ":443" if parts.scheme == "https" else ":80"
+        self.origin = f"{parts.scheme}://{host.removesuffix(default_port)}"
         self.host, self.path = parts.hostname or "", parts.path or "/"
         self.query = parse_qs(parts.query, keep_blank_values=True)
-        self.segments = [unquote(one) for one in self.path.split("/") if one]
+        self.segments = [unquote(segment) for segment in self.path.split("/") if segment]
 
-    def sends(self, body: str, media: str) -> None:
-        """Sets the body. Scripts and people often send JSON under another Content-Type."""
-        if media.lower().startswith("multipart/form-data"):
-            self._take_parts(body, media)
-        elif len(body) > _MOST_BODY or "\0" in body or "\ufffd" in body:
+    def sends(self, body: str, content_type: str) -> None:
+        """Parse and store the request body. JSON is detected by content, because it often has the wrong
+        Content-Type.
+        """
+        if content_type.lower().startswith("multipart/form-data"):
+            self._parse_multipart(body, content_type)
+        elif len(body) > _MAX_BODY_CHARS or "\0" in body or "\ufffd" in body:
             self.unusable = "its body is binary, or too large for a profile"
-        elif isinstance(found := parsed(body), dict | list):
-            self.json = found
-            if self.operation[1] and isinstance(variables := mapping(found).get("variables"), str):
-                self.json["variables"] = parsed(variables)  # some clients send them as JSON in a text
-        elif media.lower().startswith(FORM) and re.match(r"[^=\s{<]+=", body):
+        elif isinstance(document := parsed(body), dict | list):
+            self.json = document
+            if self.operation[1] and isinstance(variables := mapping(document).get("variables"), str):
+                self.json["variables"] = parsed(variables)  # some clients send them as a JSON-encoded string
+        elif content_type.lower().startswith(FORM) and re.match(r"[^=\s{<]+=", body):
             self.form = parse_qs(body, keep_blank_values=True)
         else:
             self.text = body
 
-    def _take_parts(self, body: str, media: str) -> None:
-        message = BytesParser(policy=policy.HTTP).parsebytes(f"Content-Type: {media}\r\n\r\n{body}".encode())
+    def _parse_multipart(self, body: str, content_type: str) -> None:
+        """Store the form fields and file names of a multipart/form-data body."""
+        message = BytesParser(policy=policy.HTTP).parsebytes(f"Content-Type: {content_type}\r\n\r\n{body}".encode())
         for part in message.iter_parts():
             name = str(part.get_param("name", "", "content-disposition"))
             if file := part.get_filename():
@@ -106,49 +115,57 @@ class Exchange:
 
     @cached_property
     def operation(self) -> tuple[str, str]:
-        """Of GraphQL: query or mutation, and its first field."""
+        """The GraphQL operation's type ("query" or "mutation") and first field, or ("", "") if this is not GraphQL."""
         return graphql.operation_of(self.json)
 
     @property
     def writes(self) -> bool:
+        """Whether the request may modify data: it is not a GET, a HEAD or a GraphQL query."""
         return self.method not in ("GET", "HEAD") and self.operation[0] != "query"
 
     @property
     def removes(self) -> bool:
-        told = [one for name in ("_method", "action") for one in self.form.get(name, ())]
-        words = wording.words(" ".join([self.method, self.operation[1], *self.segments[-2:], *told]))
+        """Whether the request is a write that deletes or cancels something, judging by its method, path or form."""
+        form_verbs = [*self.form.get("_method", ()), *self.form.get("action", ())]
+        words = wording.words(" ".join([self.method, self.operation[1], *self.segments[-2:], *form_verbs]))
         return self.writes and not set(words).isdisjoint(REMOVING)
 
     @property
     def may_remove(self) -> bool:
-        """Also a link, such as /deleteOrder/4 or ?action=delete."""
-        told = [*self.segments, *self.query, *(one for many in self.query.values() for one in many if one.isalpha())]
-        return self.removes or not set(wording.words(" ".join(told))).isdisjoint(REMOVING)
+        """Whether the request may delete something, even as a GET such as /deleteOrder/4 or ?action=delete."""
+        url_parts = [*self.segments, *self.query]
+        for values in self.query.values():
+            url_parts.extend(value for value in values if value.isalpha())
+        return self.removes or not set(wording.words(" ".join(url_parts))).isdisjoint(REMOVING)
 
     @property
     def is_page(self) -> bool:
-        """Whether the browser went there, and no script asked for it."""
+        """Whether this is a browser navigation, rather than a request made by JavaScript."""
         return self.kind == "document" if self.kind else self.headers.get("accept", "").startswith("text/html")
 
     @cached_property
     def nouns(self) -> list[str]:
-        """What it is about, in the singular; the last is the nearest."""
+        """The resource names in the path or GraphQL field, in the singular: ["shop", "order"] for /shops/1/orders."""
         if self.operation[1]:
-            return [wording.singular(one) for one in wording.words(self.operation[1]) if one not in VERBS] or ["item"]
-        named = (" ".join(wording.words(one.partition(".")[0])) for one in self.segments if not looks_like_id(one))
-        return [wording.singular(one) for one in named if one not in ("", *VERBS)] or ["item"]
+            names = wording.words(self.operation[1])
+        else:
+            segments = [segment for segment in self.segments if not looks_like_id(segment)]
+            names = [" ".join(wording.words(segment.partition(".")[0])) for segment in segments]
+        return [wording.singular(name) for name in names if name not in ("", *VERBS)] or ["item"]
 
     @cached_property
     def cookies(self) -> dict[str, str]:
-        pairs = (one.strip().partition("=") for one in self.headers.get("cookie", "").split(";"))
+        """The cookies that the request sends, by name."""
+        pairs = (cookie.strip().partition("=") for cookie in self.headers.get("cookie", "").split(";"))
         return {name: value for name, _, value in pairs if name}
 
     @cached_property
     def location(self) -> str:
-        """The path to which its answer points."""
-        return self.path_of(given) if (given := self.answer_headers.get("location")) else ""
+        """The path in the response's Location header, or "" if it has none."""
+        return self.path_of(header) if (header := self.answer_headers.get("location")) else ""
 
     def path_of(self, link: str) -> str:
+        """Resolve a link against the request's URL and return its path, or "" if the link is invalid."""
         try:
             return urlsplit(urljoin(self.url, link)).path
         except ValueError:
@@ -156,31 +173,35 @@ class Exchange:
 
     @cached_property
     def page(self) -> Page:
+        """The response parsed as HTML, or an empty page if it is not HTML."""
         return Page(self.answer if self.answer.lstrip("\ufeff \r\n\t").startswith("<") else "")
 
     @cached_property
     def answered(self) -> list[Leaf]:
-        """The values of a JSON answer."""
-        return list(_leaves(parsed(self.answer)))
+        """The strings and integers in the JSON response."""
+        return list(_json_leaves(parsed(self.answer)))
 
     @cached_property
     def leaves(self) -> list[Leaf]:
-        """Of its path, query and body."""
-        found = [Leaf("path", *pair) for pair in zip(["", *self.segments], self.segments, strict=False)]
+        """All values that the request sends in its path, query and body."""
+        leaves = [Leaf("path", previous, segment) for previous, segment in pairwise(["", *self.segments])]
         for place, fields in (("query", self.query), ("body", self.form)):
-            found += [Leaf(place, name, one) for name, many in fields.items() for one in many]
-        return [*found, *_leaves(self.json)]
+            for name, values in fields.items():
+                leaves.extend(Leaf(place, name, value) for value in values)
+        return [*leaves, *_json_leaves(self.json)]
 
 
 @dataclass(slots=True)
 class Recording:
+    """The requests read from one file, and the reasons for any that were skipped."""
+
     exchanges: list[Exchange]
     left_out: list[str] = field(default_factory=list)
-    stand_ins: dict[str, str] = field(default_factory=dict)  # the text in the place of a shell's variable -> its value
+    stand_ins: dict[str, str] = field(default_factory=dict)  # the dummy value of a shell variable -> its placeholder
 
 
 def parsed(body: str) -> Any:
-    """None for what is not JSON."""
+    """Parse a body as JSON, or return None if it is not valid JSON."""
     try:
         return exact.parsed(body)
     except ValueError:
@@ -188,38 +209,48 @@ def parsed(body: str) -> Any:
 
 
 def looks_like_id(segment: str) -> bool:
-    """Of a path: 17 or ord_8f3k2, but not v2 or oauth2."""
+    """Return whether a path segment looks like a record's id: 17 or ord_8f3k2, but not v2 or oauth2."""
     return bool(re.search(r"\d", segment)) and not re.fullmatch(r"v\d[\w.]{0,8}|[a-z]{2,}\d|2fa|i18n", segment)
 
 
-def changed(part: Any, change: Callable[[Leaf, Any], Any], steps: Steps = (), key: str = "") -> Any:
-    """JSON with each text and whole number changed. Raises Unusable."""
-    if len(steps) > _MOST_LEVELS:
+def changed(node: Any, transform: Callable[[Leaf, Any], Any], steps: Steps = (), key: str = "") -> Any:
+    """Return a copy of JSON data in which each string and integer is replaced by `transform(leaf, value)`.
+
+    Raises Unusable if the data is nested too deeply.
+    """
+    if len(steps) > _MAX_DEPTH:
         raise Unusable("its JSON is nested too deeply")
-    if isinstance(part, list):
-        return [changed(one, change, (*steps, place), key) for place, one in enumerate(part)]
-    if isinstance(part, dict):
-        about = text(part.get("name") or part.get("key")) if "value" in part else key
-        hides = bool(_HIDING.search(key))
-        keys = {name: f"{about} {name}".strip() if name in _VAGUE or hides else name for name in part}
-        return {name: changed(one, change, (*steps, name), keys[name]) for name, one in part.items()}
-    return change(Leaf("body", key, str(part), steps), part) if type(part) in (str, int) else part
+    if isinstance(node, list):
+        return [changed(child, transform, (*steps, index), key) for index, child in enumerate(node)]
+    if isinstance(node, dict):
+        parent_name = text(node.get("name") or node.get("key")) if "value" in node else key
+        holds_secrets = bool(_SECRET_PARENT_KEY.search(key))
+        keys = {
+            name: f"{parent_name} {name}".strip() if name in _GENERIC_KEYS or holds_secrets else name for name in node
+        }
+        return {name: changed(child, transform, (*steps, name), keys[name]) for name, child in node.items()}
+    return transform(Leaf("body", key, str(node), steps), node) if type(node) in (str, int) else node
 
 
-def _leaves(part: Any) -> Iterator[Leaf]:
-    found: list[Leaf] = []
+def _json_leaves(node: Any) -> Iterator[Leaf]:
+    """Return the strings and integers in JSON data, stopping early if it is nested too deeply."""
+    leaves: list[Leaf] = []
     with suppress(Unusable):
-        changed(part, lambda leaf, _: found.append(leaf))
-    return iter(found)
+        changed(node, lambda leaf, _: leaves.append(leaf))
+    return iter(leaves)
 
 
 def json_path(steps: Steps, start: str = "$") -> str:
-    plain = re.compile(r"[A-Za-z_]\w*", re.ASCII)
-    return start + "".join(
-        f".{one}" if isinstance(one, str) and plain.fullmatch(one) else f"[{json.dumps(one)}]" for one in steps
-    )
+    """Format keys and indexes as a JSONPath, such as $.orders[0].id."""
+    path = start
+    for step in steps:
+        if isinstance(step, str) and re.fullmatch(r"[A-Za-z_]\w*", step, re.ASCII):
+            path += f".{step}"
+        else:
+            path += f"[{json.dumps(step)}]"
+    return path
 
 
-def fields(given: Fields) -> Object:
-    """As an action writes them: a single value is no list."""
-    return {name: many[0] if len(many) == 1 else many for name, many in given.items()}
+def fields(values_by_name: Fields) -> Object:
+    """Return form or query fields in a profile's notation, in which a single value is not wrapped in a list."""
+    return {name: values[0] if len(values) == 1 else values for name, values in values_by_name.items()}

@@ -1,4 +1,4 @@
-"""Tells which operation a recorded GraphQL request asks for."""
+"""Identifies the operation of a recorded GraphQL request."""
 
 from __future__ import annotations
 
@@ -11,43 +11,63 @@ from holdfast.observer.agent.journeys.graphql import DOCUMENT
 
 Operation = tuple[str, str]  # query or mutation, and its first field
 
-_NONE: Operation = ("", "")
-_PIECE = re.compile(r'"""(?s:.*?)"""|"(?:\\.|[^"\\])*"|#.*|[(){}]|[^"#(){}]+')
+_NOT_GRAPHQL: Operation = ("", "")
+_TOKEN = re.compile(r'"""(?s:.*?)"""|"(?:\\.|[^"\\])*"|#.*|[(){}]|[^"#(){}]+')
 _DEFINITION = re.compile(r"(?:^|\})[\s,]*(?:(query|mutation)\b\s*(\w*)[^{}]*)?\{[\s.]*(?:\w+\s*:\s*)?(\w+)")
-_READING = ("get", "list", "search", "find", "fetch", "load", "query")
+_READ_VERBS = ("get", "list", "search", "find", "fetch", "load", "query")
 
 
-def operation_of(sent: Any) -> Operation:
-    """Of a batch: its first mutation, if it has one. Empty texts for what is not GraphQL."""
-    found = [_chosen(mapping(one)) for one in (sent if isinstance(sent, list) else [sent])]
-    return _NONE if _NONE in found else min(found, key=lambda one: one[0] != "mutation", default=_NONE)
+def operation_of(body: Any) -> Operation:
+    """Return a GraphQL request's operation type and first field, or ("", "") if the body is not GraphQL.
+
+    For a batch, return its first mutation, or else its first query.
+    """
+    requests = body if isinstance(body, list) else [body]
+    operations = [_selected_operation(mapping(request)) for request in requests]
+    if _NOT_GRAPHQL in operations:
+        return _NOT_GRAPHQL
+    return min(operations, key=lambda operation: operation[0] != "mutation", default=_NOT_GRAPHQL)
 
 
-def is_plain(sent: Any) -> bool:
-    """Whether its document and variables say all: it is no batch, no mere hash, and no choice among operations."""
-    return len(_defined(mapping(sent))) == 1
+def is_plain(body: Any) -> bool:
+    """Return whether a request body has the text of exactly one GraphQL operation, unlike a batch or
+    persisted query.
+    """
+    return len(_defined_operations(mapping(body))) == 1
 
 
-def is_persisted(sent: Any) -> bool:
-    """Whether it names its document only by a hash."""
-    return "persistedQuery" in mapping(mapping(sent).get("extensions")) and not sent.get("query")
+def is_persisted(body: Any) -> bool:
+    """Return whether a request body is a persisted query, which sends a hash instead of the query's text."""
+    return "persistedQuery" in mapping(mapping(body).get("extensions")) and not body.get("query")
 
 
-def _chosen(sent: dict[str, Any]) -> Operation:
-    name, defined = text(sent.get("operationName")), _defined(sent)
-    if is_persisted(sent):  # only its name tells what it does, so in doubt it writes
+def _selected_operation(body: dict[str, Any]) -> Operation:
+    """Return the type and first field of the operation that `operationName` selects, or else of the first one."""
+    name, defined = text(body.get("operationName")), _defined_operations(body)
+    if is_persisted(body):  # only the name shows what it does, so assume a mutation when in doubt
         words = wording.words(name) or ["operation"]
-        return "query" if words[0] in _READING or words[-1] == "query" else "mutation", name or words[0]
-    return defined.get(name) or next(iter(defined.values()), _NONE)
+        kind = "query" if words[0] in _READ_VERBS or words[-1] == "query" else "mutation"
+        return kind, name or words[0]
+    return defined.get(name) or next(iter(defined.values()), _NOT_GRAPHQL)
 
 
-def _defined(sent: dict[str, Any]) -> dict[str, Operation]:
-    """The operations of its document, by name."""
-    document, outline, braces, parentheses = text(sent.get("query")), [], 0, 0
-    for piece in _PIECE.findall(document) if DOCUMENT.match(document) else ():
-        parentheses += (piece == "(") - (piece == ")")
-        if not parentheses and piece[0] not in '"#)':
-            braces += piece == "{"
-            outline.append(piece if braces <= 1 else " ")
-            braces -= piece == "}"
+def _defined_operations(body: dict[str, Any]) -> dict[str, Operation]:
+    """Return the type and first field of each operation in a request's GraphQL document, by operation name."""
+    document = text(body.get("query"))
+    if not DOCUMENT.match(document):
+        return {}
+    outline = []  # the document without strings, comments, arguments and nested selections
+    brace_depth = parenthesis_depth = 0
+    for piece in _TOKEN.findall(document):
+        if piece == "(":
+            parenthesis_depth += 1
+        elif piece == ")":
+            parenthesis_depth -= 1
+        if parenthesis_depth or piece[0] in '"#)':
+            continue
+        if piece == "{":
+            brace_depth += 1
+        outline.append(piece if brace_depth <= 1 else " ")
+        if piece == "}":
+            brace_depth -= 1
     return {name: (kind or "query", first) for kind, name, first in _DEFINITION.findall("".join(outline))}

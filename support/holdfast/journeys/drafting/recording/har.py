@@ -21,118 +21,145 @@ NO_ANSWER = -1
 
 _MOST_MEGABYTES = 100
 _SURROGATE = re.compile("[\ud800-\udfff]")
-_ENCODED = re.compile(r"(?:[\w*.~+!'()\[\]-]|%[0-9A-Fa-f]{2})*", re.ASCII)
-_OF_SAFARI = "a form of which Safari has recorded only where it led: record with Chromium or Firefox"
+_URL_ENCODED = re.compile(r"(?:[\w*.~+!'()\[\]-]|%[0-9A-Fa-f]{2})*", re.ASCII)
+_SAFARI_FORM_MISSING = (
+    "a form submission for which Safari recorded only the redirect's target: record with Chromium or Firefox"
+)
 
 
 def read(file: Path) -> Recording:
-    """Raises Unreadable."""
+    """Parse a HAR file into exchanges, in the order in which they started. Raises Unreadable if it is not
+    valid HAR.
+    """
     content = text_of(file, _MOST_MEGABYTES)
     try:
-        top = mapping(json.loads(content, strict=False))
+        root = mapping(json.loads(content, strict=False))
     except (ValueError, RecursionError) as error:
         if re.match(r"\W*curl\b", content):
             raise Unreadable("it has curl commands, which --curl reads") from error
-        broken = isinstance(error, json.JSONDecodeError) and re.match(r'\s*\{\s*"log"', content)
-        where = f"its JSON is damaged or cut off in line {getattr(error, 'lineno', 1)}"
-        raise Unreadable(where if broken else "it is no HAR recording, as it is not JSON") from error
-    if not isinstance(entries := mapping(top.get("log")).get("entries"), list):
-        other = "openapi" in top or "swagger" in top
-        raise Unreadable("it is a document for --openapi" if other else "it is no HAR recording: it lacks log.entries")
-    found, entries = [], list(map(mapping, entries))
-    is_safari = "WebKit" in text(mapping(top["log"].get("creator")).get("name"))
-    left_out = _mend_redirects(entries) if is_safari else []
-    for entry in sorted(entries, key=lambda one: text(one.get("startedDateTime"))):
+        if isinstance(error, json.JSONDecodeError) and re.match(r'\s*\{\s*"log"', content):
+            raise Unreadable(f"its JSON is damaged or cut off in line {error.lineno}") from error
+        raise Unreadable("it is not a HAR recording, as it is not JSON") from error
+    entries = mapping(root.get("log")).get("entries")
+    if not isinstance(entries, list):
+        if "openapi" in root or "swagger" in root:
+            raise Unreadable("it is an OpenAPI document, which --openapi reads")
+        raise Unreadable("it is not a HAR recording: it lacks log.entries")
+    entries = [mapping(entry) for entry in entries]
+    exchanges = []
+    is_safari = "WebKit" in text(mapping(root["log"].get("creator")).get("name"))
+    left_out = _fix_safari_redirects(entries) if is_safari else []
+    for entry in sorted(entries, key=lambda entry: text(entry.get("startedDateTime"))):
         with suppress(Unusable):  # data:, blob:, WebSockets and the browser's extensions
-            found.append(_exchange(entry, mapping(entry.get("request")), mapping(entry.get("response"))))
-    redactions.restore(found)
-    return Recording(found, left_out)
+            exchanges.append(_parse_entry(entry, mapping(entry.get("request")), mapping(entry.get("response"))))
+    redactions.restore(exchanges)
+    return Recording(exchanges, left_out)
 
 
-def _mend_redirects(entries: list[Object]) -> list[str]:
-    """Safari puts a form's body on the page to which it has led. Returns what must be left out for that.
+def _fix_safari_redirects(entries: list[Object]) -> list[str]:
+    """Move each form's body back to its POST request, because Safari records it on the redirect's target instead.
 
-    Where it records the redirects, they stand before that page, and have no true time.
+    Return a message for each form whose POST was not recorded. Redirect entries come before their target and have wrong
+    timestamps, so they are given the target's.
     """
-    left_out, hops = [], list[Object]()
+    left_out = []
+    redirects: list[Object] = []
     for entry in entries:
         request, response = mapping(entry.get("request")), mapping(entry.get("response"))
         if response.get("redirectURL") and str(response.get("status")).startswith("3"):
-            hops.append(entry)
+            redirects.append(entry)
             continue
-        for hop in hops:
-            hop["startedDateTime"] = entry.get("startedDateTime")
-        if request.get("postData") and (request.get("method") == "GET" or "content-type" not in _headers(request)):
-            request["method"], sent = "GET", request.pop("postData")
-            writes = [one for hop in hops if (one := mapping(hop.get("request"))).get("method") != "GET"]
+        for redirect in redirects:
+            redirect["startedDateTime"] = entry.get("startedDateTime")
+        if request.get("postData") and (
+            request.get("method") == "GET" or "content-type" not in _parse_headers(request)
+        ):
+            request["method"] = "GET"
+            post_data = request.pop("postData")
+            redirected = [mapping(redirect.get("request")) for redirect in redirects]
+            writes = [candidate for candidate in redirected if candidate.get("method") != "GET"]
             for write in writes:
-                write["postData"] = sent
-            left_out += [_OF_SAFARI] * (not writes)
-        hops = []
+                write["postData"] = post_data
+            if not writes:
+                left_out.append(_SAFARI_FORM_MISSING)
+        redirects = []
     return left_out
 
 
-def _exchange(entry: Object, request: Object, response: Object) -> Exchange:
-    one = Exchange(_text(request.get("method")).upper() or "GET", _text(request.get("url")))
-    one.headers, one.answer_headers = _headers(request), _headers(response)
-    if cookies := _pairs(request.get("cookies")):
-        one.headers.setdefault("cookie", "; ".join(map("=".join, cookies)))
-    one.kind = text(entry.get("_resourceType")) or one.headers.get("sec-fetch-dest", "")
+def _parse_entry(entry: Object, request: Object, response: Object) -> Exchange:
+    """Convert one HAR entry to an exchange. Raises Unusable if its URL is not HTTP."""
+    exchange = Exchange(_clean_text(request.get("method")).upper() or "GET", _clean_text(request.get("url")))
+    exchange.headers, exchange.answer_headers = _parse_headers(request), _parse_headers(response)
+    if cookies := _name_value_pairs(request.get("cookies")):
+        exchange.headers.setdefault("cookie", "; ".join(map("=".join, cookies)))
+    exchange.kind = text(entry.get("_resourceType")) or exchange.headers.get("sec-fetch-dest", "")
     status = str(response.get("status")).removesuffix(".0")
-    one.status = int(status) if re.fullmatch("[1-5][0-9][0-9]", status) else NO_ANSWER
-    if moved := _text(response.get("redirectURL")):
-        one.answer_headers.setdefault("location", moved)
-    lines = (line.partition(";")[0].partition("=") for line in one.answer_headers.pop("set-cookie", "").split("\n"))
-    one.set_cookies = dict(_pairs(response.get("cookies"))) | {name.strip(): got for name, _, got in lines if got}
-    content, sent = mapping(response.get("content")), mapping(request.get("postData"))
-    media = one.answer_headers.setdefault("content-type", _text(content.get("mimeType")))
-    if not re.search("image|font|video|audio|css", media):
-        one.answer = _content(content)
-    _take_body(one, sent)
-    is_empty = not (one.form or one.files or one.text or one.unusable) and one.json is None
-    if is_empty and one.writes and one.headers.get("content-length", "0") != "0":
-        one.unusable = "the recording lacks its body"
-    return one
+    exchange.status = int(status) if re.fullmatch("[1-5][0-9][0-9]", status) else NO_ANSWER
+    if redirect_url := _clean_text(response.get("redirectURL")):
+        exchange.answer_headers.setdefault("location", redirect_url)
+    exchange.set_cookies = dict(_name_value_pairs(response.get("cookies")))
+    for line in exchange.answer_headers.pop("set-cookie", "").split("\n"):
+        name, _, value = line.partition(";")[0].partition("=")
+        if value:
+            exchange.set_cookies[name.strip()] = value
+    content, post_data = mapping(response.get("content")), mapping(request.get("postData"))
+    content_type = exchange.answer_headers.setdefault("content-type", _clean_text(content.get("mimeType")))
+    if not re.search("image|font|video|audio|css", content_type):
+        exchange.answer = _decode_content(content)
+    _set_request_body(exchange, post_data)
+    is_empty = not (exchange.form or exchange.files or exchange.text or exchange.unusable) and exchange.json is None
+    if is_empty and exchange.writes and exchange.headers.get("content-length", "0") != "0":
+        exchange.unusable = "the recording lacks its body"
+    return exchange
 
 
-def _take_body(one: Exchange, sent: Object) -> None:
-    media = one.headers.get("content-type") or _text(sent.get("mimeType"))
-    if body := _content(sent):
-        one.sends(body, media)
+def _set_request_body(exchange: Exchange, post_data: Object) -> None:
+    """Set the exchange's request body from a HAR `postData` object, using its text or else its list of parameters."""
+    content_type = exchange.headers.get("content-type") or _clean_text(post_data.get("mimeType"))
+    if body := _decode_content(post_data):
+        exchange.sends(body, content_type)
         return
-    pairs = _pairs(sent.get("params"))
-    whole = "".join(map("".join, pairs))
-    is_encoded = media.startswith(FORM) and "%" in whole and _ENCODED.fullmatch(whole)  # some tools decode them
-    for given, (name, value) in zip(map(mapping, listed(sent.get("params"))), pairs, strict=True):
-        if (file := _text(given.get("fileName"))) or value == "(binary)":  # Chromium's word for a file
-            one.files.setdefault(name, []).append(file)
+    pairs = _name_value_pairs(post_data.get("params"))
+    all_text = "".join(map("".join, pairs))
+    is_encoded = (
+        content_type.startswith(FORM) and "%" in all_text and _URL_ENCODED.fullmatch(all_text)
+    )  # some tools decode them
+    for parameter, (name, value) in zip(map(mapping, listed(post_data.get("params"))), pairs, strict=True):
+        if (file := _clean_text(parameter.get("fileName"))) or value == "(binary)":  # Chromium's word for a file
+            exchange.files.setdefault(name, []).append(file)
         elif is_encoded:
-            one.form.setdefault(unquote_plus(name), []).append(unquote_plus(value))
+            exchange.form.setdefault(unquote_plus(name), []).append(unquote_plus(value))
         else:
-            one.form.setdefault(name, []).append(value)
+            exchange.form.setdefault(name, []).append(value)
 
 
-def _content(part: Object) -> str:
-    if part.get("encoding") != "base64":
-        return _text(part.get("text"))
+def _decode_content(body: Object) -> str:
+    """Return the text of a HAR body, decoding base64 if needed. Return "" for invalid base64."""
+    if body.get("encoding") != "base64":
+        return _clean_text(body.get("text"))
     try:
-        return base64.b64decode(text(part.get("text"))).decode(errors="replace")
+        return base64.b64decode(text(body.get("text"))).decode(errors="replace")
     except ValueError:
         return ""
 
 
-def _headers(part: Object) -> dict[str, str]:
-    found: dict[str, str] = {}
-    for name, value in ((name.lower(), value) for name, value in _pairs(part.get("headers"))):
-        between = {"cookie": "; ", "set-cookie": "\n"}.get(name, ", ")
-        found[name] = f"{found[name]}{between}{value}" if name in found else value
-    return found
+def _parse_headers(message: Object) -> dict[str, str]:
+    """Return the headers of a HAR request or response, with lowercase names and repeated headers joined."""
+    headers: dict[str, str] = {}
+    for recorded_name, value in _name_value_pairs(message.get("headers")):
+        name = recorded_name.lower()
+        separator = {"cookie": "; ", "set-cookie": "\n"}.get(name, ", ")
+        headers[name] = f"{headers[name]}{separator}{value}" if name in headers else value
+    return headers
 
 
-def _pairs(part: Any) -> list[tuple[str, str]]:
-    return [(_text(one.get("name")), _text(one.get("value"))) for one in map(mapping, listed(part))]
+def _name_value_pairs(items: Any) -> list[tuple[str, str]]:
+    """Convert a HAR list of headers, cookies or parameters to (name, value) tuples."""
+    return [(_clean_text(item.get("name")), _clean_text(item.get("value"))) for item in map(mapping, listed(items))]
 
 
-def _text(part: Any) -> str:
-    """Browsers write binary bodies as text, with halves of surrogate pairs."""
-    return _SURROGATE.sub("\ufffd", text(part))
+def _clean_text(value: Any) -> str:
+    """Return a string with lone surrogates replaced, or "" for any other type. Browsers write them in
+    binary bodies.
+    """
+    return _SURROGATE.sub("\ufffd", text(value))

@@ -1,4 +1,4 @@
-"""Keeps a recorded deletion to its one record, since clean-up sends it for each of hundreds."""
+"""Restricts a recorded delete request to a single record, because clean-up sends it hundreds of times."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from holdfast.journeys.drafting.recording import answers
 from holdfast.journeys.drafting.recording.exchange import VERBS
 from holdfast.profiles.actions import placeholders
 
-_PARTS = ("query", "form", "json", "variables")
-_WIDE = re.compile(
+_REQUEST_PARTS = ("query", "form", "json", "variables")
+_BULK_FIELD = re.compile(
     r"\b(all|every(thing)?|across|bulk|cascade|recursive(ly)?|related|similar|following|series|children|older|before)\b"
 )
-_NEEDED = re.compile(
+_HARMLESS_FIELD = re.compile(
     r"\b(force|confirm(ed|ation)?|sure|post|permanent(ly)?|hard|soft|only|single|commit|submit|ajax|format|method"
     r"|version|rev(ision)?|reason|locale|lang|next|redirect|return|utf8)\b"
 )
@@ -24,40 +24,54 @@ _ON, _OFF = ("true", "yes", "on"), ("false", "no", "off", "0", "", "none")
 
 
 def narrow(undo: Draft, noun: str) -> None:
-    """Takes out what may reach other records, and notes what else stays as it was recorded."""
-    found = {"wide": list[str](), "other": list[str]()}
-    for part in (one for one in _PARTS if isinstance(undo.action.get(one), dict)):
-        for kind, name in list(_narrowed(undo.action[part], noun)):
-            found[kind].append(name)
+    """Disable the fields of a delete action that could make it delete other records too, such as `cascade`.
+
+    Add notes that list those fields, and any unrecognised fields that are still sent. `noun` is the kind of record.
+    """
+    names_by_kind: dict[str, list[str]] = {"bulk": [], "unknown": []}
+    for part in _REQUEST_PARTS:
+        if not isinstance(undo.action.get(part), dict):
+            continue
+        for kind, name in _disable_bulk_fields(undo.action[part], noun):
+            names_by_kind[kind].append(name)
         if not undo.action[part] and part != "json":
             del undo.action[part]
-    if found["wide"]:
-        undo.notes.append(f"not sent as recorded, since it may remove other records too: {', '.join(found['wide'])}")
-    if found["other"]:
-        undo.notes.append(f"check that it removes only this record, although it sends {', '.join(found['other'])}")
+    if bulk := names_by_kind["bulk"]:
+        undo.notes.append(
+            f"these recorded fields are disabled, since they may remove other records too: {', '.join(bulk)}"
+        )
+    if unknown := names_by_kind["unknown"]:
+        undo.notes.append(f"check that it removes only this record, although it sends {', '.join(unknown)}")
 
 
-def _narrowed(fields: Object, noun: str) -> Iterator[tuple[str, str]]:
-    """JSON's true becomes false, as the field may be required."""
+def _disable_bulk_fields(fields: Object, noun: str) -> Iterator[tuple[str, str]]:
+    """Remove, in place, the fields that could widen a deletion. Yield ("bulk" or "unknown", name) for each suspect
+    field.
+
+    A JSON `true` is set to `false` instead, because the field may be required.
+    """
     for name, value in list(fields.items()):
         if isinstance(value, dict):
-            yield from _narrowed(value, noun)
-        elif kind := _kind(name, value, noun):
+            yield from _disable_bulk_fields(value, noun)
+        elif kind := _classify_field(name, value, noun):
             yield kind, name
-            if kind == "wide" and value is True:
+            if kind == "bulk" and value is True:
                 fields[name] = False
-            elif kind == "wide":
+            elif kind == "bulk":
                 del fields[name]
 
 
-def _kind(name: str, value: Any, noun: str) -> str:
-    """Empty for what names the record, proves who asks, or confirms."""
+def _classify_field(name: str, value: Any, noun: str) -> str:
+    """Classify a field of a delete request as "bulk" (it may delete other records), "unknown", or "" (harmless).
+
+    Harmless fields identify the record, authenticate the user, or confirm the deletion.
+    """
     words, text = wording.words(name), str(value).lower()
     if name == "query" or text in _OFF or value == [] or any(placeholders(value)):
         return ""
-    if _WIDE.search(" ".join(words)) or text in ("all", "*", "everything", "following", "series", "future"):
-        return "wide"
-    if _NEEDED.search(" ".join(words)) or (words and words[0] in VERBS and not words[1:]) or name == "action":
+    if _BULK_FIELD.search(" ".join(words)) or text in ("all", "*", "everything", "following", "series", "future"):
+        return "bulk"
+    if _HARMLESS_FIELD.search(" ".join(words)) or (words and words[0] in VERBS and not words[1:]) or name == "action":
         return ""
-    names_another = answers.is_id(name) and {wording.singular(one) for one in words[:-1]} <= {noun, "other", "also"}
-    return "wide" if text in _ON or names_another else "other"
+    names_another = answers.is_id(name) and {wording.singular(word) for word in words[:-1]} <= {noun, "other", "also"}
+    return "bulk" if text in _ON or names_another else "unknown"

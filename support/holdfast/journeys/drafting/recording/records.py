@@ -1,4 +1,4 @@
-"""Finds what a recording creates: the field that takes {id}, and the requests that read and remove it."""
+"""Finds the records that a recording creates: which field gets {id}, and which requests read and delete them."""
 
 from __future__ import annotations
 
@@ -6,25 +6,38 @@ import html
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import urlencode
 
 from holdfast.journeys.drafting import wording
 from holdfast.journeys.drafting.draft import ID, NAMES, TEXTS, Object, literal
 from holdfast.journeys.drafting.recording import answers, credentials
-from holdfast.journeys.drafting.recording.exchange import EDITING, VERBS, Exchange, Leaf, json_path, looks_like_id
+from holdfast.journeys.drafting.recording.exchange import (
+    EDITING,
+    VERBS,
+    Exchange,
+    Leaf,
+    Steps,
+    json_path,
+    looks_like_id,
+)
 
-_NO_RECORD = re.compile(r"\b(setting|profile|preference|account|me|search|query|validate|preview|check|refresh|token)$")
-_SEARCHES = ("q", "search", "query", "s", "keyword", "term")
-_ROW = r"(?s)<{0}\b(?=(?:(?!</?{0}\b).)*>[^<>]*{{id}})(?:(?!</?{0}\b).)*?"
+_NOT_A_RECORD = re.compile(
+    r"\b(setting|profile|preference|account|me|search|query|validate|preview|check|refresh|token)$"
+)
+_SEARCH_FIELDS = ("q", "search", "query", "s", "keyword", "term")
+# Matches the start of an HTML element, with the tag {0}, whose text contains {id}.
+_HTML_ROW_WITH_ID = r"(?s)<{0}\b(?=(?:(?!</?{0}\b).)*>[^<>]*{{id}})(?:(?!</?{0}\b).)*?"
 
 
 @dataclass(eq=False)
 class Record:
+    """A record that was created during the recording, with the requests that create, read and delete it."""
+
     write: Exchange
-    marks: dict[str, str]  # what was typed -> what is sent in its place
-    key: str = ""  # its id in the recording
-    kept: tuple[Exchange, Any] | None = None  # the answer that tells its id, and the `keep` for that
+    marks: dict[str, str]  # a value that the user typed -> the template with {id} that replaces it
+    key: str = ""  # its server-assigned id in the recording
+    kept: tuple[Exchange, Any] | None = None  # the exchange whose response has the key, and the selector for it
     read: Exchange | None = None
     expect: Object = field(default_factory=dict)
     undo: Exchange | None = None
@@ -32,224 +45,351 @@ class Record:
 
     @property
     def noun(self) -> str:
+        """The kind of record, such as "order"."""
         return self.write.nouns[-1]
 
-    def is_named_by(self, one: Exchange, leaf: Leaf) -> bool:
-        return leaf.value == self.key and (answers.is_unique(self.key) or self.fits(one, leaf))
+    def is_named_by(self, exchange: Exchange, leaf: Leaf) -> bool:
+        """Return whether a value in a request is this record's key, and not just equal to it by coincidence."""
+        return leaf.value == self.key and (answers.is_unique(self.key) or self.fits(exchange, leaf))
 
-    def fits(self, one: Exchange, leaf: Leaf) -> bool:
+    def fits(self, exchange: Exchange, leaf: Leaf) -> bool:
+        """Return whether a value in a request is an id for this kind of record, judging by its field name or path."""
         nouns = self.write.nouns if self.write.operation[1] else self.noun.split()
-        return not answers.nouns_of(one, leaf).isdisjoint(nouns)
+        return not answers.nouns_of(exchange, leaf).isdisjoint(nouns)
+
+
+class _JsonLocation(NamedTuple):
+    """Where a JSON response shows a record: in a row of a list, or else as a single value."""
+
+    row_filter: str = ""  # the JSONPath that selects the row by its {id}
+    row_steps: Steps = ()  # the keys and indexes of the row in the recorded response
+    value_path: str = ""  # the JSONPath of the value, if it is not in a list
 
 
 def records_in(exchanges: list[Exchange], sign_in: Exchange | None) -> list[Record]:
-    """A search that the recording does not have, but its list offers, is added to `exchanges`."""
-    found = []
-    for write in [one for one in exchanges if one is not sign_in and _creates(one)]:
-        place = exchanges.index(write)
-        later = exchanges[place + 1 :]
-        record = Record(write, _marks(write, exchanges[:place]))
-        _find_key(record, later)
-        _find_read(record, later)
+    """Return the records that the exchanges create, each with the requests that read and delete it.
+
+    If a list page has a search form that the user did not use, a search request is inserted into `exchanges`.
+    """
+    records = []
+    creations = [exchange for exchange in exchanges if exchange is not sign_in and _creates_record(exchange)]
+    for write in creations:
+        index = exchanges.index(write)
+        later = exchanges[index + 1 :]
+        record = Record(write, _choose_id_substitutions(write, exchanges[:index]))
+        _set_key_from_write(record, later)
+        _choose_read_back(record, later)
         if record.read and record.read not in exchanges:
-            exchanges.insert(place + 1, record.read)
+            exchanges.insert(index + 1, record.read)
         if record.read and not record.kept:
-            _look_up_key(record, record.read, later)
-        record.undo = next((one for one in later if _removes_only(record, one)), None)
-        found.append(record)
-    return found
+            _set_key_from_read(record, record.read, later)
+        record.undo = next((exchange for exchange in later if _deletes_exactly(record, exchange)), None)
+        records.append(record)
+    return records
 
 
-def _creates(one: Exchange) -> bool:
-    if not one.writes or one.removes or one.method != "POST" or "_method" in one.form:
-        return one.method == "PUT" and one.status == 201
-    last = "".join(one.segments[-1:])
-    edits = not {last, *wording.words(one.operation[1])}.isdisjoint(EDITING)
-    return one.status == 201 or not (edits or looks_like_id(last) or _NO_RECORD.search(one.nouns[-1]))
+def _creates_record(exchange: Exchange) -> bool:
+    """Return whether a request seems to create a record, rather than edit, delete or search for one."""
+    if not exchange.writes or exchange.removes or exchange.method != "POST" or "_method" in exchange.form:
+        return exchange.method == "PUT" and exchange.status == 201
+    last_segment = _last_path_segment(exchange)
+    edits = not {last_segment, *wording.words(exchange.operation[1])}.isdisjoint(EDITING)
+    return exchange.status == 201 or not (
+        edits or looks_like_id(last_segment) or _NOT_A_RECORD.search(exchange.nouns[-1])
+    )
 
 
-def _marks(write: Exchange, earlier: list[Exchange]) -> dict[str, str]:
-    """Every field that may have to be unique, or else one free text. What was chosen from a list stays."""
-    offered = {leaf.value for one in earlier if one.path != write.path for leaf in one.answered}
-    typed = [one for one in write.leaves if one.place == "body" and one.value not in offered and _is_text(write, one)]
-    own = {write.segments[-1]: ID} if write.method == "PUT" and write.segments else {}
-    named = [one for one in typed if _last_word(one) in (*NAMES, "slug", "url", "email")]
-    named = [one for one in named if len(one.steps) == min(len(each.steps) for each in named)]
-    free = [one for one in typed if _last_word(one) in (*TEXTS, "message", "content", "body")]
-    chosen = named or (free or [one for one in typed if " " in one.value and not _is_button(one)])[:1]
-    return own | {one.value: _in_the_shape_of(one.value) for one in chosen}
+def _last_path_segment(exchange: Exchange) -> str:
+    return exchange.segments[-1] if exchange.segments else ""
 
 
-def _last_word(leaf: Leaf) -> str:
+def _choose_id_substitutions(write: Exchange, earlier: list[Exchange]) -> dict[str, str]:
+    """Choose the values of a write to replace with {id}, and return a mapping from each value to its template.
+
+    They are all fields that may have to be unique, or else one free-text field. Values picked from a list are kept.
+    """
+    offered: set[str] = set()
+    for exchange in earlier:
+        if exchange.path != write.path:
+            offered.update(leaf.value for leaf in exchange.answered)
+    typed = [
+        leaf
+        for leaf in write.leaves
+        if leaf.place == "body" and leaf.value not in offered and _is_user_text(write, leaf)
+    ]
+    name_fields = [leaf for leaf in typed if _last_word_of_key(leaf) in (*NAMES, "slug", "url", "email")]
+    text_fields = [leaf for leaf in typed if _last_word_of_key(leaf) in (*TEXTS, "message", "content", "body")]
+    if name_fields:
+        min_depth = min(len(leaf.steps) for leaf in name_fields)
+        chosen = [leaf for leaf in name_fields if len(leaf.steps) == min_depth]
+    elif text_fields:
+        chosen = text_fields[:1]
+    else:
+        chosen = [leaf for leaf in typed if " " in leaf.value and not _is_submit_button(leaf)][:1]
+    in_path = {write.segments[-1]: ID} if write.method == "PUT" and write.segments else {}
+    return in_path | {leaf.value: _id_template_like(leaf.value) for leaf in chosen}
+
+
+def _last_word_of_key(leaf: Leaf) -> str:
+    """Return the last word of a field's name, such as "name" for firstName. "ref" is expanded to "reference"."""
     words = wording.words(leaf.key)
     return "reference" if words[-1:] == ["ref"] else "".join(words[-1:])
 
 
-def _is_button(leaf: Leaf) -> bool:
+def _is_submit_button(leaf: Leaf) -> bool:
+    """Return whether a form field's name is typical of a submit button, such as _save or commit."""
     return leaf.key.startswith("_") or leaf.key in ("commit", "submit", "action")
 
 
-def _is_text(write: Exchange, leaf: Leaf) -> bool:
+def _is_user_text(write: Exchange, leaf: Leaf) -> bool:
+    """Return whether a value could be text that the user typed: it has letters, and is not a credential or GraphQL."""
     if write.operation[1] and leaf.steps[:1] != ("variables",):
         return False
     return bool(re.search(r"[^\W\d_]", leaf.value)) and not credentials.is_credential(leaf.key, leaf.value)
 
 
-def _in_the_shape_of(value: str) -> str:
+def _id_template_like(value: str) -> str:
+    """Return a template with {id} in the same format as the value: an email address, URL, path or plain text."""
     if re.fullmatch(r"\S+@\S+", value):
         return f"{ID}@example.org"
     if re.match("https?://", value):
         return f"https://example.org/{ID}"
-    return f"/{ID}{'/' * value.endswith('/')}" if value.startswith("/") else ID
+    if value.startswith("/"):
+        return f"/{ID}/" if value.endswith("/") else f"/{ID}"
+    return ID
 
 
-def _ids(record: Record, later: list[Exchange]) -> Iterator[tuple[Exchange, Leaf]]:
-    """The values of later requests that could be its id."""
-    sent = {one.value for one in record.write.leaves if one.place == "path"} | record.marks.keys()
-    named = (one for one in record.write.leaves if one.place != "path" and record.fits(record.write, one))
-    sent |= {one.value for one in named if not credentials.UUID.fullmatch(one.value)}  # it was there before
-    for one in later:
-        for leaf in one.leaves:
-            if leaf.value not in (*sent, "", *VERBS) and (record.fits(one, leaf) or answers.is_unique(leaf.value)):
-                yield one, leaf
+def _key_candidates(record: Record, later: list[Exchange]) -> Iterator[tuple[Exchange, Leaf]]:
+    """Yield each value in a later request that could be the record's server-assigned key, with its exchange."""
+    excluded = {"", *VERBS, *record.marks}
+    for leaf in record.write.leaves:
+        # An id that the write itself sends existed before, unless it is a UUID, which the client may have generated.
+        if leaf.place == "path" or (record.fits(record.write, leaf) and not credentials.UUID.fullmatch(leaf.value)):
+            excluded.add(leaf.value)
+    for exchange in later:
+        for leaf in exchange.leaves:
+            if leaf.value not in excluded and (record.fits(exchange, leaf) or answers.is_unique(leaf.value)):
+                yield exchange, leaf
 
 
-def _find_key(record: Record, later: list[Exchange]) -> None:
-    write, guess = record.write, ""
-    for one, leaf in _ids(record, later):
-        fits, nouns = record.fits(one, leaf), {*" ".join(write.nouns).split()}
-        where = write.gives[leaf.value][1] if leaf.value in write.gives else None
-        if where := where or answers.place_in(write, leaf.value, nouns):
-            record.key, record.kept = leaf.value, (write, where)
+def _set_key_from_write(record: Record, later: list[Exchange]) -> None:
+    """Set the record's key to the value in the write's response that a later request uses, if there is one.
+
+    If the response was not recorded, guess the key's JSONPath and add a note for the user.
+    """
+    write = record.write
+    nouns = set(" ".join(write.nouns).split())
+    guess = ""
+    for exchange, leaf in _key_candidates(record, later):
+        script_selector = write.gives[leaf.value][1] if leaf.value in write.gives else None
+        selector = script_selector or answers.place_in(write, leaf.value, nouns)
+        if selector:
+            record.key, record.kept = leaf.value, (write, selector)
             return
-        guess = guess or (leaf.value if fits and looks_like_id(leaf.value) else "")
+        if not guess and record.fits(exchange, leaf) and looks_like_id(leaf.value):
+            guess = leaf.value
     if guess and not (write.answer or write.location or write.is_page):
-        where = f"$.data.{write.operation[1]}..id" if write.operation[1] else "$.id"
-        record.key, record.kept = guess, (write, where)
-        record.notes.append("check `keep`: it is not known where the answer has the id")
+        selector = f"$.data.{write.operation[1]}..id" if write.operation[1] else "$.id"
+        record.key, record.kept = guess, (write, selector)
+        record.notes.append("check `keep`: the recording does not show where the id is in the response")
 
 
-def _find_read(record: Record, later: list[Exchange]) -> None:
-    """A search is best, since it also finds a second copy. A list without one may have several pages."""
-    reads = [one for one in later if not one.writes and one.method != "HEAD" and not 300 <= one.status < 400]
-    silent = [one for one in reads if not one.answer and _is_about(record, one)]
-    shown = [one for one in reads if one in silent or _shown(record, one)]
-    items = [one for one in reads if any(_names(record, one, leaf) for leaf in one.leaves)]
-    items = [one for one in items if _is_about(record, one) and not one.may_remove]
-    lists = [one for one in shown if one not in items and not any(map(looks_like_id, one.segments[-2:][::-1][:1]))]
-    lists = [one for one in lists if not set(one.segments[-1:]) & set(VERBS)]
-    lists.sort(key=lambda one: not _is_about(record, one))
-    for one in lists:
-        if term := _term(record, one):
-            record.read, record.expect = one, _expected(record, one, echoed=True)
+def _choose_read_back(record: Record, later: list[Exchange]) -> None:
+    """Set `record.read` and `record.expect` to the later request that best verifies that the record exists.
+
+    A search is best, because it also finds duplicates. Next is the record's detail page. A plain list comes last,
+    because it may be paginated.
+    """
+    showing: list[Exchange] = []
+    details: list[Exchange] = []
+    lists: list[Exchange] = []
+    for read in later:
+        if read.writes or read.method == "HEAD" or 300 <= read.status < 400:
+            continue
+        same_resource = _is_same_resource(record, read)
+        if (same_resource and not read.answer) or _typed_values_in_response(record, read):
+            showing.append(read)
+        last_segment = _last_path_segment(read)
+        if (
+            same_resource
+            and not read.may_remove
+            and any(_identifies_record(record, read, leaf) for leaf in read.leaves)
+        ):
+            details.append(read)
+        elif read in showing and not looks_like_id(last_segment) and last_segment not in VERBS:
+            lists.append(read)
+    lists.sort(key=lambda read: not _is_same_resource(record, read))
+    if _use_search_as_read_back(record, lists):
+        return
+    if details:
+        best = min(details, key=lambda read: read not in showing)
+    elif lists and record.marks:
+        best = lists[0]
+        record.notes.append(
+            "it is read back from a whole list, which may be paginated: make that action search for {id}"
+        )
+    else:
+        return
+    record.read = best
+    record.expect = _build_expectation(record, best, is_search=False) if best in showing else {}
+
+
+def _use_search_as_read_back(record: Record, lists: list[Exchange]) -> bool:
+    """Set `record.read` to a recorded search, or to one built from a list's search form. Return whether it was set."""
+    for read in lists:
+        if term := _find_search_term(record, read):
+            record.read = read
+            record.expect = _build_expectation(record, read, is_search=True)
             record.marks.setdefault(term, ID)
-            return
-    for one in lists:
-        if name := _search_field(record, one):
-            record.expect, value = _expected(record, one, echoed=True), next(iter(record.marks))
-            record.marks[term := f"{value} "] = ID
-            record.read = Exchange("GET", f"{one.origin}{one.path}?{urlencode({name: term})}", one.headers)
-            record.read.answer, record.read.kind = one.answer, one.kind
-            return
-    items.sort(key=lambda one: one not in shown)
-    if found := next(iter(items or lists * bool(record.marks)), None):
-        record.read, record.expect = found, _expected(record, found, echoed=False) if found in shown else {}
-        if not items:
-            record.notes.append("it is read back from a whole list: let that action search for {id}")
+            return True
+    for read in lists:
+        if name := _find_search_field(record, read):
+            record.expect = _build_expectation(record, read, is_search=True)
+            term = next(iter(record.marks)) + " "  # the space keeps it apart from the typed value and its template
+            record.marks[term] = ID
+            record.read = Exchange("GET", f"{read.origin}{read.path}?{urlencode({name: term})}", read.headers)
+            record.read.answer, record.read.kind = read.answer, read.kind
+            return True
+    return False
 
 
-def _names(record: Record, one: Exchange, leaf: Leaf) -> bool:
-    return record.is_named_by(one, leaf) or (leaf.place == "path" and leaf.value in record.marks)
+def _identifies_record(record: Record, exchange: Exchange, leaf: Leaf) -> bool:
+    """Return whether a value in a request is the record's key, or its user-chosen name as a path segment."""
+    return record.is_named_by(exchange, leaf) or (leaf.place == "path" and leaf.value in record.marks)
 
 
-def _is_about(record: Record, one: Exchange) -> bool:
-    if one.operation[1]:
-        return not set(one.nouns).isdisjoint(record.write.nouns)
-    nouns = [one.nouns[-2]] if one.nouns[1:] and one.segments[-1] in (*record.marks, record.key) else []
-    at_location = one.path == record.write.location and bool(one.segments)
-    return record.noun in (one.nouns[-1], *nouns) or at_location or (one.nouns[-1] == "search" and bool(one.query))
+def _is_same_resource(record: Record, exchange: Exchange) -> bool:
+    """Return whether a request is for this kind of record, follows the write's Location, or is a general search."""
+    if exchange.operation[1]:
+        return not set(exchange.nouns).isdisjoint(record.write.nouns)
+    nouns = [exchange.nouns[-1]]
+    if len(exchange.nouns) > 1 and exchange.segments[-1] in (*record.marks, record.key):
+        nouns.append(exchange.nouns[-2])
+    at_location = exchange.path == record.write.location and bool(exchange.segments)
+    return record.noun in nouns or at_location or (exchange.nouns[-1] == "search" and bool(exchange.query))
 
 
-def _shown(record: Record, one: Exchange) -> list[str]:
-    """The typed values that its answer has; first those that become {id} alone."""
-    texts = {leaf.value for leaf in one.answered}
-    found = [each for each in record.marks if each in texts or (not texts and each in html.unescape(one.answer))]
-    return sorted(found, key=lambda each: record.marks[each] != ID)
+def _typed_values_in_response(record: Record, exchange: Exchange) -> list[str]:
+    """Return the values typed into the record that this response contains. Those replaced by a bare {id} come first."""
+    if json_values := {leaf.value for leaf in exchange.answered}:
+        values = [value for value in record.marks if value in json_values]
+    else:
+        values = [value for value in record.marks if value in html.unescape(exchange.answer)]
+    return sorted(values, key=lambda value: record.marks[value] != ID)
 
 
-def _term(record: Record, one: Exchange) -> str:
-    asked = (leaf.value for leaf in one.leaves if leaf.place != "path" and len(leaf.value) > 1)
-    return next((each for each in asked if any(each.casefold() in mark.casefold() for mark in record.marks)), "")
+def _find_search_term(record: Record, exchange: Exchange) -> str:
+    """Return the query or body value with which a request searches for text typed into the record, or ""."""
+    terms = [leaf.value for leaf in exchange.leaves if leaf.place != "path" and len(leaf.value) > 1]
+    for term in terms:
+        if any(term.casefold() in typed.casefold() for typed in record.marks):
+            return term
+    return ""
 
 
-def _search_field(record: Record, one: Exchange) -> str:
-    if not record.marks or not _is_about(record, one):
+def _find_search_field(record: Record, list_page: Exchange) -> str:
+    """Return the name of the search box, such as "q", on a page that lists this kind of record, or ""."""
+    if not record.marks or not _is_same_resource(record, list_page):
         return ""
-    if not one.answer:  # Django's admin has `q` on every list
-        return "q" * ("csrfmiddlewaretoken" in record.write.form and record.write.path == f"{one.path}add/")
-    forms = (
-        form for form in one.page.forms if (sent := form.filled({})).method == "GET" and sent.action in ("", one.path)
-    )
-    return next((name for form in forms for name in _SEARCHES if name in form.names), "")
+    if not list_page.answer:
+        is_django_admin = "csrfmiddlewaretoken" in record.write.form and record.write.path == f"{list_page.path}add/"
+        return "q" if is_django_admin else ""  # Django's admin accepts `q` on every list
+    for form in list_page.page.forms:
+        submission = form.filled({})
+        if submission.method == "GET" and submission.action in ("", list_page.path):
+            for name in _SEARCH_FIELDS:
+                if name in form.names:
+                    return name
+    return ""
 
 
-def _expected(record: Record, one: Exchange, *, echoed: bool) -> Object:
-    """A page may repeat what was searched for, so {id} must be the text of an element."""
+def _build_expectation(record: Record, read: Exchange, *, is_search: bool) -> Object:
+    """Return the `expect` entry that checks that the response to `read` shows the record's {id}.
+
+    A search page may echo the search term, so in HTML the {id} should be the text of an element.
+    """
     if not record.marks:
         return {}
-    value = next(iter(_shown(record, one) or sorted(record.marks, key=lambda each: record.marks[each] != ID)))
-    mark = record.marks[value]
-    if place := _in_json(record, one):
-        rows, rest = place[:2]
-        return {"json": {rows: {"count": 1}} if rows else {rest: mark}}
-    if f">{value}<" in html.unescape(one.answer):
-        return {"contains": f">{mark}<"}
-    return {"contains": f"{mark}<" if echoed and not one.answer and one.is_page else mark}
+    shown = _typed_values_in_response(record, read)
+    value = min(shown or list(record.marks), key=lambda typed: record.marks[typed] != ID)
+    template = record.marks[value]
+    if location := _locate_in_json(record, read):
+        if location.row_filter:
+            return {"json": {location.row_filter: {"count": 1}}}
+        return {"json": {location.value_path: template}}
+    if f">{value}<" in html.unescape(read.answer):
+        return {"contains": f">{template}<"}
+    return {"contains": f"{template}<" if is_search and not read.answer and read.is_page else template}
 
 
-def _in_json(record: Record, one: Exchange) -> tuple[str, str, tuple[str | int, ...]] | None:
-    """The JSONPath of its row if it is in a list, that of its value, and the way to the row."""
-    value = next(iter(_shown(record, one)), None)
-    leaves = [leaf for leaf in one.answered if leaf.value == value]
+def _locate_in_json(record: Record, read: Exchange) -> _JsonLocation | None:
+    """Return where a JSON response shows the record, preferring a row of a list, or None if it does not show it."""
+    value = next(iter(_typed_values_in_response(record, read)), None)
+    leaves = [leaf for leaf in read.answered if leaf.value == value]
     if not leaves:
         return None
-    steps = max(leaves, key=lambda leaf: any(isinstance(each, int) for each in leaf.steps)).steps
-    row = max((place for place, each in enumerate(steps) if isinstance(each, int)), default=-1)
-    if row < 0:
-        return "", literal(json_path(steps)), ()
-    above = re.sub(r"\[\d+\]", "[*]", literal(json_path(steps[:row])))
-    return (
-        f"{above}[?{literal(json_path(steps[row + 1 :], '@'))} == '{record.marks[leaves[0].value]}']",
-        "",
-        steps[: row + 1],
-    )
+    steps = max(leaves, key=lambda leaf: any(isinstance(step, int) for step in leaf.steps)).steps
+    row_depth = max((depth for depth, step in enumerate(steps) if isinstance(step, int)), default=-1)
+    if row_depth < 0:
+        return _JsonLocation(value_path=literal(json_path(steps)))
+    list_path = re.sub(r"\[\d+\]", "[*]", literal(json_path(steps[:row_depth])))
+    field_path = literal(json_path(steps[row_depth + 1 :], "@"))
+    template = record.marks[leaves[0].value]
+    return _JsonLocation(row_filter=f"{list_path}[?{field_path} == '{template}']", row_steps=steps[: row_depth + 1])
 
 
-def _look_up_key(record: Record, read: Exchange, later: list[Exchange]) -> None:
-    """Always beside {id}: the first row of a list may be somebody's record, which would then be removed."""
-    place, shown = _in_json(record, read), _shown(record, read)
-    for one, leaf in _ids(record, later):
-        if not (record.marks and record.fits(one, leaf) and looks_like_id(leaf.value)):
+def _set_key_from_read(record: Record, read: Exchange, later: list[Exchange]) -> None:
+    """Set the record's key, and the selector for it, from the row of a list that contains the record's {id}.
+
+    The row is never chosen by position: the first row may be a real user's record, which clean-up would then delete.
+    """
+    location = _locate_in_json(record, read)
+    for exchange, leaf in _key_candidates(record, later):
+        if not (record.marks and record.fits(exchange, leaf) and looks_like_id(leaf.value)):
             continue
-        found: list[Any] = []
-        if place and place[0]:
-            rows, _, row = place
-            same = (each.steps for each in read.answered if each.value == leaf.value and answers.is_id(each.key))
-            found = [rows + literal(json_path(each[len(row) :], "")) for each in same if each[: len(row)] == row]
+        selector: str | Object | None = None
+        if location and location.row_filter:
+            selector = _json_key_selector(read, location, leaf.value)
         elif read.is_page or read.answer.lstrip().startswith("<"):
-            link = rf"/{answers.escaped(leaf.key if leaf.place == 'path' else ''.join(read.segments[-1:]))}/([\w-]+)"
-            tried = [rf"{link}[^<>]*>[^<>]*{ID}", *(_ROW.format(tag) + link for tag in ("tr", "li"))]
-            page = re.sub("|".join(re.escape(html.escape(each)) for each in shown) or "$^", "\0", read.answer)
-            hits = ((regex, re.search(regex.replace(ID, "\0"), page)) for regex in tried)
-            found = [{"regex": regex} for regex, hit in hits if not read.answer or (hit and hit[1] == leaf.value)]
-        if found:
-            record.key, record.kept = leaf.value, (read, found[0])
+            selector = _html_key_selector(record, read, leaf)
+        if selector:
+            record.key, record.kept = leaf.value, (read, selector)
             return
 
 
-def _removes_only(record: Record, one: Exchange) -> bool:
-    """Neither a part of the record, nor others along with it."""
-    named = [leaf for leaf in one.leaves if _names(record, one, leaf)] if one.removes else []
-    if named and named[-1].place == "path":
-        return set(one.segments[one.segments.index(named[-1].value) + 1 :]) <= set(VERBS)
-    return bool(named) and all(each.value == record.key for each in one.leaves if each.key == named[-1].key)
+def _json_key_selector(read: Exchange, location: _JsonLocation, key: str) -> str | None:
+    """Return the JSONPath of the key within the record's row of a JSON list, or None if the row lacks it."""
+    depth = len(location.row_steps)
+    for leaf in read.answered:
+        if leaf.value == key and answers.is_id(leaf.key) and leaf.steps[:depth] == location.row_steps:
+            return location.row_filter + str(literal(json_path(leaf.steps[depth:], "")))
+    return None
+
+
+def _html_key_selector(record: Record, read: Exchange, key: Leaf) -> Object | None:
+    """Return a regex selector that extracts the key from a link next to the record's {id} in HTML, or None."""
+    collection = key.key if key.place == "path" else _last_path_segment(read)
+    link = rf"/{answers.escaped(collection)}/([\w-]+)"
+    candidates = [rf"{link}[^<>]*>[^<>]*{ID}", *(_HTML_ROW_WITH_ID.format(tag) + link for tag in ("tr", "li"))]
+    # Try each candidate on the recorded page, with NUL in place of both {id} and the typed values.
+    typed_pattern = "|".join(re.escape(html.escape(value)) for value in _typed_values_in_response(record, read))
+    page = re.sub(typed_pattern or "$^", "\0", read.answer)
+    for regex in candidates:
+        match = re.search(regex.replace(ID, "\0"), page)
+        if not read.answer or (match and match[1] == key.value):
+            return {"regex": regex}
+    return None
+
+
+def _deletes_exactly(record: Record, exchange: Exchange) -> bool:
+    """Return whether a request deletes this record: not just a part of it, and no other records with it."""
+    if not exchange.removes:
+        return False
+    references = [leaf for leaf in exchange.leaves if _identifies_record(record, exchange, leaf)]
+    if not references:
+        return False
+    reference = references[-1]
+    if reference.place == "path":
+        trailing_segments = exchange.segments[exchange.segments.index(reference.value) + 1 :]
+        return set(trailing_segments) <= set(VERBS)
+    return all(leaf.value == record.key for leaf in exchange.leaves if leaf.key == reference.key)

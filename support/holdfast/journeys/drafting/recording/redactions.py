@@ -1,4 +1,4 @@
-"""Makes a recording usable in which a sanitizer has put one word, such as REDACTED, in the place of many values."""
+"""Repairs a recording in which a sanitizer has replaced many different values with one word, such as REDACTED."""
 
 from __future__ import annotations
 
@@ -10,35 +10,58 @@ from holdfast.journeys.drafting import wording
 from holdfast.journeys.drafting.draft import TOKENS, Unusable
 from holdfast.journeys.drafting.recording.exchange import Exchange, changed
 
-_WORD = r"(?:\[[\w/ -]{1,40} redacted\]|[\[<_*]*(?:redacted|obfuscated)[\]>_*]*)"
-_VALUE = re.compile(rf"(?i)(\w+ )?{_WORD}")  # also after the scheme of a header
-_IN_JSON = re.compile(rf'(?i)("([^"]{{1,40}})"\s*:\s*"){_WORD}(?=")')
+_REDACTION_MARKER = r"(?:\[[\w/ -]{1,40} redacted\]|[\[<_*]*(?:redacted|obfuscated)[\]>_*]*)"
+_REDACTED_VALUE = re.compile(rf"(?i)(\w+ )?{_REDACTION_MARKER}")  # also after the scheme of a header
+_REDACTED_JSON_FIELD = re.compile(rf'(?i)("([^"]{{1,40}})"\s*:\s*"){_REDACTION_MARKER}(?=")')
 
 
 def restore(exchanges: Sequence[Exchange]) -> None:
-    """Each such value becomes a credential of its own, the same wherever it has the same name."""
-    for one in exchanges:
-        one.answer = _IN_JSON.sub(lambda found: found[1] + _stand_in(found[2]), one.answer)
-    hidden = [one for one in exchanges if _VALUE.fullmatch(one.headers.get("authorization", ""))]
-    given = ("".join(wording.words(leaf.key)) for one in exchanges if one.writes for leaf in one.answered)
-    if hidden and any(name in TOKENS for name in given):
-        for one in exchanges:  # as in Chromium's sanitized export, where the token of the sign-in is put back
-            one.set_cookies = {}
-            one.headers = {name: got for name, got in one.headers.items() if name not in ("authorization", "cookie")}
-    for one in exchanges:
-        one.headers = {name: _own(name, value) for name, value in one.headers.items()}
-        for fields in (one.query, one.form):
-            fields |= {name: [_own(name, value) for value in many] for name, many in fields.items()}
+    """Replace each redacted value, in place, with a dummy credential that is the same for fields of the same name."""
+    for exchange in exchanges:
+        exchange.answer = _REDACTED_JSON_FIELD.sub(
+            lambda match: match[1] + _dummy_credential(match[2]), exchange.answer
+        )
+    auth_is_redacted = any(
+        _REDACTED_VALUE.fullmatch(exchange.headers.get("authorization", "")) for exchange in exchanges
+    )
+    if auth_is_redacted and any(exchange.writes and _returns_token(exchange) for exchange in exchanges):
+        # Make it look like Chromium's sanitized export, for which `restore_session` puts the sign-in's token back.
+        for exchange in exchanges:
+            exchange.set_cookies = {}
+            exchange.headers = {
+                name: value for name, value in exchange.headers.items() if name not in ("authorization", "cookie")
+            }
+    for exchange in exchanges:
+        exchange.headers = {name: _replace_if_redacted(name, value) for name, value in exchange.headers.items()}
+        for fields in (exchange.query, exchange.form):
+            fields |= {name: [_replace_if_redacted(name, value) for value in values] for name, values in fields.items()}
         try:
-            one.json = changed(one.json, lambda leaf, was: _own(leaf.key, was) if isinstance(was, str) else was)
-        except Unusable as why:
-            one.unusable = str(why)
+            exchange.json = changed(
+                exchange.json,
+                lambda leaf, original: (
+                    _replace_if_redacted(leaf.key, original) if isinstance(original, str) else original
+                ),
+            )
+        except Unusable as error:
+            exchange.unusable = str(error)
 
 
-def _own(name: str, value: str) -> str:
-    found = _VALUE.fullmatch(value)
-    return (found[1] or "") + _stand_in(name) if found and (name == "authorization" or not found[1]) else value
+def _returns_token(exchange: Exchange) -> bool:
+    """Return whether the JSON response has a field such as access_token."""
+    return any("".join(wording.words(leaf.key)) in TOKENS for leaf in exchange.answered)
 
 
-def _stand_in(name: str) -> str:
+def _replace_if_redacted(name: str, value: str) -> str:
+    """Return a dummy credential if the value is redacted, or else the value. An Authorization scheme is preserved."""
+    match = _REDACTED_VALUE.fullmatch(value)
+    if not match:
+        return value
+    scheme = match[1] or ""
+    if scheme and name != "authorization":
+        return value
+    return scheme + _dummy_credential(name)
+
+
+def _dummy_credential(name: str) -> str:
+    """Return a random-looking value that depends only on the field's name."""
     return hashlib.sha256(name.encode(errors="replace")).hexdigest()

@@ -1,4 +1,4 @@
-"""Writes one recorded request as an action."""
+"""Converts one recorded request to an action."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from holdfast.journeys.drafting.recording.values import Values
 from holdfast.observer.agent.journeys.forms import MULTIPART
 from holdfast.profiles.actions import VERBS
 
-_OF_THE_BROWSER = re.compile(
+_BROWSER_HEADERS = re.compile(
     r""":.*|sec-.*|if-.*|accept-(encoding|language|charset)|host|origin|referer|user-agent|connection|keep-alive|te|dnt
     |content-(length|encoding)|transfer-encoding|expect|upgrade.*|cache-control|pragma|priority|range|alt-used|purpose
     |proxy-.*|x-forwarded-.*|trace(parent|state)|baggage|sentry-trace|newrelic|x-(b3|datadog|client-data|turbo).*
@@ -28,154 +28,230 @@ _OF_THE_BROWSER = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class Requests:
+    """Converts the requests of a recording to draft actions."""
+
     origin: str
     exchanges: Sequence[Exchange]
     sign_in: Exchange | None
     values: Values
 
-    def draft(self, one: Exchange) -> Draft:
-        """Raises Unusable."""
-        page = self.form_page(one)
-        verb = "submit" if page else one.method.lower()
-        action: Object = {verb if verb in VERBS else "get": self._target(page or one, one)}
-        action |= {} if verb in VERBS else {"method": one.method}
+    def draft(self, exchange: Exchange) -> Draft:
+        """Convert a recorded request to an action with placeholders. Raises Unusable if that is not possible."""
+        page = self.form_page(exchange)
+        verb = "submit" if page else exchange.method.lower()
+        action: Object = {verb if verb in VERBS else "get": self._url_template(page or exchange, exchange)}
+        if verb not in VERBS:
+            action["method"] = exchange.method
         draft = Draft(action)
         parts = {
-            "query": self._fields(page or one, "query", (page or one).query, one),
-            "headers": self._headers(one, action, submits=bool(page)),
-            "form": self._fields(one, "body", _typed(one, page) if page else one.form, one),
-            "files": self._uploads(one, draft),
-            "text": self.values.swept(one, one.text),
-            "follow": one.follow,
+            "query": self._field_templates(page or exchange, "query", (page or exchange).query, exchange),
+            "headers": self._draft_headers(exchange, action, submits=bool(page)),
+            "form": self._field_templates(
+                exchange, "body", _user_entered_fields(exchange, page) if page else exchange.form, exchange
+            ),
+            "files": self._draft_uploads(exchange, draft),
+            "text": self.values.swept(exchange, exchange.text),
+            "follow": exchange.follow,
         }
         action |= {key: part for key, part in parts.items() if part}
-        if one.json is not None:
-            action["json"] = self._keys(one, changed(one.json, lambda leaf, was: self._in_json(one, leaf, was)))
-        if graphql.is_persisted(one.json):
-            draft.notes.append("if the server forgets this hash when it restarts, write the document under `graphql`")
-        if graphql.is_plain(one.json) and one.method == "POST":
-            sent = action.pop("json")
-            action |= {"graphql": sent["query"]} | ({"variables": sent["variables"]} if sent.get("variables") else {})
-        if statuses := self._statuses(one, draft, submits=bool(page)):
-            action["expect"] = {"status": statuses if statuses[1:] else statuses[0]}
+        if exchange.json is not None:
+            action["json"] = self._mask_json_keys(
+                exchange,
+                changed(exchange.json, lambda leaf, original: self._json_value_template(exchange, leaf, original)),
+            )
+        if graphql.is_persisted(exchange.json):
+            draft.notes.append("if the server forgets persisted queries on restart, put the full query under `graphql`")
+        if graphql.is_plain(exchange.json) and exchange.method == "POST":
+            body = action.pop("json")
+            action["graphql"] = body["query"]
+            if body.get("variables"):
+                action["variables"] = body["variables"]
+        if statuses := self._expected_statuses(exchange, draft, submits=bool(page)):
+            action["expect"] = {"status": statuses if len(statuses) > 1 else statuses[0]}
         return draft
 
-    def form_page(self, one: Exchange) -> Exchange | None:
-        """The page whose form with a hidden token it is. Of one form in each row, `submit` would send another's."""
-        page = page_of(one, self.exchanges[: self.exchanges.index(one)]) if one.method == "POST" and one.form else None
-        if not page or not {each for each in one.segments if looks_like_id(each)} <= set(page.segments):
+    def form_page(self, exchange: Exchange) -> Exchange | None:
+        """Return the page whose form this request submits, if the form has a hidden token. Otherwise return None.
+
+        Also return None for a list with one form per row, where `submit` would send the form of the wrong row.
+        """
+        if exchange.method != "POST" or not exchange.form:
+            return None
+        page = page_of(exchange, self.exchanges[: self.exchanges.index(exchange)])
+        ids_in_path = {segment for segment in exchange.segments if looks_like_id(segment)}
+        if not page or not ids_in_path <= set(page.segments):
             return None
         if not page.answer:
-            has_token = any(map(credentials.is_csrf, one.form))
-            return page if has_token and (page.path == one.path or (one.is_page and not one.removes)) else None
-        form = page.page.form_with(typed := _typed(one, page))
-        if not form or page.path_of(form.filled(typed).action) != one.path:
+            has_token = any(map(credentials.is_csrf, exchange.form))
+            return (
+                page
+                if has_token and (page.path == exchange.path or (exchange.is_page and not exchange.removes))
+                else None
+            )
+        typed = _user_entered_fields(exchange, page)
+        form = page.page.form_with(typed)
+        if not form or page.path_of(form.filled(typed).action) != exchange.path:
             return None
-        return page if any(_is_token(name, many) and name in form.names for name, many in one.form.items()) else None
+        return (
+            page
+            if any(_is_hidden_token(name, values) and name in form.names for name, values in exchange.form.items())
+            else None
+        )
 
-    def _target(self, one: Exchange, user: Exchange) -> str:
-        segments = iter(self.values.filled(one, leaf, user) for leaf in one.leaves if leaf.place == "path")
-        path = re.sub("[^/]+", lambda _: next(segments), one.path)
-        return path if one.origin == self.origin else one.origin + path
+    def _url_template(self, exchange: Exchange, consumer: Exchange) -> str:
+        """Return the request's path with placeholders, for use in the action of `consumer`. Other hosts get
+        a full URL.
+        """
+        segments = iter(
+            self.values.filled(exchange, leaf, consumer) for leaf in exchange.leaves if leaf.place == "path"
+        )
+        path = re.sub("[^/]+", lambda _: next(segments), exchange.path)
+        return path if exchange.origin == self.origin else exchange.origin + path
 
-    def _fields(self, one: Exchange, place: str, given: Fields, user: Exchange) -> Object:
-        filled = self.values.filled
-        return fields({
-            self._key(user, name): [filled(one, Leaf(place, name, each), user) for each in many]
-            for name, many in given.items()
-        })  # fmt: skip
+    def _field_templates(self, exchange: Exchange, place: str, recorded: Fields, consumer: Exchange) -> Object:
+        """Return query or form fields with placeholders for ids and credentials, for the action of `consumer`."""
+        templates: Fields = {}
+        for name, values in recorded.items():
+            key = self._mask_field_name(consumer, name)
+            templates[key] = [self.values.filled(exchange, Leaf(place, name, value), consumer) for value in values]
+        return fields(templates)
 
-    def _key(self, one: Exchange, name: str) -> str:
+    def _mask_field_name(self, exchange: Exchange, name: str) -> str:
+        """Return a field's name with any credential in the name itself replaced by a placeholder."""
         if re.fullmatch(r"[A-Za-z_\[\]]{1,19}\d?", name):
             return name
         is_secret = credentials.is_random(name) and not credentials.is_csrf(name)
-        return self.values.variables.of("token", name) if is_secret else self.values.swept(one, name)
+        return self.values.variables.of("token", name) if is_secret else self.values.swept(exchange, name)
 
-    def _keys(self, one: Exchange, part: Any) -> Any:
-        if isinstance(part, dict):
-            return {self._key(one, name): self._keys(one, each) for name, each in part.items()}
-        if isinstance(part, list):
-            return [self._keys(one, each) for each in part]
-        return literal(part) if isinstance(part, float) else part
+    def _mask_json_keys(self, exchange: Exchange, node: Any) -> Any:
+        """Return a copy of JSON data with credentials in object keys replaced by placeholders, and NaN and infinity by
+        0.
+        """
+        if isinstance(node, dict):
+            return {
+                self._mask_field_name(exchange, name): self._mask_json_keys(exchange, child)
+                for name, child in node.items()
+            }
+        if isinstance(node, list):
+            return [self._mask_json_keys(exchange, child) for child in node]
+        return literal(node) if isinstance(node, float) else node
 
-    def _in_json(self, one: Exchange, leaf: Leaf, was: Any) -> Any:
-        filled = literal(leaf.value) if "persistedQuery" in leaf.steps else self.values.filled(one, leaf)
-        return was if filled == leaf.value else filled
+    def _json_value_template(self, exchange: Exchange, leaf: Leaf, original: Any) -> Any:
+        """Return the template for one JSON value, or the original value with its type if it needs no placeholder."""
+        template = literal(leaf.value) if "persistedQuery" in leaf.steps else self.values.filled(exchange, leaf)
+        return original if template == leaf.value else template
 
-    def _headers(self, one: Exchange, action: Object, *, submits: bool) -> Object:
-        """Those that a script has set. Basic authentication goes into the action."""
-        found = {}
-        for name, value in one.headers.items():
-            scheme, _, proof = value.rpartition(" ") if name == "authorization" else ("", "", value)
-            if _is_usual(one, name, value) or (submits and (credentials.is_csrf(name) or name == "accept")):
+    def _draft_headers(self, exchange: Exchange, action: Object, *, submits: bool) -> Object:
+        """Return the headers that the action must set explicitly. Basic authentication is stored in `action` instead.
+
+        `submits` says whether the action uses `submit`, which handles CSRF tokens itself.
+        """
+        headers = {}
+        for name, value in exchange.headers.items():
+            scheme, _, credential = value.rpartition(" ") if name == "authorization" else ("", "", value)
+            if _is_automatic_header(exchange, name, value) or (
+                submits and (credentials.is_csrf(name) or name == "accept")
+            ):
                 continue
-            if scheme.lower() == "basic" and (account := self._basic(proof)):
+            if scheme.lower() == "basic" and (account := self._basic_auth_template(credential)):
                 action["basic"] = account
             elif name == "cookie" or not re.fullmatch(r"[A-Za-z]*", scheme):
-                found[name.title()] = self.values.variables.of(name, value)
+                headers[name.title()] = self.values.variables.of(name, value)
             else:
-                found[name.title()] = f"{scheme} {self.values.filled(one, Leaf('header', name, proof))}".lstrip()
-        if one.form and not (one.files or submits) and one.headers.get("content-type", "").startswith(MULTIPART):
-            found["Content-Type"] = MULTIPART
-        if one.origin.startswith("https") and not submits and any(map(credentials.is_csrf, (*one.headers, *one.form))):
-            found["Origin"] = one.origin  # a check of CSRF demands it over TLS
-        return found
+                headers[name.title()] = (
+                    f"{scheme} {self.values.filled(exchange, Leaf('header', name, credential))}".lstrip()
+                )
+        if (
+            exchange.form
+            and not (exchange.files or submits)
+            and exchange.headers.get("content-type", "").startswith(MULTIPART)
+        ):
+            headers["Content-Type"] = MULTIPART
+        if (
+            exchange.origin.startswith("https")
+            and not submits
+            and any(map(credentials.is_csrf, (*exchange.headers, *exchange.form)))
+        ):
+            headers["Origin"] = exchange.origin  # CSRF checks require it over TLS
+        return headers
 
-    def _basic(self, proof: str) -> str:
+    def _basic_auth_template(self, credential: str) -> str:
+        """Convert base64 Basic credentials to user:password with an {env:...} placeholder for each, or ""
+        if invalid.
+        """
         try:
-            user, _, password = base64.b64decode(proof, validate=True).decode().partition(":")
+            user, _, password = base64.b64decode(credential, validate=True).decode().partition(":")
         except ValueError:
             return ""
         variables = self.values.variables
         return f"{variables.of('user', user)}:{variables.of('password', password or ':')}"
 
-    def _uploads(self, one: Exchange, draft: Draft) -> Object:
-        draft.notes += ["the file's content is a stand-in: name a real one with `path`"] * bool(one.files)
-        found: Object = {}
-        for name, files in one.files.items():
-            endings = (re.sub(r"[^\w.]", "", PurePosixPath(file).suffix) for file in files)
-            many = [{"name": f"{{id}}{place or ''}{ending}", "text": "{id}"} for place, ending in enumerate(endings)]
-            found[literal(name)] = many if many[1:] else many[0]
-        return found
+    def _draft_uploads(self, exchange: Exchange, draft: Draft) -> Object:
+        """Return the action's `files` entry, with a dummy file of the same extension for each recorded upload."""
+        if exchange.files:
+            draft.notes.append("this uploads dummy content: set `path` to upload a real file")
+        uploads: Object = {}
+        for name, files in exchange.files.items():
+            dummies = []
+            for index, file in enumerate(files):
+                number = str(index) if index else ""
+                extension = re.sub(r"[^\w.]", "", PurePosixPath(file).suffix)
+                dummies.append({"name": f"{{id}}{number}{extension}", "text": "{id}"})
+            uploads[literal(name)] = dummies if len(dummies) > 1 else dummies[0]
+        return uploads
 
-    def _statuses(self, one: Exchange, draft: Draft, *, submits: bool) -> list[int]:
-        if one.follow or (not one.status and (submits or not one.form)):
+    def _expected_statuses(self, exchange: Exchange, draft: Draft, *, submits: bool) -> list[int]:
+        """Return the HTTP statuses that the action should expect, or [] if the default expectation is right."""
+        status = exchange.status
+        if exchange.follow or (not status and (submits or not exchange.form)):
             return []
-        if not one.status:
-            is_api = "grant_type" in one.form or one.gives or mapping(draft.action.get("headers"))
-            return [302, 303] if one.is_page else [] if is_api else [200, 201, 204, 302, 303]
-        if one.status == 200 and one.form and one.is_page:
-            draft.notes.append("a refused form is often answered with 200, too: add `contains` to `expect`")
-        usual = one.status >= 300 if submits else one.status < 300 and one.status != 201
-        return [] if usual or one.status == 304 else [one.status]
+        if not status:
+            if exchange.is_page:
+                return [302, 303]
+            is_api = "grant_type" in exchange.form or exchange.gives or mapping(draft.action.get("headers"))
+            return [] if is_api else [200, 201, 204, 302, 303]
+        if status == 200 and exchange.form and exchange.is_page:
+            draft.notes.append("a rejected form often gets status 200 too: add `contains` to `expect`")
+        is_default = status >= 300 if submits else status < 300 and status != 201
+        return [] if is_default or status == 304 else [status]
 
 
-def _is_usual(one: Exchange, name: str, value: str) -> bool:
-    """Whether the browser adds it, or an action does."""
+def _is_automatic_header(exchange: Exchange, name: str, value: str) -> bool:
+    """Return whether a header can be omitted, because browsers or holdfast add it. Raises Unusable for an
+    invalid name.
+    """
     if name == "accept":
         return "vnd." not in value or "text/html" in value
     if name == "content-type":
-        return not one.text and (one.json is None or value.startswith(("application/json", FORM)))
+        return not exchange.text and (exchange.json is None or value.startswith(("application/json", FORM)))
     if not re.fullmatch(r":?[\w-]+", name, re.ASCII):
         raise Unusable("one of its headers has no valid name")
-    return not value or bool(_OF_THE_BROWSER.fullmatch(name))
+    return not value or bool(_BROWSER_HEADERS.fullmatch(name))
 
 
-def _is_token(name: str, values: Sequence[str]) -> bool:
-    return credentials.is_csrf(name) or (any(map(credentials.is_random, values)) and not _is_typed(name))
+def _is_hidden_token(name: str, values: Sequence[str]) -> bool:
+    """Return whether a form field holds a token that the page generated, such as a CSRF token."""
+    return credentials.is_csrf(name) or (any(map(credentials.is_random, values)) and not _is_password_or_id(name))
 
 
-def _is_typed(name: str) -> bool:
+def _is_password_or_id(name: str) -> bool:
+    """Return whether a field's name marks it as a password or id, which the user supplies even if it looks random."""
     return credentials.is_password(name, "any") or answers.is_id(name)
 
 
-def _typed(one: Exchange, page: Exchange) -> Fields:
-    """Without what the page fills in by itself. An id stays: it may choose one of many forms."""
-    given = {name: many for name, many in one.form.items() if not _is_token(name, many)}
-    form = page.page.form_with(one.form)
-    usual: Fields = {}
-    for name, value in form.filled({}).fields if form else ():
-        usual.setdefault(name, []).append(value or "")
-    given |= {name: many for name, many in one.form.items() if usual.get(name) == [""]}  # typed, though it looks random
-    typed = {name: many for name, many in given.items() if many != usual.get(name, [""]) or answers.is_id(name)}
-    return {name: many for name, many in typed.items() if not credentials.is_csrf(name)} or given
+def _user_entered_fields(exchange: Exchange, page: Exchange) -> Fields:
+    """Return the form fields that the user filled in, omitting hidden tokens and the page's default values.
+
+    Ids are kept, because they may select one of several forms. If nothing else remains, the defaults are kept too.
+    """
+    candidates = {name: values for name, values in exchange.form.items() if not _is_hidden_token(name, values)}
+    defaults: Fields = {}
+    if form := page.page.form_with(exchange.form):
+        for name, value in form.filled({}).fields:
+            defaults.setdefault(name, []).append(value or "")
+    # A field that was empty on the page was typed, even if its value looks random.
+    candidates |= {name: values for name, values in exchange.form.items() if defaults.get(name) == [""]}
+    typed = {
+        name: values for name, values in candidates.items() if values != defaults.get(name, [""]) or answers.is_id(name)
+    }
+    return {name: values for name, values in typed.items() if not credentials.is_csrf(name)} or candidates

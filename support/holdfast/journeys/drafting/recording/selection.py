@@ -1,4 +1,6 @@
-"""Chooses the requests that a customer meant: no images, scripts, other hosts, failures or sign-outs."""
+"""Selects the recorded requests that represent user actions: not images, scripts, other hosts, failures or
+sign-outs.
+"""
 
 from __future__ import annotations
 
@@ -15,146 +17,199 @@ from holdfast.journeys.drafting.recording.exchange import Exchange, Recording, l
 from holdfast.journeys.drafting.recording.files import TooLarge
 from holdfast.observer.agent.journeys.graphql import errors_in
 
-_MEANT = ("", "document", "iframe", "xhr", "fetch", "empty", "other")
-_FILE = re.compile(
+_USER_RESOURCE_TYPES = ("", "document", "iframe", "xhr", "fetch", "empty", "other")
+_STATIC_FILE = re.compile(
     r"\.(m?js|css|map|png|jpe?g|gif|svg|ico|webp|avif|woff2?|[ot]tf|eot|mp[34]|webm|wasm|webmanifest)$", re.IGNORECASE
 )
-_MEDIA = re.compile("image/|font|video/|audio/|text/css|(java|ecma)script|event-stream")
+_STATIC_MEDIA_TYPE = re.compile("image/|font|video/|audio/|text/css|(java|ecma)script|event-stream")
 _NOISE = re.compile(
     r"/(_next|_nuxt|cdn-cgi|socket\.io|sockjs|\.well-known|static|assets)/|/(collect|beacon|envelope|rum|telemetry)/?$"
 )
 _SIGN_OUT = re.compile(r"(log|sign)[-_]?(out|off)", re.IGNORECASE)
-_MOVED = (301, 302, 303, 307, 308)
+_REDIRECTS = (301, 302, 303, 307, 308)
 
 
 @dataclass(frozen=True, slots=True)
 class Selection:
+    """The website's origin, the requests to convert to actions, and what was left out."""
+
     origin: str
     exchanges: list[Exchange]
     left_out: list[str]
     other_hosts: list[str]
 
 
-def selected(recording: Recording, most: int) -> Selection:
-    """Raises TooLarge."""
-    meant = [one for one in recording.exchanges if _is_meant(one)]
-    if len(meant) > 10 * most:
-        raise TooLarge(f"it has {len(meant)} requests, and the limit is {most} to the website")
-    origin, left_out = _home(meant), list(recording.left_out)
-    ours = [one for one in meant if one.origin == origin or _gives_token(one, meant, origin)]
-    if len(ours) > most:
-        raise TooLarge(f"it has {len(ours)} requests to the website, and the limit is {most}")
-    found: list[Exchange] = []
-    for place, one in enumerate(ours):
-        if why := _flaw(one, ours[place + 1 :]):
-            left_out.append(f"{told(one)}: {why}")
-        elif one.status not in _MOVED or (one.writes and one.status < 307) or one.set_cookies:
-            found += [*_page_before(one, found), one, *_record_after(one, ours[place + 1 :])]
-    hosts = sorted({one.origin.partition("://")[2] for one in set(meant) - set(ours)})
-    if files := len(recording.exchanges) - len(ours):
-        left_out.append(f"requests for images, scripts, styles and other hosts: {files}")
-    return Selection(origin, found, list(dict.fromkeys(left_out)), hosts)
+def selected(recording: Recording, max_requests: int) -> Selection:
+    """Select the requests of a recording to convert to actions. Raises TooLarge if there are too many."""
+    user_requests = [exchange for exchange in recording.exchanges if _is_user_request(exchange)]
+    if len(user_requests) > 10 * max_requests:
+        raise TooLarge(f"it has {len(user_requests)} requests, and the limit is {max_requests} requests to the website")
+    origin, left_out = _find_main_origin(user_requests), list(recording.left_out)
+    to_website = [
+        exchange
+        for exchange in user_requests
+        if exchange.origin == origin or _is_identity_provider_login(exchange, user_requests, origin)
+    ]
+    if len(to_website) > max_requests:
+        raise TooLarge(f"it has {len(to_website)} requests to the website, and the limit is {max_requests}")
+    exchanges: list[Exchange] = []
+    for index, exchange in enumerate(to_website):
+        if reason := _reason_to_skip(exchange, to_website[index + 1 :]):
+            left_out.append(f"{told(exchange)}: {reason}")
+        elif exchange.status not in _REDIRECTS or (exchange.writes and exchange.status < 307) or exchange.set_cookies:
+            exchanges += [
+                *_missing_csrf_page(exchange, exchanges),
+                exchange,
+                *_missing_location_read(exchange, to_website[index + 1 :]),
+            ]
+    hosts = sorted({exchange.origin.partition("://")[2] for exchange in set(user_requests) - set(to_website)})
+    if ignored_count := len(recording.exchanges) - len(to_website):
+        left_out.append(f"requests for images, scripts, styles and other hosts: {ignored_count}")
+    return Selection(origin, exchanges, list(dict.fromkeys(left_out)), hosts)
 
 
-def told(one: Exchange) -> str:
-    """Without anything that could be a credential."""
-    plain = (each if re.fullmatch(r"[a-z_.-]{0,19}|v\d|\d{1,9}", each) else "*" for each in one.path.split("/"))
-    return f"{one.method[:10]} {'/'.join(plain)}"
+def told(exchange: Exchange) -> str:
+    """Return a request's method and path for messages, with * for each segment that could be a credential."""
+    masked = (
+        segment if re.fullmatch(r"[a-z_.-]{0,19}|v\d|\d{1,9}", segment) else "*" for segment in exchange.path.split("/")
+    )
+    return f"{exchange.method[:10]} {'/'.join(masked)}"
 
 
 def page_of(write: Exchange, earlier: Sequence[Exchange]) -> Exchange | None:
-    """The page from which a request was sent. A Referrer-Policy may withhold its path, or the whole header."""
-    wanted = (referer := _referer(write)) or write
-    pages = [one for one in reversed(earlier) if one.method == "GET" and one.status not in _MOVED]
-    pages = [one for one in pages if one.origin == write.origin]
-    named = [one for one in pages if one.path == wanted.path]
+    """Return the earlier page from which a request was sent, or None if it was not recorded.
+
+    A Referrer-Policy may hide the Referer's path or the whole header. A form's page is then found by its content.
+    """
+    referer = _referring_page(write)
+    path = referer.path if referer else write.path
+    pages = [page for page in reversed(earlier) if page.method == "GET" and page.status not in _REDIRECTS]
+    pages = [page for page in pages if page.origin == write.origin]
+    candidates = [page for page in pages if page.path == path]
     if write.form and write.is_page and (not referer or referer.path == "/"):
-        left = [one for one in pages if one.is_page][:1]  # a recording may lack its text, or a script make the form
-        named = [one for one in pages if _has_form_of(write, one)] or left or named
-    return next(iter(named), None)
+        with_form = [page for page in pages if _has_form_of(write, page)]
+        # Fall back to the latest navigation: its HTML may not be recorded, or JavaScript may have built the form.
+        navigations = [page for page in pages if page.is_page]
+        candidates = with_form or navigations or candidates
+    return next(iter(candidates), None)
 
 
 def _has_form_of(write: Exchange, page: Exchange) -> bool:
+    """Return whether the page has an HTML form with the fields and target of the `write` request."""
     form = page.page.form_with(write.form)
     return bool(form and page.path_of(form.filled(write.form).action) == write.path)
 
 
-def _is_meant(one: Exchange) -> bool:
-    is_file = _FILE.search(one.path) or _MEDIA.search(one.answer_headers.get("content-type", ""))
-    unasked = one.method in ("OPTIONS", "CONNECT") or "prefetch" in one.headers.get("sec-purpose", "")
-    return one.kind in _MEANT and not (unasked or _NOISE.search(one.path) or (is_file and not one.writes))
+def _is_user_request(exchange: Exchange) -> bool:
+    """Return whether a request reflects a user action, unlike a static file, telemetry, a preflight or a prefetch."""
+    is_file = _STATIC_FILE.search(exchange.path) or _STATIC_MEDIA_TYPE.search(
+        exchange.answer_headers.get("content-type", "")
+    )
+    is_automatic = exchange.method in ("OPTIONS", "CONNECT") or "prefetch" in exchange.headers.get("sec-purpose", "")
+    return exchange.kind in _USER_RESOURCE_TYPES and not (
+        is_automatic or _NOISE.search(exchange.path) or (is_file and not exchange.writes)
+    )
 
 
-def _home(meant: Sequence[Exchange]) -> str:
-    """Where most is done within the domain of the pages, since their API may have a host of its own."""
-    if not meant:
+def _find_main_origin(exchanges: Sequence[Exchange]) -> str:
+    """Return the origin to test: the busiest one in the domain of the visited pages, which may be their API's host."""
+    if not exchanges:
         return ""
-    pages = Counter(_domain(one) for one in meant if one.is_page)
-    referers = Counter(_domain(page) for one in meant if (page := _referer(one, anywhere=True)))
-    domain = (pages + referers or Counter(map(_domain, meant))).most_common(1)[0][0]
-    near = [one for one in meant if _domain(one) == domain]
-    if not any(one.writes or one.answered for one in near):
-        near = [one for one in meant if "authorization" in one.headers or one.status == 201] or near or [*meant]
-    writes = Counter(origin for origin, _ in {(one.origin, one.path) for one in near if _does_something(one)})
-    requests = Counter(one.origin for one in near)
-    reads = Counter(one.origin for one in near if not one.writes)
-    return max(requests, key=lambda one: (bool(writes[one] and reads[one]), writes[one], requests[one]))
+    domains = Counter(_registered_domain(exchange) for exchange in exchanges if exchange.is_page)
+    for exchange in exchanges:
+        if page := _referring_page(exchange, any_origin=True):
+            domains[_registered_domain(page)] += 1
+    if not domains:
+        domains.update(map(_registered_domain, exchanges))
+    main_domain = domains.most_common(1)[0][0]
+    candidates = [exchange for exchange in exchanges if _registered_domain(exchange) == main_domain]
+    if not any(exchange.writes or exchange.answered for exchange in candidates):
+        api_calls = [
+            exchange for exchange in exchanges if "authorization" in exchange.headers or exchange.status == 201
+        ]
+        candidates = api_calls or candidates or list(exchanges)
+    written_paths = {
+        (exchange.origin, exchange.path) for exchange in candidates if _is_write_without_password(exchange)
+    }
+    writes = Counter(origin for origin, _ in written_paths)
+    requests = Counter(exchange.origin for exchange in candidates)
+    reads = Counter(exchange.origin for exchange in candidates if not exchange.writes)
+    return max(requests, key=lambda origin: (bool(writes[origin] and reads[origin]), writes[origin], requests[origin]))
 
 
-def _does_something(one: Exchange) -> bool:
-    return one.writes and not any(credentials.is_password(leaf.key, leaf.value) for leaf in one.leaves)
+def _is_write_without_password(exchange: Exchange) -> bool:
+    return exchange.writes and not any(credentials.is_password(leaf.key, leaf.value) for leaf in exchange.leaves)
 
 
-def _domain(one: Exchange) -> str:
+def _registered_domain(exchange: Exchange) -> str:
+    """Return the request's host without subdomains, such as example.co.uk. An IP address is returned whole."""
     with suppress(ValueError):
-        return str(ipaddress.ip_address(one.host))
-    return ".".join(one.host.split(".")[-3 if re.search(r"\.(co|com|org|ac|gov)\.\w\w$", one.host) else -2 :])
+        return str(ipaddress.ip_address(exchange.host))
+    label_count = 3 if re.search(r"\.(co|com|org|ac|gov)\.\w\w$", exchange.host) else 2
+    return ".".join(exchange.host.split(".")[-label_count:])
 
 
-def _gives_token(one: Exchange, meant: Sequence[Exchange], origin: str) -> bool:
-    """Whether it signs in at an identity provider, without which nothing else could be done."""
-    if not one.writes or not any(re.search("password|client.?secret", leaf.key, re.I) for leaf in one.leaves):
+def _is_identity_provider_login(exchange: Exchange, exchanges: Sequence[Exchange], origin: str) -> bool:
+    """Return whether a request signs in at an identity provider to get the token that requests to `origin` need."""
+    if not exchange.writes or not any(re.search("password|client.?secret", leaf.key, re.I) for leaf in exchange.leaves):
         return False
-    sent = {each.headers.get("authorization", "").rpartition(" ")[2] for each in meant if each.origin == origin}
-    given = {*one.gives, *(leaf.value for leaf in one.answered if leaf.value)}
-    return "grant_type" in one.form or not given.isdisjoint(sent)
+    sent_tokens = {
+        other.headers.get("authorization", "").rpartition(" ")[2] for other in exchanges if other.origin == origin
+    }
+    returned_values = {*exchange.gives, *(leaf.value for leaf in exchange.answered if leaf.value)}
+    return "grant_type" in exchange.form or not returned_values.isdisjoint(sent_tokens)
 
 
-def _flaw(one: Exchange, later: Sequence[Exchange]) -> str:
-    if _SIGN_OUT.search(one.path + one.operation[1]) or (one.method == "DELETE" and one.nouns[-1] == "session"):
+def _reason_to_skip(exchange: Exchange, later: Sequence[Exchange]) -> str:
+    """Return why a request should not become an action, or "" if it should."""
+    if _SIGN_OUT.search(exchange.path + exchange.operation[1]) or (
+        exchange.method == "DELETE" and exchange.nouns[-1] == "session"
+    ):
         return "it signs out, which would end the session of the traffic"
-    if one.status < 0 or one.status >= 400:
-        return f"it was answered with {one.status}" if one.status > 0 else "it got no answer"
-    if one.operation[1] and errors_in(parsed(one.answer)):
-        return "it was answered with GraphQL errors"
-    following = next((each for each in later if each.writes), None) if one.form and one.status == 200 else None
-    if following and following.path == one.path and following.status in _MOVED:
-        return "the form came back, and was sent again"
-    return one.unusable
+    if exchange.status < 0 or exchange.status >= 400:
+        return f"it failed with status {exchange.status}" if exchange.status > 0 else "it got no response"
+    if exchange.operation[1] and errors_in(parsed(exchange.answer)):
+        return "its response had GraphQL errors"
+    next_write = (
+        next((other for other in later if other.writes), None) if exchange.form and exchange.status == 200 else None
+    )
+    if next_write and next_write.path == exchange.path and next_write.status in _REDIRECTS:
+        return "the form was rejected, and then submitted again"
+    return exchange.unusable
 
 
-def _referer(one: Exchange, anywhere: bool = False) -> Exchange | None:
+def _referring_page(exchange: Exchange, any_origin: bool = False) -> Exchange | None:
+    """Return a GET for the URL in the Referer header, or None. It must have the same origin, unless `any_origin` is
+    set.
+    """
     with suppress(Unusable):
-        page = Exchange("GET", one.headers.get("referer", ""), kind="document")
-        return page if anywhere or page.origin == one.origin else None
+        page = Exchange("GET", exchange.headers.get("referer", ""), kind="document")
+        return page if any_origin or page.origin == exchange.origin else None
     return None
 
 
-def _page_before(one: Exchange, earlier: Sequence[Exchange]) -> list[Exchange]:
-    """A CSRF token comes from a page, also if that was opened before the recording began."""
-    if not any(map(credentials.is_csrf, (*one.form, *one.headers))) or page_of(one, earlier):
+def _missing_csrf_page(exchange: Exchange, earlier: Sequence[Exchange]) -> list[Exchange]:
+    """Return a GET for the page that provides the request's CSRF token, if it was opened before the recording began.
+
+    The list is empty if no such request is needed.
+    """
+    if not any(map(credentials.is_csrf, (*exchange.form, *exchange.headers))) or page_of(exchange, earlier):
         return []
-    page = _referer(one) or (Exchange("GET", one.url, kind="document") if one.form else None)
+    page = _referring_page(exchange)
+    if not page and exchange.form:
+        page = Exchange("GET", exchange.url, kind="document")
     if page:
-        page.headers = {name: one.headers[name] for name in ("cookie", "authorization") if name in one.headers}
+        page.headers = {
+            name: exchange.headers[name] for name in ("cookie", "authorization") if name in exchange.headers
+        }
     return [page] if page else []
 
 
-def _record_after(one: Exchange, later: Sequence[Exchange]) -> list[Exchange]:
-    """The Location of a 201 can be read, whether or not the page did."""
-    if one.status != 201 or not looks_like_id(one.location.rstrip("/").rpartition("/")[2]):
+def _missing_location_read(exchange: Exchange, later: Sequence[Exchange]) -> list[Exchange]:
+    """Return a GET for the Location of a 201 response, to read the new record back. Return [] if it is not needed."""
+    if exchange.status != 201 or not looks_like_id(exchange.location.rstrip("/").rpartition("/")[2]):
         return []
-    if any(each.method == "GET" and each.path == one.location for each in later):
+    if any(other.method == "GET" and other.path == exchange.location for other in later):
         return []
-    headers = {name: value for name, value in one.headers.items() if not credentials.is_csrf(name)}
-    return [Exchange("GET", one.origin + one.location, headers, kind="fetch")]
+    headers = {name: value for name, value in exchange.headers.items() if not credentials.is_csrf(name)}
+    return [Exchange("GET", exchange.origin + exchange.location, headers, kind="fetch")]

@@ -1,10 +1,11 @@
-"""Puts placeholders into a request: for what an answer has given, for what must be fresh, and for credentials."""
+"""Replaces recorded values with placeholders: values from earlier responses, unique ids, and credentials."""
 
 from __future__ import annotations
 
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from itertools import chain
 from typing import Any
 from urllib.parse import quote, quote_plus
 
@@ -16,15 +17,15 @@ from holdfast.journeys.drafting.recording.records import Record
 from holdfast.journeys.drafting.recording.selection import page_of
 from holdfast.profiles.sentences import BUILT_IN
 
-_USER = re.compile("user|mail|login|identi|account|client.?id|^(name|log)$", re.IGNORECASE)
-_LOGIN = re.compile(r"(log|sign)[-_]?(in|on)(\.\w+)?/?$", re.IGNORECASE)
-_FRESH = re.compile("idempoten|request.?id|^(id|uuid)$", re.IGNORECASE)
+_USER_FIELD = re.compile("user|mail|login|identi|account|client.?id|^(name|log)$", re.IGNORECASE)
+_LOGIN_PATH = re.compile(r"(log|sign)[-_]?(in|on)(\.\w+)?/?$", re.IGNORECASE)
+_UNIQUE_ID_FIELD = re.compile("idempoten|request.?id|^(id|uuid)$", re.IGNORECASE)
 _CSRF_COOKIES = {"x-csrftoken": "csrftoken", "x-xsrf-token": "XSRF-TOKEN"}  # Django's; Angular's, Laravel's, Spring's
-_USUAL_PLACES = "$..['access_token','accessToken','access','token','jwt']"
+_DEFAULT_BEARER_SELECTOR = "$..['access_token','accessToken','access','token','jwt']"
 
 
 class Values:
-    """Notes for each request what its answer must keep, and whose answers it needs."""
+    """Chooses placeholders for recorded values, and tracks which requests depend on which responses."""
 
     def __init__(
         self,
@@ -37,142 +38,240 @@ class Values:
         self.keeps = defaultdict[Exchange, Object](dict)
         self.needs = defaultdict[Exchange, list[Exchange]](list)
         self.notes = defaultdict[Exchange, list[str]](list)
-        self._givers = {stand_in: one for one in exchanges for stand_in in one.gives}
-        for one in exchanges:  # first, as a credential may be sent earlier under a harmless name
-            for name, value in self._secrets(one):
+        self._source_by_dummy: dict[str, Exchange] = {}
+        for exchange in exchanges:
+            self._source_by_dummy.update(dict.fromkeys(exchange.gives, exchange))
+            # Register credentials up front, because an earlier request may send one under a harmless name.
+            for name, value in self._login_credentials(exchange):
                 variables.of(name, value)
 
-    def _secrets(self, one: Exchange) -> Iterator[tuple[str, str]]:
-        for leaf in one.leaves:
+    def _login_credentials(self, exchange: Exchange) -> Iterator[tuple[str, str]]:
+        """Yield ("password", value) for each password in a request, and ("user", value) for the sign-in's email
+        address.
+        """
+        for leaf in exchange.leaves:
             if leaf.place != "path" and credentials.is_password(leaf.key, leaf.value):
                 yield "password", leaf.value
-            elif one is self._sign_in and leaf.place != "path" and "@" in leaf.value and _USER.search(leaf.key):
+            elif (
+                exchange is self._sign_in
+                and leaf.place != "path"
+                and "@" in leaf.value
+                and _USER_FIELD.search(leaf.key)
+            ):
                 yield "user", leaf.value
 
-    def filled(self, one: Exchange, leaf: Leaf, user: Exchange | None = None) -> str:
-        """`user`: the request whose action it becomes a part of, if that is another."""
-        user = user or one
-        if leaf.key == "grant_type":  # which may be `password`
+    def filled(self, exchange: Exchange, leaf: Leaf, consumer: Exchange | None = None) -> str:
+        """Return what an action should send for one recorded value: a placeholder, or else the escaped value.
+
+        `consumer` is the request whose action gets the result, if that is not `exchange`, as for a form and its page.
+        """
+        consumer = consumer or exchange
+        if leaf.key == "grant_type":  # its value may be the word "password"
             return str(literal(leaf.value))
-        earlier = self._exchanges[: self._exchanges.index(one)]
-        for record in reversed(self._records):
-            if record.write is not one and record.write not in earlier:
-                continue
-            if record.kept and record.write is not one and record.is_named_by(one, leaf):
-                return self._kept(user, *record.kept, record.noun)
-            is_own = leaf.place != "path" or (record.noun in one.nouns and leaf.value == one.segments[-1])
-            if leaf.value in record.marks and is_own and leaf.place != "header":
-                return record.marks[leaf.value]
-        if giver := self._givers.get(leaf.value):
-            return self._kept(user, giver, giver.gives[leaf.value][1], giver.gives[leaf.value][0])
-        found = answers.source_of(one, leaf, earlier) or self._guessed(one, leaf, earlier)
-        if found and self._hits_any_row(one, leaf, *found):
-            found = None
-        elif found and self._is_chosen(leaf, *found):
-            where = answers.row_by_name(found[0], leaf.value, found[1])
-            found = (found[0], where) if where else None
-            if one.writes:
-                self.notes[user].append("it writes to a record that the recording did not create: use one for tests")
-        if found:
-            return self._kept(user, *found, _name_for(one, leaf))
-        if one.writes and _FRESH.search(leaf.key) and credentials.UUID.fullmatch(leaf.value) and not one.removes:
+        earlier = self._exchanges[: self._exchanges.index(exchange)]
+        if placeholder := self._record_placeholder(exchange, leaf, earlier, consumer):
+            return placeholder
+        if leaf.value in self._source_by_dummy:
+            return self._keep_script_variable(consumer, leaf.value)
+        if placeholder := self._response_placeholder(exchange, leaf, earlier, consumer):
+            return placeholder
+        if (
+            exchange.writes
+            and _UNIQUE_ID_FIELD.search(leaf.key)
+            and credentials.UUID.fullmatch(leaf.value)
+            and not exchange.removes
+        ):
             return "{uuid}"
-        if self._is_secret(one, leaf):
-            is_user = one is self._sign_in and _USER.search(leaf.key) and "client" not in leaf.key.lower()
+        if self._is_secret(exchange, leaf):
+            is_user = exchange is self._sign_in and _USER_FIELD.search(leaf.key) and "client" not in leaf.key.lower()
             name = "token" if leaf.place == "path" or leaf.key == "authorization" else leaf.key
             return self.variables.of("user" if is_user else name, leaf.value)
-        if one.writes and leaf.place == "path" and looks_like_id(leaf.value) and leaf.value not in self.variables.known:
-            self.notes[user].append("its path names a record that the recording did not create")
-        return self.swept(user, leaf.value, in_path=leaf.place == "path")
-
-    def _hits_any_row(self, one: Exchange, leaf: Leaf, giver: Exchange, where: Any) -> bool:
-        """Whether it would change or remove the record that has a certain place in a list by then."""
-        changes = one.writes and leaf.place == "path" and all(each.write is not one for each in self._records)
-        aims = changes or (one.may_remove and not credentials.is_credential(leaf.key, leaf.value))
-        return aims and not giver.writes and isinstance(where, str) and bool(re.search(r"\[\d+\]", where))
-
-    def _is_chosen(self, leaf: Leaf, giver: Exchange, where: Any) -> bool:
-        """Whether it is the id of a row of the team's own, under which or with which some request writes."""
-        if not (isinstance(where, str) and re.search(r"\[\d+\]", where)) or credentials.is_credential(
-            leaf.key, leaf.value
+        if (
+            exchange.writes
+            and leaf.place == "path"
+            and looks_like_id(leaf.value)
+            and leaf.value not in self.variables.known
         ):
-            return False
-        earlier = self._exchanges[: self._exchanges.index(giver) + 1]
-        for record in (each for each in self._records if each.write in earlier):
-            if record.write is giver or any(record.is_named_by(giver, each) for each in giver.leaves):
-                return False  # a part of what the recording has created, with another id each time
-        if CART.search(" ".join(giver.nouns)):  # its lines are of this session
-            return False
-        return any(each.value == leaf.value for one in self._exchanges if one.writes for each in one.leaves)
+            self.notes[consumer].append("its path names a record that the recording did not create")
+        return self.swept(consumer, leaf.value, in_path=leaf.place == "path")
 
-    def _is_secret(self, one: Exchange, leaf: Leaf) -> bool:
-        if leaf.place == "path" or not leaf.value:
-            is_word = leaf.value.isalpha() or not leaf.value
-            return not is_word and (credentials.is_random(leaf.value) or leaf.value in self.variables.known)
-        is_user = one is self._sign_in and _USER.search(leaf.key)
-        named = is_user or credentials.is_credential(leaf.key, leaf.value) or leaf.key == "key"
-        if credentials.may_be_credential(leaf.key, leaf.value, one.path, in_body=leaf.place == "body"):
-            earlier = self._exchanges[: self._exchanges.index(one)]  # what a list has offered is no secret
-            named = named or not any(
-                each.value == leaf.value and each.steps[1:] for e in earlier for each in e.answered
+    def _record_placeholder(
+        self, exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange], consumer: Exchange
+    ) -> str:
+        """Return the placeholder for a value that is the key or name of a record created in the recording, or ""."""
+        for record in reversed(self._records):
+            if record.write is not exchange and record.write not in earlier:
+                continue
+            if record.kept and record.write is not exchange and record.is_named_by(exchange, leaf):
+                return self._keep_from_response(consumer, *record.kept, record.noun)
+            may_name_record = leaf.place != "path" or (
+                record.noun in exchange.nouns and leaf.value == exchange.segments[-1]
             )
-        if leaf.place == "body" and _LOGIN.search(one.path):  # its password may have any name
-            named = named or not any(credentials.is_password(each.key, each.value) for each in one.leaves)
-        is_word = len(leaf.value) < 6 and not named  # such as the user's name
-        return bool(named or credentials.is_random(leaf.value) or (leaf.value in self.variables.known and not is_word))
+            if leaf.value in record.marks and may_name_record and leaf.place != "header":
+                return record.marks[leaf.value]
+        return ""
 
-    def swept(self, user: Exchange, text: str, *, in_path: bool = False) -> str:
-        """A longer text, with placeholders for the credentials and the shell's variables in it."""
-        found = {value: self.variables.of(name, value) for name, value in credentials.inside(text)}
+    def _response_placeholder(
+        self, exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange], consumer: Exchange
+    ) -> str:
+        """Return the placeholder for a value that can safely be extracted from an earlier response, or ""."""
+        origin = answers.source_of(exchange, leaf, earlier) or self._guess_token_source(exchange, leaf, earlier)
+        if not origin:
+            return ""
+        source, selector = origin
+        if self._modifies_row_by_index(exchange, leaf, source, selector):
+            return ""
+        if self._is_existing_row_used_in_write(leaf, source, selector):
+            if exchange.writes:
+                self.notes[consumer].append(
+                    "it writes to a record that the recording did not create: use a test record"
+                )
+            selector = answers.row_by_name(source, leaf.value, selector)
+            if not selector:
+                return ""
+        return self._keep_from_response(consumer, source, selector, _placeholder_name(exchange, leaf))
+
+    def _modifies_row_by_index(self, exchange: Exchange, leaf: Leaf, source: Exchange, selector: Any) -> bool:
+        """Return whether the selector would make the request change or delete whichever record is at a list index."""
+        creates = any(record.write is exchange for record in self._records)
+        updates = exchange.writes and leaf.place == "path" and not creates
+        deletes = exchange.may_remove and not credentials.is_credential(leaf.key, leaf.value)
+        return (updates or deletes) and not source.writes and _selects_by_index(selector)
+
+    def _is_existing_row_used_in_write(self, leaf: Leaf, source: Exchange, selector: Any) -> bool:
+        """Return whether a value is the id of a pre-existing record that was picked from a list and used in a write."""
+        if not _selects_by_index(selector) or credentials.is_credential(leaf.key, leaf.value):
+            return False
+        earlier = self._exchanges[: self._exchanges.index(source) + 1]
+        for record in self._records:
+            if record.write not in earlier:
+                continue
+            if record.write is source or any(record.is_named_by(source, sent) for sent in source.leaves):
+                return False  # it is part of a record that the recording created, so its id differs each time
+        if CART.search(" ".join(source.nouns)):  # a cart's items belong to this session
+            return False
+        sent_by_writes = chain.from_iterable(exchange.leaves for exchange in self._exchanges if exchange.writes)
+        return any(sent.value == leaf.value for sent in sent_by_writes)
+
+    def _is_secret(self, exchange: Exchange, leaf: Leaf) -> bool:
+        """Return whether a value in a request may be a credential, and so must not be written to the profile."""
+        if not leaf.value:
+            return False
+        is_known_secret = leaf.value in self.variables.known
+        if leaf.place == "path":
+            return not leaf.value.isalpha() and (credentials.is_random(leaf.value) or is_known_secret)
+        if self._is_secret_field(exchange, leaf) or credentials.is_random(leaf.value):
+            return True
+        return is_known_secret and len(leaf.value) >= 6  # a shorter value, such as a user name, may be a common word
+
+    def _is_secret_field(self, exchange: Exchange, leaf: Leaf) -> bool:
+        """Return whether a field holds a credential, judging by its name and by the request that sends it."""
+        is_user = exchange is self._sign_in and _USER_FIELD.search(leaf.key)
+        if is_user or credentials.is_credential(leaf.key, leaf.value) or leaf.key == "key":
+            return True
+        if credentials.may_be_credential(leaf.key, leaf.value, exchange.path, in_body=leaf.place == "body"):
+            # A value that an earlier response offered in a list is not a secret.
+            earlier = self._exchanges[: self._exchanges.index(exchange)]
+            response_values = chain.from_iterable(previous.answered for previous in earlier)
+            if not any(offered.value == leaf.value and len(offered.steps) > 1 for offered in response_values):
+                return True
+        if leaf.place == "body" and _LOGIN_PATH.search(exchange.path):  # a login's password field may have any name
+            return not any(credentials.is_password(sent.key, sent.value) for sent in exchange.leaves)
+        return False
+
+    def swept(self, consumer: Exchange, text: str, *, in_path: bool = False) -> str:
+        """Replace the credentials and shell variables in a request's text with placeholders, and escape the rest."""
+        replacements = {value: self.variables.of(name, value) for name, value in credentials.inside(text)}
         for value, placeholder in self.variables.known.items():
-            if len(value) >= (12 if in_path and value.isalpha() else 8):
-                found |= dict.fromkeys((value, quote(value, safe=""), quote_plus(value)), placeholder)
-        for value, giver in self._givers.items():
-            if value in text:
-                found[value] = self._kept(user, giver, giver.gives[value][1], giver.gives[value][0])
-        there = sorted((one for one in found if one in text), key=len, reverse=True)
-        pieces = re.split(f"({'|'.join(map(re.escape, there))})", text) if there else [text]
-        plain = (lambda one: quote(one, safe=":@!$&'()*+,;=")) if in_path else literal
-        return "".join(found[one] if odd % 2 else plain(one) for odd, one in enumerate(pieces))
+            min_length = 12 if in_path and value.isalpha() else 8
+            if len(value) >= min_length:
+                replacements |= dict.fromkeys((value, quote(value, safe=""), quote_plus(value)), placeholder)
+        for dummy in self._source_by_dummy:
+            if dummy in text:
+                replacements[dummy] = self._keep_script_variable(consumer, dummy)
+        present = sorted((value for value in replacements if value in text), key=len, reverse=True)
+        pattern = "|".join(map(re.escape, present))
+        pieces = re.split(f"({pattern})", text) if present else [text]
+        template = ""
+        for index, piece in enumerate(pieces):
+            if index % 2:  # `re.split` puts the matches at odd indexes
+                template += replacements[piece]
+            elif in_path:
+                template += quote(piece, safe=":@!$&'()*+,;=")
+            else:
+                template += literal(piece)
+        return template
 
-    def _guessed(self, one: Exchange, leaf: Leaf, earlier: Sequence[Exchange]) -> tuple[Exchange, Any] | None:
-        """Where such a value usually comes from, when the answer that gave it was not recorded."""
+    def _keep_script_variable(self, consumer: Exchange, dummy: str) -> str:
+        """Return the placeholder for a shell variable that the curl script sets from an earlier response."""
+        source = self._source_by_dummy[dummy]
+        name, selector = source.gives[dummy]
+        return self._keep_from_response(consumer, source, selector, name)
+
+    def _guess_token_source(
+        self, exchange: Exchange, leaf: Leaf, earlier: Sequence[Exchange]
+    ) -> tuple[Exchange, Any] | None:
+        """Guess which response provided an access or CSRF token, if that was not recorded.
+
+        Return the exchange and a selector for the token, or None.
+        """
         sign_in = self._sign_in if self._sign_in in earlier else None
         if leaf.key == "authorization" and sign_in and not (sign_in.answer or sign_in.is_page or sign_in.gives):
-            self.notes[sign_in].append("check `keep`: it is not known where the answer has the token")
-            return sign_in, _USUAL_PLACES
+            self.notes[sign_in].append("check `keep`: the recording does not show where the token is in the response")
+            return sign_in, _DEFAULT_BEARER_SELECTOR
         if not credentials.is_csrf(leaf.key) or not leaf.value:
             return None
-        page = page_of(one, earlier) or next((each for each in reversed(earlier) if each.is_page), None)
-        cookie = next((name for name, value in one.cookies.items() if value == leaf.value), "")
+        page = page_of(exchange, earlier) or next(
+            (previous for previous in reversed(earlier) if previous.is_page), None
+        )
+        cookie = next((name for name, value in exchange.cookies.items() if value == leaf.value), "")
         if leaf.place == "header" and (cookie := cookie or _CSRF_COOKIES.get(leaf.key, "")):
-            giver = sign_in or page or next(reversed(earlier), None)
-            return (giver, {"cookie": literal(cookie)}) if giver and "cookie" not in one.headers else None
+            source = sign_in or page or next(reversed(earlier), None)
+            return (source, {"cookie": literal(cookie)}) if source and "cookie" not in exchange.headers else None
         name = "csrf-token" if leaf.place == "header" else leaf.key
         if not page or (page.answer and name not in page.page.named):
             return None
         return page, {"field": literal(name)}
 
-    def _kept(self, user: Exchange, giver: Exchange, where: Any, name: str) -> str:
-        order = self._exchanges.index
-        if isinstance(where, dict) and "cookie" in where and self._sign_in:
-            has_it = order(giver) < order(self._sign_in) or where["cookie"] in self._sign_in.set_cookies
-            giver = self._sign_in if has_it and order(self._sign_in) < order(user) else giver  # which renews it
-        if isinstance(where, dict) and "field" in where and not giver.writes:  # one request for the page is enough
-            giver = next((one for one in self.needs[user] if (one.method, one.url) == ("GET", giver.url)), giver)
-        keeps = self.keeps[giver]
-        if not (found := next((one for one, place in keeps.items() if place == where), "")):
-            taken = [*BUILT_IN, *(one for others in self.keeps.values() for one in others)]
-            wanted = wording.identifier(name)
-            keeps[found := wording.unused([f"record_{wanted}" if wanted in BUILT_IN else wanted], taken)] = where
-        if giver not in self.needs[user]:
-            self.needs[user].append(giver)
-        return f"{{{found}}}"
+    def _keep_from_response(self, consumer: Exchange, source: Exchange, selector: Any, name: str) -> str:
+        """Have the `source` action extract a value with `selector`, and return the placeholder for that value.
+
+        Also record that `consumer` depends on `source`. `name` is the preferred name of the placeholder.
+        """
+        position = self._exchanges.index
+        if isinstance(selector, dict) and "cookie" in selector and self._sign_in:
+            sign_in_has_cookie = (
+                position(source) < position(self._sign_in) or selector["cookie"] in self._sign_in.set_cookies
+            )
+            if sign_in_has_cookie and position(self._sign_in) < position(consumer):
+                source = self._sign_in  # signing in renews the cookie
+        if isinstance(selector, dict) and "field" in selector and not source.writes:  # fetch the page only once
+            source = next(
+                (page for page in self.needs[consumer] if (page.method, page.url) == ("GET", source.url)), source
+            )
+        keeps = self.keeps[source]
+        placeholder = next((kept_name for kept_name in keeps if keeps[kept_name] == selector), "")
+        if not placeholder:
+            preferred = wording.identifier(name)
+            if preferred in BUILT_IN:
+                preferred = f"record_{preferred}"
+            taken = [*BUILT_IN, *chain.from_iterable(self.keeps.values())]
+            placeholder = wording.unused([preferred], taken)
+            keeps[placeholder] = selector
+        if source not in self.needs[consumer]:
+            self.needs[consumer].append(source)
+        return f"{{{placeholder}}}"
 
 
-def _name_for(one: Exchange, leaf: Leaf) -> str:
+def _selects_by_index(selector: Any) -> bool:
+    """Return whether a selector is a JSONPath with a list index, such as $.items[0].id."""
+    return isinstance(selector, str) and bool(re.search(r"\[\d+\]", selector))
+
+
+def _placeholder_name(exchange: Exchange, leaf: Leaf) -> str:
+    """Suggest a placeholder name for a value in a request, such as "csrf", "token" or "order"."""
     if credentials.is_csrf(leaf.key):
         return "csrf"
     if leaf.key == "authorization" or "".join(wording.words(leaf.key)) in TOKENS:
         return "token"
-    return " ".join(sorted(answers.nouns_of(one, leaf))) or leaf.key.removeprefix("x-") or "value"
+    return " ".join(sorted(answers.nouns_of(exchange, leaf))) or leaf.key.removeprefix("x-") or "value"
